@@ -167,6 +167,16 @@ describe('TaskChecker', () => {
     expect(await check(before, program('a ~wait'))).toMatchObject({ kind: 'undo_unreached' });
   });
 
+  test('accepts a child that has an undo, and reports a dropped one', async () => {
+    const before: Run = async (context) => {
+      await (await context.submit('pack', null, { childKey: 'pack', undo: () => {} })).result();
+      await program('a ~wait')(context);
+    };
+    expect(await check(before, before)).toMatchObject({ kind: 'unchanged' });
+    expect(await check(program('+pack a ~wait'), before)).toMatchObject({ kind: 'unchanged' });
+    expect(await check(before, program('a ~wait'))).toMatchObject({ kind: 'undo_unreached' });
+  });
+
   test('reports the changed payload of a child, unless it differs on every replay', async () => {
     const submitting = (toPayload: () => unknown) => async (context: DurableContext) => {
       await context.submit('pack', toPayload(), { childKey: 'pack' });

@@ -1,5 +1,5 @@
 import type { BlobReference, TaskReport } from '@reeve/sdk';
-import { type JournalEntry, listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
+import { type JournalEntry, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
 import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { HISTORY_MAX } from '@reeve/tasks/task';
 import { sizeText } from '../components/text/format.ts';
@@ -74,7 +74,12 @@ function attemptStart({ assignment, retry }: TaskReport): number | undefined {
 
 /** Returns the journal entries that the user's code made. */
 export function userSteps(journal: Journal | undefined): readonly JournalEntry[] {
-  return journal?.steps.filter(({ name, undoes }) => undoes !== undefined || !name.startsWith('reeve:')) ?? [];
+  return (
+    journal?.steps.filter(
+      ({ name, undoes }) =>
+        undoes !== undefined || !name.startsWith('reeve:') || parseChildEntryName(name) !== undefined,
+    ) ?? []
+  );
 }
 
 /** Lists a task's waits, attempts, steps and signals by start time. */
@@ -163,7 +168,7 @@ function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {
 /** @param taskFinishedAt when the task finished, which ends the waits that were still pending */
 export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined): RunEvent {
   const { name, kind, state, startedAt, finishedAt, error, failedTries, signal, failures = 0 } = entry;
-  const label = entry.cleanUp && entry.undoes === undefined ? `${name} (clean-up)` : toStepLabel(name);
+  const label = entry.cleanUp && entry.undoes === undefined ? `${toStepLabel(name)} (clean-up)` : toStepLabel(name);
   const tries = failures === 0 ? undefined : `${failures} failed ${failures === 1 ? 'try' : 'tries'}`;
   const event = {
     key: `step ${name}`,

@@ -113,13 +113,13 @@ export class ChildAnswers {
       request.do === 'resume_step' ||
       request.do === 'open_record' ||
       request.do === 'record' ||
-      request.do === 'read_step' ||
       request.do === 'list_stopping' ||
       request.do === 'read_waits' ||
       request.do === 'list_hosts'
     )
       throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
     const child = this.#children.get(request.taskId);
+    if (child === undefined && request.do === 'read_step') return undefined;
     if (child === undefined) throw new ReeveError({ code: 'task_unknown' }, `Task ${request.taskId} does not exist.`);
     if (request.do === 'retry') child.status = this.#run(child.task);
     if (child.status === undefined) throw missingMockError(child.task.handler);
@@ -127,6 +127,7 @@ export class ChildAnswers {
     if (isSlow && request.do === 'describe') return buildReport(child, undefined);
     const status = await child.status;
     if (request.do === 'describe') return buildReport(child, status);
+    if (request.do === 'read_step') return { kind: 'plain', run: 0, status };
     if (request.do !== 'cancel') return status;
     const { taskId } = child;
     throw new ReeveError({ code: 'task_finished', taskId, status }, `Task ${taskId} has already finished`);

@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import type { TaskId } from '@reeve/tasks';
-import type { GuardedChild } from '@reeve/tasks/journal';
+import { type GuardedChild, toChildEntryName } from '@reeve/tasks/journal';
 import {
   type CallPlace,
   captureTrace,
@@ -154,10 +154,12 @@ export class CallHistory {
     return [...this.#calls].filter((call) => call.step !== undefined && call.startedAt < startedAt);
   }
 
-  /** The keys of the children that the handler has submitted after it had received the outcome of one of these steps. */
-  listChildrenAfter(steps: ReadonlySet<string>): readonly string[] {
+  /** The keys of the children that the handler has submitted after it had received the outcome of one of these entries. */
+  listChildrenAfter(names: ReadonlySet<string>): readonly string[] {
     const calls = [...this.#calls];
-    const ends = calls.flatMap(({ step, endedAt }) => (step !== undefined && steps.has(step) ? (endedAt ?? []) : []));
+    const isNamed = ({ step, child }: PastCall) =>
+      names.has(child === undefined ? (step ?? '') : toChildEntryName(child));
+    const ends = calls.flatMap((call) => (isNamed(call) ? (call.endedAt ?? []) : []));
     const since = Math.min(...ends);
     return calls.flatMap(({ child, startedAt, errors }) => (startedAt > since && !errors ? (child ?? []) : []));
   }

@@ -8,6 +8,7 @@ import {
   type FailureSummary,
   isChildSummary,
   restoreRefusal,
+  SUMMARIES_MAX,
   SUMMARY_LOG,
   summarizeRefusal,
 } from './failure-summaries.ts';
@@ -41,6 +42,8 @@ export interface ChildCall<T> {
   readonly kind: 'submit' | 'wait' | 'change';
   /** The children that a wait is for. */
   readonly taskIds?: readonly TaskId[];
+  /** The entry of a submit with an `undo`, which holds the number of its success. */
+  readonly entry?: { readonly order: number | undefined; complete(order: number): Promise<void> } | undefined;
   /** Resolves to undefined if the call is interrupted. */
   readonly fetch: (known: KnownOutcome) => Promise<Fetched<T> | undefined>;
 }
@@ -102,7 +105,7 @@ export class ChildOutcomes {
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = `${count} ${child.subject}`;
-    const { taskIds } = child;
+    const { taskIds, entry } = child;
     const failure = this.#storedBytes === 0 ? undefined : entries.find(toFailureName(key));
     if (failure?.state === 'failed') {
       await order.replay(failure);
@@ -112,16 +115,18 @@ export class ChildOutcomes {
       this.#onFailure({ key, order: failure.order ?? UNNUMBERED }, child);
       return unwrap(recorded);
     }
-    const logged = orderLog.find(key);
+    const logged = entry?.order ?? orderLog.find(key);
     const recordedTurn = logged === undefined ? undefined : order.claim(logged);
     const fetching = this.#fetch(child, { key, isRecorded: recordedTurn !== undefined });
     const outcome = fetching instanceof Promise ? await fetching : fetching;
     if (outcome === undefined) recordedTurn?.drop();
     else if (recordedTurn !== undefined) this.#refuseNewError(outcome);
-    const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, kind: child.kind })));
+    const turn = outcome && (recordedTurn ?? (await this.#place(outcome, { call, key, child })));
     if (outcome === undefined || turn === undefined) return interruption.hold(call);
     const { failure: summary, isRestored } = outcome;
-    if (summary && !isRestored && !this.#replay.over.aborted && entries.find(toFailureName(key))?.state !== 'failed')
+    if (entry !== undefined && entry.order === undefined && summary === undefined && !this.#replay.over.aborted)
+      await this.#replay.suspender.work(() => entry.complete(turn.order));
+    if (summary && !isRestored && this.#needsSummary(key))
       await this.#replay.suspender.work(() => this.#summaries.add(key, summary));
     await turn.wait();
     this.#noteProgress(outcome, child);
@@ -129,6 +134,13 @@ export class ChildOutcomes {
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
     if (summary !== undefined) this.#onFailure({ key, order: turn.order }, child);
     return unwrap(outcome.stored);
+  }
+
+  #needsSummary(key: string): boolean {
+    const { over, entries } = this.#replay;
+    return (
+      !over.aborted && this.#summaries.size < SUMMARIES_MAX && entries.find(toFailureName(key))?.state !== 'failed'
+    );
   }
 
   #fetch(
@@ -185,8 +197,9 @@ export class ChildOutcomes {
   /** Returns undefined if the cancellation comes first. */
   async #place(
     outcome: Outcome,
-    { call, key, kind }: { call: Call; key: string; kind: ChildCall<unknown>['kind'] },
+    { call, key, child }: { call: Call; key: string; child: ChildCall<unknown> },
   ): Promise<Turn | undefined> {
+    const { kind } = child;
     const replay = this.#replay;
     const { order, interruption, journal, suspender } = replay;
     const { stored, at } = outcome;
@@ -203,6 +216,7 @@ export class ChildOutcomes {
     if (replay.over.aborted) return undefined;
     const value: StoredFailure = at === undefined ? stored : { ...stored, at };
     const isNewFailure = outcome.failure !== undefined && !outcome.isRestored;
+    if (child.entry !== undefined && outcome.failure === undefined) return turn;
     const bytes = isNewFailure ? measureJson(value) : 0;
     if (isNewFailure && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;

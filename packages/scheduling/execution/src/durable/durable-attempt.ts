@@ -272,8 +272,9 @@ export class DurableAttempt {
     const rewound = findRewoundSteps(this.#loaded.entries);
     const steps = new DurableSteps(replay, { taskId, run: firstRun, rewound, retry, attempt });
     this.#children = undefined;
+    const parent = { replay, submitter: attempt.children, taskId, run: firstRun };
     const openChildren = () => {
-      this.#children ??= new DurableChildren({ replay, submitter: attempt.children, taskId, run: firstRun });
+      this.#children ??= new DurableChildren({ ...parent, steps });
       return this.#children;
     };
     const restart = (payload: unknown) => {
@@ -296,7 +297,7 @@ export class DurableAttempt {
       attempt.setPass(undefined);
       return end;
     };
-    return { replay, steps, run };
+    return { replay, steps, parent, run };
   }
 
   #openChanges(replay: Replay): CodeChanges {

@@ -1,6 +1,5 @@
 import { deferred, ignoreCodes } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { childId } from '@reeve/sdk/child-id';
 import type { DurableChildOptions } from '@reeve/sdk/handlers';
 import {
   type CancelOptions,
@@ -12,9 +11,9 @@ import {
 } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
-import { AWAITED_TASKS_MAX, REWIND_ENTRY } from '@reeve/tasks/journal';
+import { AWAITED_TASKS_MAX, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import type { CallLimits } from '../handler/call-limits.ts';
-import type { ChildSubmitter, Submission, SubmittedHandler } from '../handler/child-submitter.ts';
+import type { Submission, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
@@ -22,6 +21,7 @@ import type { Call } from './call.ts';
 import type { PastCall } from './call-history.ts';
 import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
+import type { DurableSteps } from './durable-steps.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
@@ -29,13 +29,10 @@ import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
+import { findChildId, type ParentPass, SubmitEntry, toUndoOptions } from './undoable-child.ts';
 
-export interface DurableChildrenOptions {
-  readonly replay: Replay;
-  readonly submitter: ChildSubmitter;
-  readonly taskId: TaskId;
-  /** The run from which the ids of children derive. */
-  readonly run: number;
+export interface DurableChildrenOptions extends ParentPass {
+  readonly steps: DurableSteps;
 }
 
 interface Parent extends DurableChildrenOptions {
@@ -60,7 +57,7 @@ interface StatusRequest extends KnownOutcome {
 }
 
 /**
- * Implements `context.submit()` and `context.all()`. A child needs no journal entry: its id derives from its key, and it is
+ * Implements `context.submit()` and `context.all()`. A child without an `undo` needs no journal entry: its id derives from its key, and it is
  * kept as long as its parent. A task that a submit has joined is not a child, so its id and its status are recorded.
  */
 export class DurableChildren {
@@ -95,30 +92,37 @@ export class DurableChildren {
    *
    * @throws MisuseError
    */
-  submit(call: Call, { handler, payload, options }: SubmitRequest): Promise<DurableChild> {
-    const { replay, outcomes } = this.#parent;
-    const { detach = false, ...given } = options ?? ({} as DurableChildOptions);
-    const key = this.#claim(given.childKey, typeof handler === 'string' ? handler : handler?.name);
+  submit(call: Call, { handler, payload, options: passed }: SubmitRequest): Promise<DurableChild> {
+    const options = passed ?? ({} as DurableChildOptions);
+    const { replay, outcomes, steps } = this.#parent;
+    const { detach = false, undo, ...given } = options;
+    const handlerName = typeof handler === 'string' ? handler : handler?.name;
+    const childKey = this.#claim(given.childKey, handlerName);
     if (typeof detach !== 'boolean') {
       throw misuse(
         'step_invalid',
-        `Invalid detach ${quoteValue(detach)} of child ${quoteValue(key)}. Use true or false.`,
+        `Invalid detach ${quoteValue(detach)} of child ${quoteValue(childKey)}. Use true or false.`,
       );
     }
+    if (undo !== undefined) steps.addUndo(toChildEntryName(childKey), toUndoOptions(handler, options));
     if (replay.over.aborted) return replay.interruption.hold(call);
+    const entry = SubmitEntry.open(replay, call, options);
+    const key = entry?.key ?? childKey;
+    if (key !== childKey) given.childKey = this.#claim(key, handlerName);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
-    const place = () => request(replay, () => this.#place(key, submission));
+    const place = () => request(replay, () => this.#place(key, submission, entry));
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || replay.gate?.isOpen !== false
         ? place()
-        : admitSubmit(replay, call).then((isAdmitted) => (isAdmitted ? place() : undefined));
+        : admitSubmit(replay, call, entry).then((isAdmitted) => (isAdmitted ? place() : undefined));
     return outcomes
-      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch })
+      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry })
       .then((placement) => new DurableChild(this.#parent, key, placement));
   }
 
-  async #place(key: string, submission: Submission): Promise<Fetched<ChildPlacement>> {
+  async #place(key: string, submission: Submission, entry: SubmitEntry | undefined): Promise<Fetched<ChildPlacement>> {
     const { replay, submitter } = this.#parent;
+    if (entry !== undefined) await entry.mark();
     const name = `${RESERVED_PREFIX}join ${key}`;
     let value = replay.entries.find(name)?.value as ChildPlacement | undefined;
     if (value !== undefined) return { value };
@@ -187,10 +191,9 @@ export class DurableChildren {
 
   /** A child that an earlier pass has submitted ignores the arguments of a replay, such as a delay that is negative by now. */
   async #findSubmitted(key: string, error: unknown): Promise<ChildPlacement> {
-    const { replay, submitter, taskId: parent, run } = this.#parent;
+    const { submitter } = this.#parent;
     if (!(error instanceof ReeveError && error.code === 'invalid_task')) throw error;
-    const rewoundRun = replay.entries.find(REWIND_ENTRY) && (await submitter.call({ do: 'find_rewound_run', key }));
-    const taskId = childId({ taskId: parent, redriven: (rewoundRun as number | undefined) ?? run }, { key });
+    const taskId = await findChildId(this.#parent, key);
     await submitter.call({ do: 'describe', taskId }).catch(() => Promise.reject(error));
     return { taskId, how: 'found', mayBeDue: this.#redoneSteps.hasAny };
   }
@@ -211,7 +214,7 @@ export class DurableChildren {
       );
     }
     this.#keys.add(key);
-    this.#parent.replay.onCall?.(`child ${key}`);
+    this.#parent.replay.onCall?.(toChildLabel(key));
     return key;
   }
 }
@@ -344,12 +347,13 @@ function readStatuses(
 
 /**
  * Resolves to false if a cancellation comes first. A submit that was the only open call has left no record, except for a gap in
- * the numbers of the outcomes.
+ * the numbers of the outcomes. One with an entry would have completed that.
  */
-async function admitSubmit(replay: Replay, call: Call): Promise<boolean> {
+async function admitSubmit(replay: Replay, call: Call, entry: SubmitEntry | undefined): Promise<boolean> {
   const { order, gate } = replay;
   await order.until(() => order.isCaughtUp);
-  if (gate === undefined || (replay.openCalls <= 1 && order.isNextFree && gate.hasDiverged !== true)) return true;
+  const mayBeReplayed = entry?.isStored !== true && replay.openCalls <= 1 && order.isNextFree;
+  if (gate === undefined || (mayBeReplayed && gate.hasDiverged !== true)) return true;
   await gate.enter(call);
   return gate.isOpen;
 }

@@ -77,7 +77,7 @@ interface Thrown {
 
 /** Implements `context.step()`. */
 export class DurableSteps {
-  /** The requests of the steps with an `undo` that the handler has reached, by name. */
+  /** The requests of the steps and children with an `undo` that the handler has reached, by the name of their entry. */
   readonly #undoable = new Map<string, StepOptions>();
   readonly #replay: Replay;
   readonly #options: DurableStepsOptions;
@@ -93,7 +93,7 @@ export class DurableSteps {
     checkName(name, "step('charge', () => charge(order))");
     replay.claim(name);
     const first = this.#open(call, request);
-    if (typeof request.options?.undo === 'function') this.#undoable.set(name, request.options);
+    if (typeof request.options?.undo === 'function') this.addUndo(name, request.options);
     const mayBeQueued = !call.isCancellable && first.state === 'pending' && request.options?.cancellable !== false;
     if (mayBeQueued && replay.history.continuesBatch(request.past)) return replay.interruption.hold(call);
     const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
@@ -113,6 +113,10 @@ export class DurableSteps {
     replay.repeatedCleanUps?.onStepOutcome(entry);
     if (entry.state === 'succeeded') return entry.value;
     throw toStepFailedError(entry);
+  }
+
+  addUndo(name: string, options: StepOptions): void {
+    this.#undoable.set(name, options);
   }
 
   hasUndo(name: string): boolean {

@@ -8,6 +8,9 @@ import type { LogEntries } from './order-log.ts';
 /** The entries are `failed`, so that a manual retry deletes them. */
 export const SUMMARY_LOG: LogEntries = { prefix: `${ORDER_PREFIX}of summaries `, state: 'failed', writeMax: 200 };
 
+/** Summaries do not count towards the size of a journal. Beyond this many, a replay reads the child's current status. */
+export const SUMMARIES_MAX = 50_000;
+
 /** With this, an entry of the log stays below the size limit. */
 const CODE_LENGTH_MAX = 48;
 

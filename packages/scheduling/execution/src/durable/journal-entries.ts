@@ -8,6 +8,7 @@ import {
   isStepEntry,
   JOURNAL_ENTRIES_MAX,
   REPLAY_BYTES_MAX,
+  toChildEntryName,
 } from '@reeve/tasks/journal';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import type { Journal } from './journal.ts';
@@ -49,6 +50,10 @@ export class JournalEntries {
 
   find(name: string): JournalEntry | undefined {
     return this.#entries.get(name);
+  }
+
+  isUndoableChild(childKey: string): boolean {
+    return this.#entries.get(toChildEntryName(childKey))?.undoable === true;
   }
 
   /** Returns the entry with this name, or reserves room for it. @throws MisuseError */

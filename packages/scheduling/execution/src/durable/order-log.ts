@@ -30,6 +30,7 @@ export class OutcomeLog<Value> {
   readonly #log: LogEntries;
   readonly #loaded = new Map<string, Value>();
   #index = 0;
+  #added = 0;
   #current: Values<Value> = {};
   /** The additions that the next write will record. */
   #batch: { readonly additions: Addition<Value>[]; readonly written: Promise<void> } | undefined;
@@ -53,6 +54,11 @@ export class OutcomeLog<Value> {
     return this.#loaded.values();
   }
 
+  /** The number of recorded outcomes. */
+  get size(): number {
+    return this.#loaded.size + this.#added;
+  }
+
   find(key: string): Value | undefined {
     return this.#loaded.size === 0 ? undefined : this.#loaded.get(toHash(key));
   }
@@ -64,6 +70,7 @@ export class OutcomeLog<Value> {
       this.#lastWrite = this.#lastWrite.then(() => this.#write(additions));
       this.#batch = { additions, written: this.#lastWrite };
     }
+    this.#added += 1;
     this.#batch.additions.push([toHash(key), value]);
     return this.#batch.written;
   }

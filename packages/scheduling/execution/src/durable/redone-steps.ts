@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
 import { type ChildPlacement, quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import { describeStep } from '@reeve/tasks/journal';
 import { findFanOutKind } from '@reeve/tasks/workflow-handler';
 import type { ChildSubmitter } from '../handler/child-submitter.ts';
 import { misuse } from './misuse-error.ts';
@@ -42,7 +43,7 @@ export class RedoneSteps {
     if (step === undefined || isRetried) return;
     throw misuse(
       'step_changed',
-      `The child ${quoteValue(key)} was submitted with another payload before the step ${quoteValue(step.name)} was undone and ran again. Retry the task with --fresh.`,
+      `The child ${quoteValue(key)} was submitted with another payload before the ${describeStep(step.name)} was undone and ran again. Retry the task with --fresh.`,
     );
   }
 

@@ -41,6 +41,8 @@ export class RepeatedCleanUps {
   readonly #named: ReadonlySet<number>;
   /** The children that this run has submitted or found as its clean-up. */
   readonly #children = new Set<TaskId>();
+  /** The children with an `undo`, whose success leaves nothing for a clean-up to reverse. */
+  readonly #undoable = new Set<TaskId>();
   /** The highest number of an outcome at the time when the handler last received a result of an earlier run. */
   #lastOld: number;
   /** Whether a child has succeeded in this run. */
@@ -68,13 +70,15 @@ export class RepeatedCleanUps {
   }
 
   /**
-   * Whether work other than a clean-up has had, or may have had, an effect after the outcome with this number. A step with an
-   * `undo` does not count: a retry that only reserves a seat again must not refund the kept charge a second time.
+   * Whether work other than a clean-up has had, or may have had, an effect after the outcome with this number. A step or child
+   * with an `undo` does not count: a retry that only reserves a seat again must not refund the kept charge a second time.
    */
   #hasEffectSince(since: number, call: PastCall): boolean {
     const { history, entries, isCleaningUp } = this.#pass;
     const { children, submits = 0 } = this.#earlier;
-    const submitted = history.children.filter((key) => !children.some((child) => child.key === key)).length;
+    const submitted = history.children.filter(
+      (key) => !children.some((child) => child.key === key) && !entries.isUndoableChild(key),
+    ).length;
     // A cancellation may have interrupted a child that this run has retried.
     if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
     const hasEffect = (entry: JournalEntry) => {
@@ -109,6 +113,7 @@ export class RepeatedCleanUps {
     const repeats = isReacting && first !== undefined && this.#pass.history.findPlace(call) === 'clean-up';
     const child = await send(repeats ? { ...options, childKey: await this.#chooseKey(call, first) } : options);
     if (repeats) this.#children.add(child.taskId);
+    if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);
     // A replayed submit may get a new number too.
     if (!isReacting) this.#onOldResult();
     return child;
@@ -148,7 +153,8 @@ export class RepeatedCleanUps {
   ): void {
     if (taskIds.length > 0 && taskIds.every((taskId) => this.#children.has(taskId))) return;
     if (finishedAt < this.#earlier.endedAt) this.#onOldResult();
-    else this.#hasChildSucceeded ||= taskIds.length > 1 || !hasFailed;
+    else if (taskIds.some((taskId) => !this.#undoable.has(taskId)))
+      this.#hasChildSucceeded ||= taskIds.length > 1 || !hasFailed;
   }
 
   #onOldResult(): void {

@@ -57,7 +57,9 @@ export function findStepRoles(
   const thrown = end.kind === 'threw' ? end : undefined;
   const roles = history.findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome });
   const later = willUndo ? history.listChildrenAfter(listUndoable(replay)) : [];
-  const laterChildren = later.filter((key) => !roles.cleanUpChildren.includes(key)).slice(0, KEPT_MAX);
+  const laterChildren = later
+    .filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
+    .slice(0, KEPT_MAX);
   const interrupted = interruptedAt !== undefined && { suspected: [], doubtful: [], ownError: undefined };
   return { ...roles, ...interrupted, laterChildren };
 }
@@ -108,7 +110,8 @@ export async function recordRunEnd(
     ...lists,
     settledChildren,
     reached: allReached,
-    submits: history.children.length - roles.cleanUpChildren.length,
+    submits: history.children.filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
+      .length,
     ...(roles.ownError && { thrownAt: roles.ownError.thrownAt }),
     ...(guardedChild && { guardedChild }),
     ...(laterChildren.length > 0 && { laterChildren }),

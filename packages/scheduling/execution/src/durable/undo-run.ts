@@ -10,6 +10,7 @@ import {
   isInherited,
   isLastUndoAttempt,
   listStepsToUndo,
+  parseChildEntryName,
   parseUndoName,
   toUndoName,
 } from '@reeve/tasks/journal';
@@ -21,11 +22,13 @@ import type { DurableSteps } from './durable-steps.ts';
 import type { Journal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import type { Replay, ReplayEnd, ReplayOptions } from './replay.ts';
+import { awaitChildToUndo, type ParentPass } from './undoable-child.ts';
 
 /** A pass that has not begun. */
 export interface OpenedPass {
   readonly replay: Replay;
   readonly steps: DurableSteps;
+  readonly parent: ParentPass;
   run(handler: () => unknown): Promise<ReplayEnd>;
 }
 
@@ -70,13 +73,17 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     ),
     undoesFor: first.replay,
   });
+  const undoing = second.replay;
+  const undoOne = async (entry: JournalEntry) => {
+    const childKey = parseChildEntryName(entry.name);
+    const done = childKey === undefined ? entry : await awaitChildToUndo(first.parent, { entry, childKey, undoing });
+    if (done === undefined) return;
+    const undo = first.steps.findUndo(entry.name);
+    if (undo !== undefined) await second.steps.undo(done, undo);
+    else if (bypassed.has(entry)) await undoing.suspender.work(() => recordBypassed(undoing, entry));
+  };
   const end = await second.run(async () => {
-    for (const entry of due) {
-      const undo = first.steps.findUndo(entry.name);
-      if (undo !== undefined)
-        await second.replay.expose(second.replay.track('work', () => second.steps.undo(entry, undo)));
-      else if (bypassed.has(entry)) await second.replay.suspender.work(() => recordBypassed(second.replay, entry));
-    }
+    for (const entry of due) await undoing.expose(undoing.track('work', () => undoOne(entry)));
   });
   return end.kind === 'returned' && missing !== -1 ? { kind: 'failed', error: toUnreachedError(replayed) } : end;
 }
@@ -87,7 +94,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
  */
 function findBypassed(replay: Replay, targets: readonly JournalEntry[]): ReadonlySet<JournalEntry> {
   const unreached = replay.entries.all.filter(
-    ({ name }) => !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
+    ({ name }) =>
+      (!name.startsWith(RESERVED_PREFIX) || parseChildEntryName(name) !== undefined) && !replay.hasClaimed(name),
   );
   const isOfThisRun = (entry: JournalEntry) => isHandlerStep(entry) && !isInherited(entry, replay.earlierRuns);
   return new Set(unreached.some(isOfThisRun) ? [] : targets.filter(({ name }) => !replay.hasClaimed(name)));

@@ -65,7 +65,12 @@ export class ChildSubmitter implements ChildCalls {
     handler: SubmittedHandler,
     payload?: unknown,
     options: ChildOptions = {},
-  ): Promise<TaskHandle<never>> => new ChildTask(await this.place({ handler, payload, options }), this);
+  ): Promise<TaskHandle<never>> => {
+    // The copy of the options through JSON would drop the function.
+    if ((options as { readonly undo?: unknown }).undo !== undefined)
+      throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
+    return new ChildTask(await this.place({ handler, payload, options }), this);
+  };
 
   /** @throws ReeveError `invalid_task`, synchronously or as a rejection */
   place({ handler, payload = null, options, attached }: Submission): Promise<ChildPlacement> {

@@ -3,7 +3,7 @@ import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
-import { findFinalFailure, listStepsToUndo, toChildLabel } from '@reeve/tasks/journal';
+import { findFinalFailure, listStepsToUndo, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
 import { decideWait } from '@reeve/tasks/waits';
 import type { HandlerMessage, RunMessage } from '../attempt/messages.ts';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
@@ -156,7 +156,7 @@ export class DryRun {
     if (!isFirst) return;
     // The code that is running has left these outcomes out as well.
     const skipped = new Set<number | undefined>(listSkipped(pass.entries));
-    const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => name));
+    const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
     this.#recorded = this.#recorded.filter(
       ({ id, order }) => !skipped.has(order) && (!this.#isUndoing || toUndo.has(id)),
     );

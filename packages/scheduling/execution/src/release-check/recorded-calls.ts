@@ -1,5 +1,5 @@
 import type { JournalEntry, TaskId } from '@reeve/tasks';
-import { toChildLabel } from '@reeve/tasks/journal';
+import { parseChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
 
 /** `result` is the wait for a child. */
@@ -39,6 +39,16 @@ function toRecordedCall(call: StoredCall): RecordedCall | undefined {
     return { kind: 'child', id: toChildLabel(call.childKey), name: call.childKey, isExpected: !call.isInherited };
   const { kind, name, state, order, closed, undoable } = call.entry;
   const isClosed = closed === true && state === 'pending';
+  const key = parseChildEntryName(name);
+  if (key !== undefined)
+    return {
+      kind: 'child',
+      id: toChildLabel(key),
+      name: key,
+      order,
+      isExpected: !call.isInherited,
+      isUndoable: undoable,
+    };
   if (name.startsWith(RESERVED_PREFIX)) return undefined;
   // A worker also closes the waits that earlier code has stopped reaching.
   return { kind, id: name, name, order, isExpected: !call.isInherited && !isClosed, isUndoable: undoable };

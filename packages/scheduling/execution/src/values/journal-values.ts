@@ -8,13 +8,15 @@ import {
   JOURNAL_ENTRY_BYTES_MAX,
   PAYLOAD_ENTRY,
 } from '@reeve/tasks/journal';
+import { SUMMARY_LOG } from '../durable/failure-summaries.ts';
 
 const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
 const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
-/** Failed tries have limits of their own, so that they never take the room of a result. */
+/** Failed tries and the summaries of failed children have limits of their own, so that they never take the room of a result. */
 function measureEntry(entry: JournalEntry): number {
+  if (entry.name.startsWith(SUMMARY_LOG.prefix)) return 0;
   return measureJson(entry.failedTries === undefined ? entry : { ...entry, failedTries: undefined });
 }
 /** A task whose journal is full still has this much room to clean up and to undo its steps. */

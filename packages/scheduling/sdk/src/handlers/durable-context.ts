@@ -69,11 +69,19 @@ export interface WaitForSignal {
 }
 
 /** Options for submitting a child task from a durable handler. */
-export interface DurableChildOptions extends ChildOptions {
+export interface DurableChildOptions<Result = unknown> extends ChildOptions {
   /** Identifies the child on every replay. Unique within the parent, such as `` `resize-${index}` ``. */
   readonly childKey: string;
   /** Lets the child keep running when its parent is cancelled. Default: false. */
   readonly detach?: boolean | undefined;
+  /**
+   * Reverses the child's effect if it has succeeded, and the parent fails for good or is cancelled. The parent waits for an
+   * unfinished child first. A manual retry then submits a new child. Not with `id`, `unique`, `debounce`, `shards` or `eachHost`.
+   *
+   * @example
+   * const hotel = await submit(bookHotel, trip, { childKey: 'hotel', undo: (booking) => cancelHotel(booking.id) });
+   */
+  readonly undo?: ((result: Result, step: StepContext) => unknown) | undefined;
 }
 
 /** Submits a child task of a durable handler, by handler reference or name. */
@@ -91,7 +99,7 @@ export interface SubmitDurableChild {
   <Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
-    options: DurableChildOptions,
+    options: DurableChildOptions<NoInfer<Result>>,
   ): Promise<TaskHandle<Result>>;
   (handler: string, payload: unknown, options: DurableChildOptions): Promise<TaskHandle>;
 }

@@ -6,6 +6,7 @@ import {
   isStepEntry,
   parseUndoName,
   RUN_END_ENTRY,
+  toChildLabel,
   toStepLabel,
 } from './entry-names.ts';
 
@@ -32,14 +33,14 @@ export interface RunEnd extends CleanUpSteps {
   readonly doubtful: readonly number[];
   /** Identifies the code that has created that error. */
   readonly thrownAt?: string;
-  /** The number of children that the handler has submitted outside its clean-up. */
+  /** The number of children without an `undo` that the handler has submitted outside its clean-up. */
   readonly submits?: number;
   /** The steps that the next attempt has to reach before it does anything new. */
   readonly guarded: readonly number[];
   readonly guardedChild?: GuardedChild;
   /** The keys of the children that a `catch` or `finally` block has submitted. */
   readonly cleanUpChildren: readonly string[];
-  /** The keys of the first other children that were submitted after a step with an `undo`. */
+  /** The keys of the first other children without an `undo` that were submitted after a step or child with one. */
   readonly laterChildren?: readonly string[];
 }
 
@@ -48,7 +49,7 @@ export interface KeptOutcome {
   readonly kind: 'step' | 'child' | 'signal';
   /** The name of the step or wait, the key of the child, or the name of a signal that no wait has received. */
   readonly name: string;
-  /** The undone step. */
+  /** The undone step, or `child KEY`. */
   readonly after: string;
 }
 
@@ -152,11 +153,6 @@ export function findCleanUpEntries(
 export function findCleanUpSteps(entries: readonly JournalEntry[]): readonly string[] {
   const steps = findCleanUpEntries(entries, guessCleanUp(entries)).map(({ name }) => toStepLabel(name));
   return [...steps, ...(findRunEnd(entries)?.cleanUpChildren ?? []).map(toChildLabel)];
-}
-
-/** How a child appears among the names of steps. */
-export function toChildLabel(key: string): string {
-  return `child ${key}`;
 }
 
 /** Whether the entry is a step that is not an undo. Undos are numbered apart from the handler's own outcomes. */

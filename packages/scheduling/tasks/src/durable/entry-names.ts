@@ -22,6 +22,7 @@ export const EARLIER_RUNS_ENTRY = `${ORDER_PREFIX}of earlier runs`;
 export const UNDOING_ENTRY = `${ORDER_PREFIX}of the undo`;
 
 const UNDO_PREFIX = 'reeve:undo ';
+const CHILD_PREFIX = 'reeve:child ';
 
 /** Whether an entry stands for a step or a wait, and so counts towards `JOURNAL_ENTRIES_MAX`. */
 export function isStepEntry({ name }: { readonly name: string }): boolean {
@@ -43,8 +44,25 @@ export function parseUndoName(name: string): string | undefined {
   return name.startsWith(UNDO_PREFIX) ? name.slice(UNDO_PREFIX.length) : undefined;
 }
 
+/** The name of the entry that stands for a child with an `undo`. */
+export function toChildEntryName(childKey: string): string {
+  return CHILD_PREFIX + childKey;
+}
+
+/** Returns the key of the child that the entry with this name stands for, if any. */
+export function parseChildEntryName(name: string): string | undefined {
+  return name.startsWith(CHILD_PREFIX) ? name.slice(CHILD_PREFIX.length) : undefined;
+}
+
+/** How a child appears among the names of steps. */
+export function toChildLabel(key: string): string {
+  return `child ${key}`;
+}
+
 /** The name of an entry in tables and messages. */
 export function toStepLabel(name: string): string {
   const undone = parseUndoName(name);
-  return undone === undefined ? name : `undo ${undone}`;
+  if (undone !== undefined) return `undo ${toStepLabel(undone)}`;
+  const childKey = parseChildEntryName(name);
+  return childKey === undefined ? name : toChildLabel(childKey);
 }

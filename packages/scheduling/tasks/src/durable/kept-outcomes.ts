@@ -1,6 +1,7 @@
 /** Names the successes that a manual retry keeps although they ended after an undone step, and so may rest on its old result. */
 import type { JournalEntry, TaskId } from '../records/task.ts';
 import { findEarlierRuns, findRunEnd, isHandlerStep, type KeptOutcome, listCleanUp } from './clean-up.ts';
+import { toChildEntryName, toStepLabel } from './entry-names.ts';
 import { listUndoneSteps } from './undo.ts';
 
 export const KEPT_MAX = 100;
@@ -18,10 +19,11 @@ export function findFirstUndone(entries: readonly JournalEntry[]): JournalEntry 
 export function listKeptOutcomes(entries: readonly JournalEntry[]): readonly KeptOutcome[] {
   const undone = listUndoneSteps(entries);
   const stands = (step: string) =>
-    !undone.has(step) && entries.some(({ name, state }) => name === step && state === 'succeeded');
+    entries.some(({ name, state }) => toStepLabel(name) === step && state === 'succeeded' && !undone.has(name));
   // An outcome keeps its number in a retry, and so precedes a step that is undone for the second time.
   const inherited = (findEarlierRuns(entries)?.kept ?? []).filter(
-    ({ kind, name, after }) => !stands(after) && (kind !== 'step' || stands(name)),
+    ({ kind, name, after }) =>
+      !stands(after) && (kind === 'child' ? !undone.has(toChildEntryName(name)) : kind !== 'step' || stands(name)),
   );
   const all = [...inherited, ...listLaterOutcomes(entries, undone)];
   return limitKept([...new Map(all.map((outcome) => [`${outcome.kind} ${outcome.name}`, outcome])).values()]);
@@ -30,7 +32,7 @@ export function listKeptOutcomes(entries: readonly JournalEntry[]): readonly Kep
 function listLaterOutcomes(entries: readonly JournalEntry[], undone: ReadonlySet<string>): readonly KeptOutcome[] {
   const first = findFirstUndone(entries);
   if (first === undefined) return [];
-  const { name: after, order: since = 0 } = first;
+  const [after, since] = [toStepLabel(first.name), first.order ?? 0];
   const { cleanUp, suspected } = listCleanUp(entries);
   const named = new Set([...cleanUp, ...suspected]);
   const own = entries.flatMap((entry): KeptOutcome[] => {

@@ -1,8 +1,8 @@
 import type { JournalEntry } from '../records/task.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
-import { EARLIER_RUNS_ENTRY, isOrderLog, parseUndoName } from './entry-names.ts';
+import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
-import { findFinalFailure, listUndoneSteps } from './undo.ts';
+import { type ChildRecord, findFinalFailure, listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
 const DISCARDED_MAX = 10_000;
@@ -28,7 +28,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const end = findRunEnd(entries);
   const undone = listUndoneSteps(entries);
   const caught = new Set<number | undefined>(end?.caught);
-  const undoneSteps = entries.filter(({ name }) => undone.has(name));
+  const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
   const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));
   const mayHaveLostToFailure = (wait: JournalEntry) =>
@@ -47,6 +47,12 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     return generation === undefined ? [] : [toReopened(entry, generation)];
   });
   return [...resumed, ...describeEarlierRuns(entries, resumed)];
+}
+
+/** The entry of a child ends with its submit, but a timer races with the child itself. */
+function withEndOfChild(entry: JournalEntry): JournalEntry {
+  const child = parseChildEntryName(entry.name) === undefined ? undefined : (entry.value as ChildRecord | undefined);
+  return child === undefined ? entry : { ...entry, finishedAt: child.finishedAt };
 }
 
 /** Whether the step ended while the timer ran. If that was a race, the step's next run would lose it to the expired timer. */

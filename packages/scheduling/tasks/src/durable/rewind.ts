@@ -5,8 +5,10 @@ import {
   EARLIER_RUNS_ENTRY,
   ORDER_PREFIX,
   PAYLOAD_ENTRY,
+  parseChildEntryName,
   parseUndoName,
   RUN_END_ENTRY,
+  toStepLabel,
   UNDOING_ENTRY,
 } from './entry-names.ts';
 
@@ -37,15 +39,15 @@ const UNPLACED: ReadonlySet<string> = new Set([
   REWIND_ENTRY,
 ]);
 
-/** The steps and waits from which a retry can begin. */
+/** The steps, waits and children with an `undo` from which a retry can begin. */
 export function listRetrySteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
-  return entries.filter(({ name }) => !name.startsWith('reeve:'));
+  return entries.filter(({ name }) => !name.startsWith('reeve:') || parseChildEntryName(name) !== undefined);
 }
 
 /** A wait runs no code of its release, and starting it over would discard its signal. */
 export function findRetryStep(entries: readonly JournalEntry[], start: RetryStart): JournalEntry | undefined {
   return listRetrySteps(entries).find(({ name, kind, release }) =>
-    'step' in start ? name === start.step : kind === 'step' && release === start.release,
+    'step' in start ? [name, toStepLabel(name)].includes(start.step) : kind === 'step' && release === start.release,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Decides when a durable task undoes its steps, and when it is done with that. */
-import type { JournalEntry, TaskError } from '../records/task.ts';
-import { parseUndoName, toUndoName, UNDOING_ENTRY } from './entry-names.ts';
+import type { JournalEntry, TaskError, TaskId } from '../records/task.ts';
+import { parseChildEntryName, parseUndoName, toUndoName, UNDOING_ENTRY } from './entry-names.ts';
 
 /** An attempt to undo that ends early, for example by a crash, is repeated this many times. */
 const UNDO_RETRIES = 3;
@@ -16,6 +16,23 @@ export interface FinalFailure {
   readonly isCancelled: boolean;
   /** The first step of its hand-written clean-up that had not succeeded. */
   readonly incompleteStep?: Pick<JournalEntry, 'name' | 'error'> | undefined;
+}
+
+/** The value of the entry of a child, from when its undo begins. */
+export interface ChildRecord {
+  readonly taskId: TaskId;
+  readonly finishedAt: number;
+}
+
+/** The key under which a child with this entry is submitted. Each manual retry after its undo gets a new child. */
+export function toRunKey(childKey: string, { generation = 0 }: JournalEntry): string {
+  return generation === 0 ? childKey : `${childKey} (run ${generation + 1})`;
+}
+
+/** Names a step, or the child that an entry stands for, in a message. */
+export function describeStep(name: string): string {
+  const childKey = parseChildEntryName(name);
+  return childKey === undefined ? `step ${JSON.stringify(name)}` : `child ${JSON.stringify(childKey)}`;
 }
 
 /** `resume`: record `entry`, and run the task again at `until`. */
@@ -88,6 +105,6 @@ export function continueUndo(
   if (first === undefined) return { kind: 'finish', failure };
   const more = others.length === 0 ? '' : ` (and of ${others.length} more)`;
   const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
-  const message = `${failure.error.message}; the undo of step ${JSON.stringify(first.step)}${more} did not complete${reason}`;
+  const message = `${failure.error.message}; the undo of ${describeStep(first.step)}${more} did not complete${reason}`;
   return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message, undoFailed: true } } };
 }

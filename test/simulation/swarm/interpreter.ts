@@ -2,7 +2,7 @@ import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type AttemptContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
-import { toUndoName } from '@reeve/tasks/journal';
+import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { type Run, readJob } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
@@ -33,6 +33,8 @@ interface Place {
   readonly isFallback?: boolean | undefined;
   readonly races?: ContextCall['races'];
 }
+
+type Undo = (value: unknown, step: StepContext) => unknown;
 
 const THINK_MS = 5;
 
@@ -144,18 +146,13 @@ export class Interpreter {
     const { code, context, pass } = this.#options;
     const { name, instruction } = place;
     const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded, undo } = instruction.args;
-    const runUndo = (value: unknown, step: StepContext) =>
-      code.execute({
-        ...{ pass, context, step, signal: step.signal, name: toUndoName(name), undoes: { step: name, value } },
-        instruction: { ...instruction, args: UNDOS[undo ?? 0] ?? {} },
-      });
     const options = {
       ...(attempts && { retries: attempts - 1 }),
       ...(stepBackoffMs && { backoff: stepBackoffMs }),
       ...(stepBackoffMaxMs && { backoffMax: stepBackoffMaxMs }),
       ...(stepTimeoutMs && { timeout: stepTimeoutMs }),
       ...(shielded && { cancellable: false }),
-      ...(undo && { undo: runUndo }),
+      ...(undo && { undo: this.#toUndo(name, instruction) }),
     };
     const run = (step: StepContext) => code.execute({ pass, context, name, instruction, signal: step.signal, step });
     return this.#call({ kind: 'step', ...place }, () => {
@@ -163,6 +160,15 @@ export class Interpreter {
       // The promise's own `then` would tell the worker that the handler has observed it.
       return place.isForked ? Promise.prototype.then.call(promise) : promise;
     });
+  }
+
+  #toUndo(name: string, instruction: Instruction): Undo {
+    const { code, context, pass } = this.#options;
+    return (value, step) =>
+      code.execute({
+        ...{ pass, context, step, signal: step.signal, name: toUndoName(name), undoes: { step: name, value } },
+        instruction: { ...instruction, args: UNDOS[instruction.args.undo ?? 0] ?? {} },
+      });
   }
 
   #sleep(place: Place): Promise<unknown> {
@@ -216,11 +222,16 @@ export class Interpreter {
 
   #submitChild({ name, instruction }: Place): Promise<TaskHandle | undefined> {
     const { job } = this.#options;
-    const { detach, leaves: _leaves, cancels: _cancels, ...given } = instruction.args;
+    const { detach, undo, leaves: _leaves, cancels: _cancels, ...given } = instruction.args;
     const lineage = job.lineage + (job.args.durable ? 'd' : 'p');
     const isAttached = Boolean(job.args.durable) && !detach && !this.#isCleaningUp;
-    const child = { name, args: dropConflicts(given, lineage), program: instruction.body, lineage, isAttached };
-    return this.#submit(child, { detach: Boolean(detach) });
+    const args = dropConflicts(given, lineage);
+    const child = { name, args, program: instruction.body, lineage, isAttached };
+    const refusesUndo =
+      !job.args.durable || args.ownId || args.unique || args.debounceMs || args.shards || args.eachHost;
+    if (!undo || refusesUndo) return this.#submit(child, { detach: Boolean(detach) });
+    const options = { detach: Boolean(detach), undo: this.#toUndo(toChildEntryName(name), instruction) };
+    return this.#submit({ ...child, hasUndo: true }, options);
   }
 
   #submitSuccessor({ name }: Place): Promise<unknown> {
@@ -230,7 +241,7 @@ export class Interpreter {
     return this.#submit(successor, { detach: true });
   }
 
-  #submit(given: Job, { detach }: { readonly detach: boolean }): Promise<TaskHandle | undefined> {
+  #submit(given: Job, durable: { readonly detach: boolean; readonly undo?: Undo }): Promise<TaskHandle | undefined> {
     const { context, job, pass, recorder } = this.#options;
     const id = given.args.ownId ? this.#findOwnId(given) : undefined;
     // An id requires the same payload each time, but `isAttached` differs between a clean-up and the normal path.
@@ -240,7 +251,7 @@ export class Interpreter {
       ...buildOptions(child.args, child.lineage),
       childKey: child.name,
       ...(id && { id }),
-      ...(job.args.durable && { detach }),
+      ...(job.args.durable && durable),
     };
     return recordSubmission(recorder, { job: child, pass }, () =>
       context.submit(toHandlerName(child.args), child, options),

@@ -13,6 +13,8 @@ export interface Job {
   readonly lineage: Lineage;
   /** Whether it must be cancelled with its parent. */
   readonly isAttached?: boolean;
+  /** Whether its parent has submitted it with an `undo`. */
+  readonly hasUndo?: boolean;
   /** A default that the schema of a durable handler generates. */
   readonly stamp?: number;
 }

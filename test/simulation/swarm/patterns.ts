@@ -185,7 +185,19 @@ const CANCELLATIONS: readonly Pattern[] = [
 
 const UNDOABLE = '(step undo={1|1|2|3|4|5} {|attempts=2 stepBackoffMs={10|5000}})';
 
+const UNDOABLE_CHILD =
+  '(child undo={1|1|2|3|4|5} {|retries=1} {(work ms={20|900})|durable=1 (step undo=1) (sleep ms={20|2600})})';
+
 const COMPENSATIONS: readonly Pattern[] = [
+  {
+    plan: `0 submit durable=1 {|(step undo=1)} ${UNDOABLE_CHILD} {|(step)|(child)} {(step failures={1|2})|(child undo=1 (work failures={1|2}))}
+      50 retry-task fresh={0|0|0|1} cancelMs={0|0|1|200}
+      60 retry-task
+      0 submit durable=1 (child undo=1 leaves=1 {|detach=1} (work ms={900|3000} {|deaf=1})) (gather ${UNDOABLE_CHILD} (child undo=1 (work failures={0|1}))) (step failures=1)
+      {|10 cancel-task|400 cancel-task}
+      450 retry-task
+      {||{30|400|1200} ${WORKER_EXIT}}`,
+  },
   {
     plan: `0 submit durable=1 {|retries=1} ({try|finally} (all (seq (step {|undo=1} ms=20) (sleep tooLong=1)) {(step ms=900 undo=1)|(step ms=400 shielded=1)|(sleep ms=4000)}) {(step ms=900)|(step failures=1 attempts=2 stepBackoffMs=5000)})
       {|{30|400} ${WORKER_EXIT}}`,

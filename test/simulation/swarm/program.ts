@@ -28,7 +28,7 @@ const BEHAVIOUR = {
   chunks: [1, 5, 9],
 } as const;
 
-/** What the undo of a step does, by the value of its argument `undo`. */
+/** What the undo of a step or child does, by the value of its argument `undo`. */
 export const UNDOS: Readonly<Record<number, Args<keyof typeof BEHAVIOUR>>> = {
   1: { ms: 20 },
   2: { ms: 900 },
@@ -59,7 +59,7 @@ export const INSTRUCTIONS = {
    */
   signal: { sendMs: WAIT_MS, early: [1], unsent: [1], waitMs: WAIT_MS, answers: [1, 2, 3] },
   /** Submits its body as a child, and waits for it, unless it `leaves` it. It may cancel it first. */
-  child: { ...OPTION_CHOICES, durable: [1], detach: [1], leaves: [1], cancels: [1] },
+  child: { ...OPTION_CHOICES, durable: [1], detach: [1], leaves: [1], cancels: [1], undo: [1, 1, 1, 2, 3, 4, 5] },
   /** Submits the children of its body, and waits for them with `context.all`. */
   gather: {},
   /** Submits a detached child with the task's own deduplication key. */

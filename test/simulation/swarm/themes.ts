@@ -34,6 +34,18 @@ export const THEMES = {
   ],
   sagas: ['saga', 'durable', 'cancel-task', 'retry-task', 'sleep', 'stream', 'pair', 'unique', 'pause-tasks'],
   undo: ['durable', 'undo', 'all', 'try', 'failures', 'attempts', 'sleep', 'hangs', 'cancel-task', 'retry-task'],
+  'child-undo': [
+    'durable',
+    'undo',
+    'child',
+    'gather',
+    'leaves',
+    'race',
+    'try',
+    'failures',
+    'cancel-task',
+    'retry-task',
+  ],
   families: [
     'durable',
     'child',

@@ -27,11 +27,17 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
     passes.some(({ executions }) =>
       executions.some((one) => one.abort && overlap({ from: one.abort.atMs, to: findEndMs(one) }, window)),
     );
+  const awaitsChildToUndo = (window: Period) =>
+    window.from < forcedMs &&
+    subject.undoFrom <= window.to &&
+    evidence.subjects.some(
+      (child) => child.job.hasUndo && child.parent?.identity === subject.identity && overlap(child, window),
+    );
   const isBetweenCalls = (window: Period) => listGaps(subject, evidence).some((gap) => overlap(gap, window));
   const stuck = evidence.calm.findWindow(
     { from: cancelledMs, to: subject.to },
     SLACK_MS + findReplayPauseMs(subject, evidence),
-    (window) => isInGrace(window) || isCleaningUp(window) || isBetweenCalls(window),
+    (window) => isInGrace(window) || isCleaningUp(window) || awaitsChildToUndo(window) || isBetweenCalls(window),
   );
   if (stuck !== undefined)
     yield [

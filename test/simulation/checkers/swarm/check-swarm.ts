@@ -2,6 +2,7 @@ import type { Violation } from '../../history.ts';
 import { checkAnswers } from './answers.ts';
 import { checkContextCalls } from './calls.ts';
 import { checkCancellation } from './cancellation.ts';
+import { checkChildUndos } from './child-undos.ts';
 import { checkCompensation } from './compensation.ts';
 import { checkDeduplication, checkSubmission } from './deduplication.ts';
 import { checkFamily } from './families.ts';
@@ -22,6 +23,7 @@ const CHECKS = [
   checkAnswers,
   checkCancellation,
   checkCompensation,
+  checkChildUndos,
   checkOutcome,
   checkStarts,
   checkDeduplication,

@@ -1,6 +1,6 @@
 /* Declared undos, hand-written clean-ups, and what a retry makes of both. */
 import { isDeepStrictEqual } from 'node:util';
-import { toUndoName } from '@reeve/tasks/journal';
+import { parseChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
 import { type Evidence, type Finding, findForcedMs, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
 import { NEVER, positionOf, timeOf } from './timing.ts';
@@ -39,7 +39,15 @@ function findLastWrite({ journal, to }: Subject, name: string): Subject['journal
 
 function isUndoneIn(run: Subject, name: string): boolean {
   const write = findLastWrite(run, toUndoName(name));
-  return write?.entry.state === 'succeeded' && write.commit.atMs >= run.from;
+  return write?.entry.state === 'succeeded' && write.entry.undoes !== undefined && write.commit.atMs >= run.from;
+}
+
+/** Whether the run has undone a child that the call with this name waits for. */
+function hasUndoneChild(run: Subject, name: string): boolean {
+  return run.journal.some(({ entry }) => {
+    const key = parseChildEntryName(entry.name);
+    return key !== undefined && `${key}.`.startsWith(`${name}.`) && isUndoneIn(run, entry.name);
+  });
 }
 
 /** The handler called the step because of an error, in a run that did not succeed. A fallback is no clean-up. */
@@ -90,7 +98,9 @@ export function hasUndoneStep(run: Subject): boolean {
 
 /** When the last run ended after which the step may run again with a new idempotency key. */
 export function findRenewedMs(name: string, subject: Subject, evidence: Evidence): number {
-  const renewing = listEarlierRuns(subject, evidence).filter((run) => isUndoneIn(run, name) || isCleanUpIn(run, name));
+  const renewing = listEarlierRuns(subject, evidence).filter(
+    (run) => isUndoneIn(run, name) || hasUndoneChild(run, name) || isCleanUpIn(run, name),
+  );
   return Math.max(Number.NEGATIVE_INFINITY, ...renewing.map(({ to }) => to));
 }
 
@@ -112,7 +122,7 @@ function* checkUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
     );
   };
   for (const { undoes } of undos) {
-    if (undoes === undefined) continue;
+    if (undoes === undefined || parseChildEntryName(undoes.step) !== undefined) continue;
     const { state, value } = findLastWrite(subject, undoes.step)?.entry ?? {};
     if (undoes.value !== (state === 'succeeded' ? value : undefined))
       yield ['undo-value', `the undo of ${undoes.step} got ${undoes.value}, and the step is ${state} with ${value}`];
@@ -140,7 +150,10 @@ function* checkUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
 function* checkUndoOrder(subject: Subject): Generator<Finding> {
   const toPlace = ({ undoes }: Execution) => {
     const write = findLastWrite(subject, undoes?.step ?? '');
-    return write?.entry.state === 'succeeded' ? write.commit.position : undefined;
+    if (write?.entry.state !== 'succeeded') return undefined;
+    // The entry of a child is written again when its undo begins.
+    const { name, finishedAt } = write.entry;
+    return subject.journal.find(({ entry }) => entry.name === name && entry.finishedAt === finishedAt)?.commit.position;
   };
   for (const pass of subject.undoPasses) {
     const recorded = subject.journal.filter(

@@ -1,4 +1,5 @@
 /* The reference model of time: when a call of a handler can settle, and when a waiting task is due. */
+import { toChildEntryName } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS } from '@reeve/tasks/task';
 import { GRACE_MS } from '../../settings.ts';
 import { toSignalNames, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
@@ -175,13 +176,21 @@ function explainWait(
   return { cause: 'backoff', due: toDue(failedMs + backoff.from, backoff.to) };
 }
 
-/** The undo begins at once. After that, the task waits only for the backoff or the deferral of an undo. */
-function findUndoDueMs({ subject, atMs }: Ended): number {
+/** The undo begins at once. After that, the task waits only for a child with an undo, or for the backoff or deferral of an undo. */
+function findUndoDueMs({ subject, evidence, atMs }: Ended): number {
   const last = subject.undoPasses.flatMap(({ executions }) => executions).findLast(({ start }) => start.atMs <= atMs);
   const step = subject.undoPasses.flatMap(({ calls }) => calls).find(({ name }) => name === last?.undoes?.step);
   if (last?.outcome === 'deferred') return atMs + (last.instruction.args.deferMs ?? 1);
-  if (last === undefined || !hasFailed(last)) return atMs;
-  return Math.max(atMs, findEndMs(last) + toBackoff(toPolicy(subject, step?.instruction), last.step?.attempt ?? 1).to);
+  const children = evidence.subjects.filter(
+    ({ job, parent, from }) => job.hasUndo && parent?.identity === subject.identity && from <= atMs,
+  );
+  const hasBegun = subject.undoPasses.some(({ start }) => start.atMs <= atMs);
+  const idleMs = Math.max(atMs, ...(hasBegun ? children : []).map(({ to }) => to));
+  if (last === undefined || !hasFailed(last)) return idleMs;
+  const child = children.find(({ job }) => toChildEntryName(job.name) === last.undoes?.step)?.job.args;
+  const args = { stepBackoffMs: child?.backoffMs, stepBackoffMaxMs: child?.backoffMaxMs } as Instruction['args'];
+  const policy = toPolicy(subject, child === undefined ? step?.instruction : { op: 'step', args, body: [] });
+  return Math.max(idleMs, findEndMs(last) + toBackoff(policy, last.step?.attempt ?? 1).to);
 }
 
 function findWakeMs({ subject, evidence, pass, atMs }: Ended): number {

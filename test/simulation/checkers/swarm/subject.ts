@@ -132,7 +132,11 @@ function identify({ task, run, job, kind, parent, part, calls }: Draft, earlier:
     ? isFresh || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded') || (kind === 'plain' && !parent)
     : parent === undefined || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded');
   const isNextCleanUp = !run.isRetry && parent !== previous?.parent && isInCleanUpBlock(job.name, parent?.job.program);
-  return previous === undefined || startsAgain || isNextCleanUp ? `${place}#${run.start.zxid}` : previous.identity;
+  // `checkChildUndos` decides whether the earlier child was undone.
+  const followsUndo = job.hasUndo && !run.isRetry && parent !== previous?.parent;
+  return previous === undefined || startsAgain || isNextCleanUp || followsUndo
+    ? `${place}#${run.start.zxid}`
+    : previous.identity;
 }
 
 /** Whether the instruction with this name, such as `0.2`, is part of a `finally` block, or of a `catch` block that throws. */

@@ -385,7 +385,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'retry-overtakes-force': {
     bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
-    patches: [{ find: '(family?.children.length || found) ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
+    patches: [{ find: 'hasChildren ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },
@@ -421,6 +421,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [{ find: 'sinceRun: Math.min(undoneIn + 1,', replace: 'sinceRun: Math.min(Number.NEGATIVE_INFINITY,' }],
     profile: 'graphs',
     rules: ['workflow'],
+  },
+  'approval-kept-after-undo': {
+    bug: 'the retry of a workflow keeps the signal that approved the result of an undone step',
+    patches: [{ find: '? this.#readRedone(name) : ANY_RUN', replace: '? ANY_RUN : ANY_RUN' }],
+    plan: 'approval-after-undo.plan',
+    rules: ['workflow'],
+  },
+  'stop-lost-with-expired-retry': {
+    bug: 'after a retry has expired while a cancelled child was stopping, the next one neither awaits nor retries that child',
+    patches: [{ find: "status?.attempts !== 0 || status.outcome === 'lost'", replace: 'true' }],
+    plan: 'retry-expires-while-child-stops.plan',
+    rules: ['call-late', 'child-not-retried'],
   },
   'skip-not-passed': {
     bug: 'in version 3, the steps after a skipped step still run',

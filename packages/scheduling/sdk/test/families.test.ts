@@ -338,6 +338,37 @@ describe('the retry of a durable task', () => {
     expect((await reeve.task(child).describe()).cancel).toBe(fresh ? 'requested' : undefined);
   });
 
+  test.each([
+    ['cancelled', false, 'expired'],
+    ['failed', true, 'expired'],
+    ['failed', true, 'cancelled'],
+  ] as const)('of a %s run, with fresh: %s, passes its wait on if it is %s before it starts', async (outcome, fresh, end) => {
+    const parent = await addDurable();
+    const child = await addJournal(await addChild(parent));
+    const grandchild = await addChild(child);
+    await stage.finish([child, parent], { outcome });
+    await retry(parent, { fresh });
+    for (let run = 0; run < 2; run += 1) {
+      await stage.finish([parent], { outcome: end, attempts: 0 });
+      expect(await prepare(parent)).toEqual({ kind: 'done' });
+      expect(await retry(parent)).toEqual({ kind: 'waiting', taskIds: [grandchild] });
+    }
+    expect((await reeve.task(parent).describe()).retried).not.toHaveProperty('stop');
+    await stage.finish([grandchild], { outcome: 'cancelled' });
+    expect([await prepare(parent), await stateOf(child)]).toEqual([{ kind: 'done' }, fresh ? outcome : 'waiting']);
+  });
+
+  test('takes over the children that an expired retry has resumed', async () => {
+    const parent = await addDurable();
+    const child = await addChild(parent, { outcome: 'cancelled' });
+    await stage.finish([parent], { outcome: 'cancelled' });
+    await retry(parent);
+    await stage.finish([parent], { outcome: 'expired', attempts: 0 });
+    expect(await retry(parent)).toEqual({ kind: 'done' });
+    const { state, cancel } = await reeve.task(child).describe();
+    expect([state, cancel]).toEqual(['waiting', undefined]);
+  });
+
   test('reruns children that share a key one after the other, each once', async () => {
     const [parent, unique] = [await addDurable(), newKey()];
     const children = [];

@@ -18,6 +18,7 @@ import {
   type RecordPage,
   type Retried,
   type SpecChange,
+  type Stop,
   type TaskId,
   toPagePart,
   withoutPin,
@@ -222,7 +223,8 @@ export class TaskChangesStore {
     };
     const kept = fresh === true ? withoutPin(data) : data;
     const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
-    const [write, ...others] = (await this.#planRedrive({ ...run, znode }, record, options)).parts;
+    const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
+    const [write, ...others] = parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
     return [
       write as TransactionPart,
@@ -257,7 +259,7 @@ export class TaskChangesStore {
   async checkRedrive(taskId: TaskId, { retried, ...options }: RedriveOptions): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) throw new TaskStoreError({ code: 'task_unknown', taskId });
-      await this.#planRedrive(run, retried, options);
+      await this.#planRedrive(run, { retried }, options);
       return [];
     };
     await this.#change([taskId], { plan, isDone: isRunOver }, options);
@@ -269,7 +271,7 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RedriveOptions): Promise<RunWrite> {
+  async #planRedrive(run: TaskRun, { retried, stop }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined }, options: RedriveOptions): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;
     const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);
@@ -282,7 +284,7 @@ export class TaskChangesStore {
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
-    const data = withRetried(znode.data, retried, options.guard?.callId);
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

@@ -225,7 +225,7 @@ export class ChildTasks {
     return this.#connection.run(async (client, request) => {
       const task = await readFamilyTask(toTarget(client), taskId, request);
       if (task?.finishedZxid === undefined || task.kind === 'plain') return [];
-      const stop = { finishedZxid: task.finishedZxid, cancellation: {} };
+      const stop = { run: task.run, finishedZxid: task.finishedZxid, cancellation: {} };
       return (await new FamilyStore(toTarget(client)).planStop(task, stop, request)).unfinished;
     }, {});
   }

@@ -72,7 +72,8 @@ export class TaskRetrier {
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const prepare = root && (family?.children.length || found) ? toPrepareRequest(root, { fresh, found }) : undefined;
+    const hasChildren = family?.children.length || found || root?.pendingStop;
+    const prepare = root && hasChildren ? toPrepareRequest(root, { fresh, found }) : undefined;
     if (prepare !== undefined || resumed.length > 0) {
       await this.#requirePrimary(taskId, options);
       await this.#admitMasters(taskId, resumed, options);

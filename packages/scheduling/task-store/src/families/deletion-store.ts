@@ -52,8 +52,7 @@ export class DeletionStore {
    * it has reached all children.
    */
   async #completeCascade(parent: FamilyTask, options?: RequestOptions): Promise<boolean> {
-    const { status, finishedZxid = 0 } = parent;
-    const stop = status && decideStop(status, { finishedZxid });
+    const stop = decideStop(parent);
     for (let round = 0; stop !== undefined && round < CASCADE_ROUNDS_MAX; round += 1) {
       const { writes } = await new FamilyStore(this.#options).planStop(parent, stop, options);
       const refusals = await this.#options.write({ items: writes, toParts: (parts) => parts }, options);
@@ -68,7 +67,8 @@ export function hasRelatives(task: FamilyTask): boolean {
   return task.spec.parent !== undefined || task.kind !== 'plain' || cancelsChildren(task);
 }
 
-function cancelsChildren({ kind, status }: FamilyTask): boolean {
+function cancelsChildren({ kind, status, pendingStop }: FamilyTask): boolean {
+  if (pendingStop !== undefined) return true;
   return status?.outcome === 'cancelled' && (kind !== 'plain' || status.cancellation?.cascade === true);
 }
 

@@ -17,7 +17,7 @@ import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
 import { type AdoptionTarget, findOwnIdChildren, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
-import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
+import { type FamilyTask, mayBeParent, readFamilyOutlines } from './family-task.ts';
 import { completeRecord, createRecord, findRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
 
 /** The record of a parent. */
@@ -115,12 +115,13 @@ export class FamilyStore {
     const { taskId } = parent;
     const entries = (await this.#readJournal(taskId, options)).map(({ entry }) => entry);
     const settled = new Set(findRunEnd(entries)?.settledChildren);
+    const isStopping = decideStop(parent)?.cancellation !== undefined;
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
     ];
     const children = (await readFamilyOutlines(this.#target, linked, options))
       .filter(({ spec }) => spec.parent === taskId && spec.attached === true)
-      .filter(({ status }) => (status ? !isSettledChild(status) : parent.status?.outcome === 'cancelled'))
+      .filter(({ status }) => (status ? !isSettledChild(status) : isStopping))
       .filter((child) => !settled.has(child.taskId) && !isResumedFor(child, { taskId, redriven: run }))
       .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0));
     return { children, entries };
@@ -136,9 +137,8 @@ export class FamilyStore {
     for (const { task, stop: own } of runs.values()) {
       const children = await this.#listStopped(task, own, options);
       for (const child of children) {
-        const { status, finishedZxid = 0 } = child;
-        if (status === undefined || status.outcome === 'succeeded' || child.kind === 'plain') continue;
-        const next = decideStop(status, { finishedZxid, fresh: own.fresh });
+        if (child.status?.outcome === 'succeeded' || !mayBeParent(child)) continue;
+        const next = decideStop(child, own);
         if (next !== undefined && !runs.has(child.taskId)) runs.set(child.taskId, { task: child, stop: next });
       }
       const running = children.filter((child) => child.finishedZxid === undefined && !isSpared(child, task, own));
@@ -195,8 +195,7 @@ function findFreshRun({ retried, spec: { restarted } }: FamilyTask): number | un
 }
 
 /** Whether the child was retried after its parent's run had finished. The retry that this run had asked for may land that late. */
-function isSpared(child: FamilyTask, parent: FamilyTask, { finishedZxid }: Stop): boolean {
-  const redriven = parent.finishedZxid === finishedZxid ? parent.run : parent.run - 1;
+function isSpared(child: FamilyTask, parent: FamilyTask, { run: redriven, finishedZxid }: Stop): boolean {
   return (
     child.run > 0 && child.znode.stat.mzxid > finishedZxid && !isResumedFor(child, { taskId: parent.taskId, redriven })
   );

@@ -1,5 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
 import {
+  decodePendingStop,
   decodeRetried,
   decodeSpec,
   decodeStatus,
@@ -7,6 +8,7 @@ import {
   isWorkflow,
   type Layout,
   type Retried,
+  type Stop,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -34,6 +36,8 @@ export interface FamilyTask {
   readonly status: TaskStatus | undefined;
   /** The czxid of its status. */
   readonly finishedZxid: number | undefined;
+  /** The stop of an earlier run, if the retry that was to wait for it has ended before it started. */
+  readonly pendingStop: Stop | undefined;
 }
 
 /** Reads a task with its payload and result. Returns undefined if it is missing or unreadable. */
@@ -56,6 +60,11 @@ export async function readFamilyOutlines(
   return taskIds.flatMap((taskId, at) => toFamilyTask(taskId, results.slice(3 * at, 3 * at + 3)) ?? []);
 }
 
+/** Whether a task may have recorded children. A fresh retry deletes the journal, but leaves the children to stop. */
+export function mayBeParent({ kind, pendingStop }: FamilyTask): boolean {
+  return kind !== 'plain' || pendingStop !== undefined;
+}
+
 /** The spec comes first, so that a retry between the reads cannot give the new run the status of the old one. */
 function toPaths(layout: Layout, taskId: TaskId): readonly string[] {
   return [layout.task(taskId), layout.status(taskId), layout.stepsOf(taskId)];
@@ -65,6 +74,7 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
   const spec = findValue(toRecordResult('spec', znode, decodeSpec));
   if (spec === undefined || znode === undefined || !('data' in znode)) return undefined;
   const journalZxid = findCzxid(journal);
+  const status = findValue(toRecordResult('status', end, decodeStatus));
   return {
     taskId,
     znode,
@@ -73,8 +83,9 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
     retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
-    status: findValue(toRecordResult('status', end, decodeStatus)),
+    status,
     finishedZxid: findCzxid(end),
+    pendingStop: znode.stat.version === 0 ? undefined : decodePendingStop(znode.data, status),
   };
 }
 

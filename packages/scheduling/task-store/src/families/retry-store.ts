@@ -18,7 +18,7 @@ import { TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { type AdoptionTarget, listPredecessors } from './adoption.ts';
 import { type Family, FamilyStore, type ResumedChildren } from './family-store.ts';
-import { type FamilyTask, readFamilyTask } from './family-task.ts';
+import { type FamilyTask, mayBeParent, readFamilyTask } from './family-task.ts';
 import { restartTask } from './restart-store.ts';
 
 const RETRIES_IN_FLIGHT = 16;
@@ -226,13 +226,13 @@ type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { re
 
 /** Returns the request that goes with the retry of a finished task, if the primary has anything to do before its next run. */
 export function toPrepareRequest(
-  { kind, run, status, finishedZxid = 0 }: FamilyTask,
+  task: FamilyTask,
   { fresh, found }: Pick<PrepareRequest, 'found'> & { readonly fresh?: boolean | undefined },
 ): PrepareRequest | undefined {
-  const stop = status && kind !== 'plain' ? decideStop(status, { finishedZxid, fresh }) : undefined;
-  return stop === undefined && kind !== 'durable'
+  const stop = mayBeParent(task) ? decideStop(task, { fresh }) : undefined;
+  return stop === undefined && task.kind !== 'durable'
     ? undefined
-    : { do: 'prepare', run: run + 1, ...(stop && { stop }), found };
+    : { do: 'prepare', run: task.run + 1, ...(stop && { stop }), found };
 }
 
 /** Children that have a serial key, or share a deduplication key, are retried one by one. */

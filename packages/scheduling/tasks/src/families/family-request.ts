@@ -6,6 +6,8 @@ import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Which unfinished descendants of a finished run have to stop before the task runs again. */
 export interface Stop {
+  /** The number of that run. */
+  readonly run: number;
   /** The czxid of the run's status. A child that an operator has retried since then keeps running. */
   readonly finishedZxid: number;
   /** Present if the run was cancelled. */
@@ -79,6 +81,8 @@ const found: z.ZodType = z
   .array(z.object({ taskId: z.string().refine(isTaskId), found: z.lazy(() => found) }))
   .optional();
 
+const stop = z.looseObject({ run: z.int(), finishedZxid: z.number() });
+
 const znodeName = z.string().regex(/^(?!\.\.?$)[^/\p{C}]+$/u);
 
 const request = z.discriminatedUnion('do', [
@@ -88,7 +92,7 @@ const request = z.discriminatedUnion('do', [
     count: z.int().min(1),
     payloadBlob: z.object({ id: z.string(), bytes: z.int(), sha256: z.string() }).optional(),
   }),
-  z.object({ do: z.literal('prepare'), run: z.int(), stop: z.object({ finishedZxid: z.number() }).optional(), found }),
+  z.object({ do: z.literal('prepare'), run: z.int(), stop: stop.optional(), found }),
   z.object({
     do: z.literal('resume'),
     run: z.int(),
@@ -133,14 +137,42 @@ export function decodeDeletionRequest(data: Uint8Array | null): DeletionRequest 
   return deletion.safeParse(tryParseJson(data)).data as DeletionRequest | undefined;
 }
 
+/** The last run of a task. */
+interface LastRun {
+  readonly run: number;
+  readonly status: TaskStatus | undefined;
+  /** The czxid of its status. */
+  readonly finishedZxid: number | undefined;
+  /** From `decodePendingStop`. */
+  readonly pendingStop: Stop | undefined;
+}
+
 /**
  * A cancelled run can finish before its children, whose clean-ups would undo the work of the next run. A fresh retry would
  * run its new children beside the old ones. Any other retry takes over the children that are still running.
  */
 export function decideStop(
-  { outcome, cancellation = {} }: TaskStatus,
-  { finishedZxid, fresh }: { readonly finishedZxid: number; readonly fresh?: boolean | undefined },
+  { run, status, finishedZxid = 0, pendingStop }: LastRun,
+  options: { readonly fresh?: boolean | undefined } = {},
 ): Stop | undefined {
-  if (outcome !== 'cancelled' && fresh !== true) return undefined;
-  return { finishedZxid, ...(outcome === 'cancelled' && { cancellation }), ...(fresh && { fresh }) };
+  if (status === undefined) return undefined;
+  const isCancelled = status.outcome === 'cancelled';
+  if (!isCancelled && options.fresh !== true) return pendingStop;
+  const { reason: _, ...cancellation } = status.cancellation ?? {};
+  const fresh = options.fresh || pendingStop?.fresh;
+  return { run, finishedZxid, ...(isCancelled && { cancellation }), ...(fresh && { fresh }) };
+}
+
+const retryWithStop = z.object({ retried: z.object({ stop }) });
+
+/**
+ * Returns the stop of a retry whose run has ended before it started, for example because it expired while the children of
+ * the run before it were stopping. The next retry has to wait for them instead.
+ *
+ * @param data the task's record
+ */
+export function decodePendingStop(data: Uint8Array | null, status: TaskStatus | undefined): Stop | undefined {
+  // After a restore, a lost run without attempts may have started.
+  if (status?.attempts !== 0 || status.outcome === 'lost') return undefined;
+  return retryWithStop.safeParse(tryParseJson(data)).data?.retried.stop as Stop | undefined;
 }

@@ -1,5 +1,6 @@
 import { isRecord, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
+import type { Stop } from '../families/family-request.ts';
 
 /** The time and author of a manual retry. */
 export interface Retried {
@@ -45,12 +46,18 @@ export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }
 
+/** Stored with a manual retry, but not shown to users. */
+interface RetryNotes {
+  readonly callId?: string | undefined;
+  readonly stop?: Stop | undefined;
+}
+
 /** Replaces the manual retry in an encoded task record. An unreadable record is returned unchanged. */
-export function withRetried(data: Buffer | null, retried: Retried | undefined, callId?: string): Buffer | null {
+export function withRetried(data: Buffer | null, retried: Retried | undefined, notes: RetryNotes = {}): Buffer | null {
   const raw = tryParseObject(data);
   if (raw === undefined) return data;
   const { retried: _, ...rest } = raw;
-  return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried: { ...retried, callId } }) }));
+  return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried: { ...retried, ...notes } }) }));
 }
 
 /** Removes the pin from an encoded task record, for a run that keeps nothing of the earlier ones. */

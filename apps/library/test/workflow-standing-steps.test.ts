@@ -100,11 +100,37 @@ test('a step that stands is not reported as skipped by a run that ends before it
   expect((await run.finished()).error?.steps).toMatchObject({ ship: { state: 'succeeded' } });
 });
 
+test('a retry does not warn of an undone fallback that the last run did not need', async () => {
+  const { finish, retry } = await start({ ...payment, void: { undoes: 'invoice', task: act('void') } }, 'card', 'ship');
+  await finish();
+  await retry();
+  expect(await finish()).toBe('succeeded: card ship mail');
+  expect(await retry()).toBeUndefined();
+  expect(await finish()).toBe('succeeded: ');
+});
+
 const offer = { offer: { task: act('offer') }, withdraw: { undoes: 'offer', task: act('withdraw') } };
 const awaitWait = (run: Pick<DurableTaskHandle, 'describe'>, name: string) =>
   eventually(async () => (await run.describe()).waits?.some((wait) => wait.name === name), {
     what: `the wait ${name}`,
   });
+
+const seats = { each: ['aisle', 'window'], parallel: 1, task: { handler: 'act', payload: { $from: 'item' } } };
+const inner = { aisle: { task: act('aisle') }, window: { after: 'aisle', task: act('window') } };
+
+test.each([
+  ['item', seats, 'book[0]', 0],
+  ['nested step', { task: nest(inner) }, 'aisle', 1],
+  ['item two levels down', { task: nest({ book: { task: nest({ seats }) } }) }, 'seats[0]', 2],
+])('a retry names the %s that it keeps behind an undone step', async (_, book, name, depth) => {
+  const { run, finish, read } = await start({ ...offer, book: { after: 'offer', ...book } }, 'window');
+  expect(await finish()).toBe('failed: offer aisle window withdraw');
+  let taskId: string = run.taskId;
+  for (let level = 0; level < depth; level += 1) taskId = (await read('book', taskId))?.taskId as string;
+  broken = [];
+  expect((await run.retry()).kept).toEqual([{ taskId, kind: 'step', name, after: 'offer' }]);
+  expect(await finish()).toBe('succeeded: offer window');
+});
 
 test.each(['id', 'filter'])('a retry by %s waits again for the signal behind an undone step', async (by) => {
   const { run, finish } = await start(

@@ -43,17 +43,24 @@ export interface KeptStep {
   readonly tasks: readonly ChildLink[];
 }
 
-/** @param states as the retry finds them */
-export function findKeptSteps(workflow: Workflow, states: ReadonlyMap<StepName, StepState>): readonly KeptStep[] {
+/**
+ * @param states as the retry finds them
+ * @param outer for a nested workflow that resumes: a step before it that runs again, and so precedes all its steps
+ */
+export function findKeptSteps(
+  workflow: Workflow,
+  states: ReadonlyMap<StepName, StepState>,
+  outer?: StepName,
+): readonly KeptStep[] {
   const dependencies = findDependencies(workflow);
   /** The first step before each one that runs again, or else the step itself if it does. */
   const causes = new Map<StepName, StepName>();
   const [cleanUps, kept] = [new Set<StepName>(), [] as KeptStep[]];
   for (const [name, { end, stands, tasks }] of states) {
     const step = workflow.steps[name] as AnyStep;
-    if (end !== undefined || step.undoes !== undefined) continue;
+    if ((end !== undefined && outer === undefined) || step.undoes !== undefined) continue;
     const before = dependencies.get(name) ?? [];
-    const [after] = before.flatMap((other) => causes.get(other) ?? []);
+    const [after = outer] = before.flatMap((other) => causes.get(other) ?? []);
     if (isCleanupStep(step) || before.some((other) => cleanUps.has(other))) {
       cleanUps.add(name);
       continue;

@@ -74,7 +74,9 @@ export function findStepStates(
       (LASTING_STATES.has(last.state) ||
         (last.state === 'failed' && (isReplaced || runs.findToleratingRun(name) === last.run)));
     const isSeen = (link: ChildLink) => link.run <= (last?.run ?? 0) && !isRetried(link);
-    const isKept = isLasting && isReached && last.run >= sinceRun && kept.filter(isSeen).length === latest.length;
+    // A fallback that one run has undone, and the next has not needed, stays skipped.
+    const isUndone = kept.length < latest.length && (last?.state === 'succeeded' || last?.state === 'failed');
+    const isKept = isLasting && isReached && last.run >= sinceRun && !isUndone && kept.every(isSeen);
     const end = isCurrent || isKept ? last : undefined;
     if (end === undefined) runs.begin(name);
     else runs.recall(end);

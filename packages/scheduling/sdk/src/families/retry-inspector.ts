@@ -83,6 +83,8 @@ interface Findings {
   readonly children: readonly (Pick<ResumedTask, 'by'> & {
     readonly task: FamilyTask;
     readonly isUnrecorded?: boolean;
+    /** For the task of a step: a step before it that runs again. */
+    readonly after?: string | undefined;
   })[];
   readonly cleanUps: readonly string[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
@@ -131,15 +133,16 @@ export class RetryInspector {
 
   async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
-    const kept: KeptResult[] = [];
+    // A signal that a nested workflow keeps is found from its step too.
+    const kept = new Map<string, KeptResult>();
     const tree = new FoundTree();
     const awaitedAgain: AwaitedSignal[] = [];
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
-      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by }]) => {
+      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after }]) => {
         const own = task === root ? changes : {};
-        found[at] = await this.#run((client, request) => this.#examine(client, { task, by, ...own }, request), options);
+        found[at] = await this.#run((client, request) => this.#examine(client, { task, by, after, ...own }, request), options);
       });
       const next: Findings['children'][number][] = [];
       for (const [at, { task: parent, by }] of parents.entries()) {
@@ -147,7 +150,8 @@ export class RetryInspector {
         if (by !== 'maybe') refusal ??= findings.refusal;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
-        kept.push(...(findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })));
+        for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
+          kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
         // Deleting and resubmitting ids can form a cycle.
         for (const child of findings.children.filter(
           ({ task }) => task.taskId !== root.taskId && !resumed.has(task.taskId),
@@ -157,7 +161,7 @@ export class RetryInspector {
           const keys = { keyHash: spec.unique?.hash, hasConcurrencyKeys: spec.keys !== undefined };
           resumed.set(taskId, { taskId, run, kind, ...keys, by: how });
           tree.add(taskId, { parent: parent.taskId, isUnrecorded: child.isUnrecorded === true });
-          if (kind !== 'plain') next.push({ task: child.task, by: how });
+          if (kind !== 'plain') next.push({ task: child.task, by: how, after: child.after });
         }
       }
       parents = next;
@@ -169,7 +173,7 @@ export class RetryInspector {
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
       awaitedAgain,
       kept: limitKept(
-        kept.filter((one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name)),
+        [...kept.values()].filter((one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name)),
       ),
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
@@ -177,7 +181,7 @@ export class RetryInspector {
 
   async #examine(
     client: Coordination,
-    { task, by, ...changes }: Findings['children'][number] & WorkflowChanges,
+    { task, by, after, ...changes }: Findings['children'][number] & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -191,7 +195,7 @@ export class RetryInspector {
       ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
       : stored;
     const findings = await (parent.kind === 'workflow'
-      ? this.#examineWorkflow(client, { parent, family, ...changes }, request)
+      ? this.#examineWorkflow(client, { parent, family, after, ...changes }, request)
       : this.#examineDurable(client, { parent, family, by, rewind: changes.rewind }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
@@ -249,10 +253,11 @@ export class RetryInspector {
     {
       parent,
       family,
+      after,
       resetSteps = [],
       from,
       workflow: corrected,
-    }: { readonly parent: FamilyTask; readonly family: Family } & WorkflowChanges,
+    }: { readonly parent: FamilyTask; readonly family: Family; readonly after: string | undefined } & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
     const { findKeptSteps, findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = await import(
@@ -272,11 +277,14 @@ export class RetryInspector {
           afterRetriesById.get(name)?.isReached === false &&
           state.tasks.some(({ taskId }) => hasRunOnce(tasks.get(taskId))),
       ) ?? [];
-    const children = [...states.values()].flatMap((state) => {
+    const keptSteps = findKeptSteps(corrected ?? stored, states, after);
+    const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
+    const children = [...states].flatMap(([name, state]) => {
+      const by = state.isReached ? ('workflow' as const) : ('maybe' as const);
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
         const task = tasks.get(taskId);
         const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
-        return isResumed ? [{ task, by: state.isReached ? ('workflow' as const) : ('maybe' as const) }] : [];
+        return isResumed ? [{ task, by, after: causes.get(name) }] : [];
       });
     });
     const readUndo = (taskId: TaskId) => {
@@ -291,7 +299,7 @@ export class RetryInspector {
     return {
       children,
       awaitedAgain: await signals.listAwaited(retried),
-      kept: await signals.listKept(retried, findKeptSteps(retried.workflow, states)),
+      kept: await signals.listKept(retried, keptSteps),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
       refusal:
         conflict === undefined

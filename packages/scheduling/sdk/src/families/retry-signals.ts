@@ -57,12 +57,14 @@ export class RetrySignals {
       .map(({ step, signals }) => ({ taskId: parent.taskId, step, signals }));
   }
 
-  /** Names each step that stands, and the first signal that the tasks of each kept step have received. */
+  /** Names each step that stands, the succeeded items of the others, and the first signal that the tasks of each have received. */
   async listKept(retried: RetriedWorkflow, steps: readonly KeptStep[]): Promise<readonly KeptResult[]> {
     const { parent } = retried;
     const kept: KeptResult[] = [];
     for (const { name, kind, after, stands, tasks } of steps) {
-      if (stands) kept.push({ taskId: parent.taskId, kind, name, after });
+      const succeeded = tasks.filter(({ taskId }) => retried.tasks.get(taskId)?.status?.outcome === 'succeeded');
+      for (const key of stands ? [name] : succeeded.map((link) => link.key))
+        kept.push({ taskId: parent.taskId, kind, name: key, after });
       const signal = await this.#findReceived(tasks.flatMap(({ taskId }) => retried.tasks.get(taskId) ?? []));
       if (signal !== undefined) kept.push({ ...signal, kind: 'signal', after });
     }

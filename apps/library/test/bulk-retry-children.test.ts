@@ -9,7 +9,7 @@ type Steps = WorkflowDefinition['steps'];
 const pass = { handler: 'pass' };
 const fail = { handler: 'fail' };
 const nest = (steps: Steps) => ({ handler: 'workflow:inner', payload: { workflow: { steps } } });
-const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0 };
+const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0 };
 
 const undone = {
   charge: { task: { ...pass, repeat: 'once' } },
@@ -114,6 +114,26 @@ test.each([
 ])('a bulk retry of the failed child of a durable parent with the plan %s gives %j', async (plan, counts) => {
   const preview = await run((options) => reeve.submit('saga', plan, options));
   expect(await preview({ handler: 'fail' })).toEqual({ ...NONE, tasks: 0, ...counts });
+});
+
+test.each<[string, (options: object) => Promise<TaskHandle>, object]>([
+  [
+    'a workflow',
+    (options) => {
+      const steps = { card: { task: nest({ pay: { task: fail } }) }, wallet: { fallbackFor: 'card', task: pass } };
+      return reeve.workflows.submit('order', { version: 3, steps }, undefined, options);
+    },
+    { orphaned: 2 },
+  ],
+  ['a durable parent', (options) => reeve.submit('saga', 'child', options), { orphaned: 1 }],
+  ['the parent of a detached child', (options) => reeve.submit('saga', 'detached', options), { tasks: 1 }],
+  ['a plain parent', (options) => reeve.submit('plain', null, options), { tasks: 1 }],
+])('a bulk retry after the deletion of %s', async (_, submit, counts) => {
+  const tags = { test: randomUUID() };
+  await (await submit({ tags })).finished();
+  expect(await reeve.tasks.delete({ tags, rootsOnly: true })).toMatchObject({ done: 1 });
+  const { tasks, leftOut } = await reeve.tasks.retry({ tags }, { dryRun: true });
+  expect({ tasks, ...leftOut }).toEqual({ ...NONE, tasks: 0, ...counts });
 });
 
 test('a bulk retry selects the failed child of a plain parent that succeeded', async () => {

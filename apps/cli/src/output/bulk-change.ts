@@ -28,7 +28,7 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children, rerun, cleanedUp, handled }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun, cleanedUp, handled, orphaned }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
@@ -44,6 +44,11 @@ export function countsText(
       ? []
       : [
           `Skipped ${count(handled, 'child task')} whose parent has used a fallback, continued without them or undone its work; retry the parent, or pass an id to retry one anyway`,
+        ]),
+    ...(orphaned === 0
+      ? []
+      : [
+          `Skipped ${count(orphaned, 'child task')} of a deleted workflow or durable task, which may have used a fallback or undone its work; pass an id to retry one anyway`,
         ]),
     ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
     ...(rerun === 0 ? [] : [`Skipped ${count(rerun, 'task')} replaced by a rerun; pass an id to retry one anyway`]),

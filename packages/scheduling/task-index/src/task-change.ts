@@ -32,6 +32,8 @@ export interface ChangeCounts {
     readonly cleanedUp: number;
     /** Children that their parent has replaced, or around which it has undone its work, and their descendants. */
     readonly handled: number;
+    /** The steps and attached children of a deleted parent, which may have handled their failure, and their descendants. */
+    readonly orphaned: number;
   };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
@@ -93,7 +95,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;

@@ -261,8 +261,8 @@ function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children, rerun, cleanedUp, handled } = preview.leftOut;
-  if (shown.length === 0 && (rerun + cleanedUp + handled > 0 || preview.archived !== undefined)) return null;
+  const { once, children, rerun, cleanedUp, handled, orphaned } = preview.leftOut;
+  if (shown.length === 0 && (rerun + cleanedUp + handled + orphaned > 0 || preview.archived !== undefined)) return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
     return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;
@@ -296,6 +296,12 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
         <p>
           Leaves out {countText(leftOut.handled, 'child task')} whose parent has used a fallback, continued without them
           or undone its work. Retry the parent, or open a task to retry it anyway.
+        </p>
+      )}
+      {leftOut.orphaned > 0 && (
+        <p>
+          Leaves out {countText(leftOut.orphaned, 'child task')} of a deleted workflow or durable task, which may have
+          used a fallback or undone its work. Open a task to retry it anyway.
         </p>
       )}
       {archived && (

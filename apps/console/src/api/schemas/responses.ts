@@ -616,6 +616,9 @@ export const changePreview = z
       handled: count.describe(
         'Steps and children whose parent has used a fallback, continued without them or undone its work, and their descendants.',
       ),
+      orphaned: count.describe(
+        'Steps and attached children of a deleted workflow or durable task, which may have handled their failure, and their descendants.',
+      ),
     }),
     archived: archivedCount.optional().describe('The archived matches, which a retry leaves out.'),
     by: z.array(group),

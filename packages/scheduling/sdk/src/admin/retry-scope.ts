@@ -52,7 +52,8 @@ interface Selection extends StartOptions {
  * Finds the selected tasks that a bulk retry must leave out. A retried task submits or resumes its children, so its
  * descendants must not be retried as well, and it would start their at-most-once work again. A task that has been
  * rerun as a new task must not run again with its old payload, and one whose clean-up has run must not resume unasked.
- * A child must not run on its own once an ancestor has replaced it, or has undone the work around it.
+ * A child must not run on its own once an ancestor has replaced it, or has undone the work around it. After the deletion
+ * of a workflow or durable task, that can no longer be told.
  */
 export class RetryScope {
   readonly #session: ReeveSession;
@@ -145,7 +146,7 @@ export class RetryScope {
     return leftOut;
   }
 
-  /** Of the tasks that are still to be retried, returns those that an ancestor covers or has reacted to. */
+  /** Of the tasks that are still to be retried, returns those that an ancestor covers or has reacted to, or may have. */
   async #findLeftOutChildren(
     retried: ReadonlySet<TaskId>,
     signal: AbortSignal,
@@ -154,9 +155,11 @@ export class RetryScope {
     for (const [taskId, finishedAt] of this.#children)
       if (retried.has(taskId)) (this.#isCovered(taskId, { finishedAt, retried }) ? covered : alone).push(taskId);
     const reactions = await this.#readReactions(alone, signal);
-    const findReaction = (taskId: TaskId): ParentReaction | undefined => {
-      const found = this.#listLine(taskId).map((one) => reactions.get(one));
+    const findReaction = (taskId: TaskId): ParentReaction | 'orphaned' | undefined => {
+      const line = this.#listLine(taskId);
+      const found = line.map((one) => reactions.get(one));
       if (found.includes('handled')) return 'handled';
+      if (line.some((one) => this.#isOrphaned(one))) return 'orphaned';
       return found.includes('cleanedUp') && !this.#selection.includeCleanedUp ? 'cleanedUp' : undefined;
     };
     const reasons = new Map<TaskId, LeftOutTask['reason']>();
@@ -191,6 +194,12 @@ export class RetryScope {
       for (const [taskId, reaction] of found) if (reaction !== undefined) reactions.set(taskId, reaction);
     });
     return reactions;
+  }
+
+  /** Whether the task is a step or an attached child, and its parent is deleted. */
+  #isOrphaned(taskId: TaskId): boolean {
+    const { parent, attached } = this.#members.get(taskId)?.spec ?? {};
+    return attached === true && parent !== undefined && this.#members.get(parent) === undefined;
   }
 
   /** Returns the task and its ancestors. */

@@ -82,13 +82,14 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
-  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, tasks whose own or whose parent's clean-up has run, and children whose failure their parent has handled. */
+  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, tasks whose own or whose parent's clean-up has run, children whose failure their parent has handled, and the steps and children of a deleted workflow or durable task. */
   readonly leftOut: {
     readonly once: number;
     readonly children: number;
     readonly rerun: number;
     readonly cleanedUp: number;
     readonly handled: number;
+    readonly orphaned: number;
   };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };

@@ -1,17 +1,17 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
 import { runWorker } from '@reeve/library';
-import type { Reeve } from '@reeve/sdk';
+import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession, withSender } from '@reeve/sdk/following';
 import { SignalAuditStore } from '@reeve/task-store';
-import { eventually, startProcess } from '@reeve/testkit';
+import { atTestEnd, eventually, startProcess } from '@reeve/testkit';
 import { buildProgram } from '../../../apps/cli/src/build-program.ts';
 import { reeve } from '../fleet.ts';
 import { CALLS } from './calls.ts';
 import { CommandRunners } from './command-runners.ts';
 import type { CommandEnd } from './command-server.ts';
 import { COMMANDS, type CommandRow, WITHOUT_ROLES } from './commands.ts';
-import { authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts';
+import { authInfo, authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts';
 
 const TEST_MS = 120_000;
 const ALL_COMMANDS_MS = 300_000;
@@ -68,6 +68,35 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       });
       await task.sendSignal('approve', 'ada');
       expect(await task.result()).toBe('ada');
+    },
+    TEST_MS,
+  );
+
+  // After the undo, the master adds the child to its parent's record, and the worker asks for its retry.
+  test(
+    'the retry of a family needs the operator role only of its caller',
+    async () => {
+      const ran: string[] = [];
+      const book = durableHandler({
+        async run(_, { step, submit }) {
+          await step('reserve', () => ran.push('reserve'), { undo: () => ran.push('release') });
+          await (await submit('print', null, { childKey: 'ticket', queue: 'trips' })).result();
+        },
+      });
+      const print = () => {
+        ran.push('print');
+        if (!ran.includes('release')) throw new Error('out of paper');
+      };
+      const auth = ['worker', 'submitter'].flatMap(authInfo);
+      const options = { connect: stage.address, auth, queues: ['trips'], signals: [], onError: () => {} };
+      const worker = await runWorker({ ...options, handlers: { book, print } });
+      atTestEnd(() => worker.drain());
+      const { taskId } = await submitter().submit('book', null, { queue: 'trips' });
+      const task = (stage.sessions.get('operator') as Reeve).task(taskId);
+      await task.finished();
+      await task.retry();
+      await task.result();
+      expect(ran).toEqual(['reserve', 'print', 'release', 'reserve', 'print']);
     },
     TEST_MS,
   );

@@ -35,7 +35,7 @@ function identityOf(role: string): string {
   return `digest:${role}:${createHash('sha1').update(`${role}:${role}-secret`).digest('base64')}`;
 }
 
-function authInfo(role: string) {
+export function authInfo(role: string) {
   return [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}-secret`) }];
 }
 

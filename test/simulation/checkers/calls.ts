@@ -11,7 +11,7 @@ const isDuring = (call: Call, moment: Moment) =>
 const overlaps = (call: Call, from: Moment | undefined, until: Moment | undefined) =>
   position(from) < position(call.end) && call.start.position < position(until);
 
-/** Checks what the SDK told a client about one task against the commit log. Only retries of a task may overlap. */
+/** Checks what the SDK told a client about one task against the commit log. */
 export function* checkCalls(taskId: string, task: Task | undefined, calls: readonly Call[]): Generator<Violation> {
   const runs = task?.runs ?? [];
   const findings = [

@@ -95,6 +95,20 @@ export const OPERATOR_ACTIONS = {
         ),
   ),
 
+  /**
+   * Retries (0) or deletes (1) the task `waitMs` after its run has finished, whatever other actions are doing with it. The
+   * actions above wait for each other, so that each concerns its own run.
+   */
+  'race-task': action(
+    { task: TASK, deletes: FLAG, fresh: FLAG, waitMs: [0] },
+    ({ client, operator }, { task, deletes, fresh, waitMs }) =>
+      operator.withTask(client, task, async (handle) => {
+        await client.finished(handle);
+        await sleep(waitMs);
+        await (deletes === 1 ? client.change('delete', handle) : client.call('retry', handle, { fresh: fresh === 1 }));
+      }),
+  ),
+
   /** Deletes the task and its descendants by their tag, from a client that is killed after the `writes`th write. */
   'delete-and-crash': action({ task: TASK, writes: [1, 2, 3, 5] }, ({ client, operator }, { task, writes }) =>
     operator.afterFinish(client, task, () => operator.deleteAndCrash(task, writes)),

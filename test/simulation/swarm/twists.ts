@@ -1,7 +1,7 @@
 /* Changes that apply to any plan: things happen again, beside unrelated ones, one generation down, or without a primary. */
 import { SeededRandom } from '@reeve/simulator';
 import { FAULTS } from '../faults.ts';
-import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step } from '../plan.ts';
+import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } from '../plan.ts';
 import { SimulationError } from '../simulation-error.ts';
 import { choose } from './draw-patterns.ts';
 import { dropConflicts } from './options.ts';
@@ -23,6 +23,7 @@ const TWISTS: readonly (readonly [Twist, number])[] = [
   [addParent, 0.1],
 ];
 const TWISTED_SHARE = 0.4;
+const RACED_SHARE = 0.35;
 const FAILOVER_SHARE = 0.12;
 
 /** Timeliness is not checked just after a failover, so the long waits around one are extended to outlast that time. */
@@ -40,7 +41,8 @@ export function twistPlan({ setup, steps }: Plan): Plan {
     steps: random.happens(TWISTED_SHARE) ? twistTasks(steps, random) : steps,
   };
   const plan = isCalm && random.happens(FAILOVER_SHARE) ? addFailovers(twisted, random) : twisted;
-  return { ...plan, steps: plan.steps.toSorted((a, b) => a.atMs - b.atMs) };
+  const raced = random.happens(RACED_SHARE) ? addRivals(plan, random) : plan.steps;
+  return { ...plan, steps: raced.toSorted((a, b) => a.atMs - b.atMs) };
 }
 
 function twistTasks(steps: readonly Step[], random: SeededRandom): readonly Step[] {
@@ -128,6 +130,26 @@ function addParent(steps: TaskSteps): TaskSteps {
   if (count !== 1 || !actions.some(({ action }) => action === 'cancel-task' || action === 'retry-task')) return steps;
   const child: Instruction = { op: 'child', args: dropConflicts(args, 'd'), body: submit.program ?? [] };
   return [withProgram(follow(submit, 'submit', { afterMs: 0, durable: 1 }), [child]), ...actions];
+}
+
+/** Retries and deletions from any client arrive while each retry or deletion is checked, written, or carried out by the primary. */
+function addRivals({ setup, steps }: Plan, random: SeededRandom): readonly Step[] {
+  return steps.flatMap((step) => {
+    if (!['retry-task', 'delete-task', 'delete-and-crash'].includes(step.action)) return [step];
+    // The checkers cannot tell which of two calls at once has begun a run, so those must agree on `fresh`.
+    const retries = steps.filter(({ action, params }) => action === 'retry-task' && params.task === step.params.task);
+    const [fresh = 0, other] = new Set(retries.map(({ params }) => params.fresh));
+    const rivals = Array.from({ length: random.pick([1, 1, 2]) }, () => ({
+      ...follow(step, 'race-task', {
+        deletes: other === undefined ? random.pick([0, 0, 1]) : 1,
+        fresh,
+        waitMs: Math.max(0, (step.params.waitMs ?? 0) + random.integer(-20, 60)),
+      }),
+      target: random.pick(targetsFor(setup, 'race-task')),
+    }));
+    // A filter that finds the root retried or deleted would select its detached children on their own.
+    return [step.params.byFilter ? { ...step, params: { ...step.params, byFilter: 0 } } : step, ...rivals];
+  });
 }
 
 /** The primary stops just before an action, or at some moment of a task. Without a standby, there is none for a while. */

@@ -342,21 +342,24 @@ describe('the retry of a durable task', () => {
     ['cancelled', false, 'expired'],
     ['failed', true, 'expired'],
     ['failed', true, 'cancelled'],
-  ] as const)('of a %s run, with fresh: %s, passes its wait on if it is %s before it starts', async (outcome, fresh, end) => {
-    const parent = await addDurable();
-    const child = await addJournal(await addChild(parent));
-    const grandchild = await addChild(child);
-    await stage.finish([child, parent], { outcome });
-    await retry(parent, { fresh });
-    for (let run = 0; run < 2; run += 1) {
-      await stage.finish([parent], { outcome: end, attempts: 0 });
-      expect(await prepare(parent)).toEqual({ kind: 'done' });
-      expect(await retry(parent)).toEqual({ kind: 'waiting', taskIds: [grandchild] });
-    }
-    expect((await reeve.task(parent).describe()).retried).not.toHaveProperty('stop');
-    await stage.finish([grandchild], { outcome: 'cancelled' });
-    expect([await prepare(parent), await stateOf(child)]).toEqual([{ kind: 'done' }, fresh ? outcome : 'waiting']);
-  });
+  ] as const)(
+    'of a %s run, with fresh: %s, passes its wait on if it is %s before it starts',
+    async (outcome, fresh, end) => {
+      const parent = await addDurable();
+      const child = await addJournal(await addChild(parent));
+      const grandchild = await addChild(child);
+      await stage.finish([child, parent], { outcome });
+      await retry(parent, { fresh });
+      for (let run = 0; run < 2; run += 1) {
+        await stage.finish([parent], { outcome: end, attempts: 0 });
+        expect(await prepare(parent)).toEqual({ kind: 'done' });
+        expect(await retry(parent)).toEqual({ kind: 'waiting', taskIds: [grandchild] });
+      }
+      expect((await reeve.task(parent).describe()).retried).not.toHaveProperty('stop');
+      await stage.finish([grandchild], { outcome: 'cancelled' });
+      expect([await prepare(parent), await stateOf(child)]).toEqual([{ kind: 'done' }, fresh ? outcome : 'waiting']);
+    },
+  );
 
   test('takes over the children that an expired retry has resumed', async () => {
     const parent = await addDurable();

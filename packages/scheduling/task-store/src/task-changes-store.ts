@@ -271,7 +271,11 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  async #planRedrive(run: TaskRun, { retried, stop }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined }, options: RedriveOptions): Promise<RunWrite> {
+  async #planRedrive(
+    run: TaskRun,
+    { retried, stop }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined },
+    options: RedriveOptions,
+  ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;
     const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);

@@ -142,7 +142,10 @@ export class RetryInspector {
       const found: Findings[] = [];
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after }]) => {
         const own = task === root ? changes : {};
-        found[at] = await this.#run((client, request) => this.#examine(client, { task, by, after, ...own }, request), options);
+        found[at] = await this.#run(
+          (client, request) => this.#examine(client, { task, by, after, ...own }, request),
+          options,
+        );
       });
       const next: Findings['children'][number][] = [];
       for (const [at, { task: parent, by }] of parents.entries()) {
@@ -173,7 +176,9 @@ export class RetryInspector {
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
       awaitedAgain,
       kept: limitKept(
-        [...kept.values()].filter((one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name)),
+        [...kept.values()].filter(
+          (one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name),
+        ),
       ),
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };

@@ -42,7 +42,8 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
  */
 function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
-  const previous = earlier.findLast(({ task }) => task === subject.task);
+  // A retry that expired or was cancelled before it got a worker has left the children to the next.
+  const previous = earlier.findLast(({ task, assignments }) => task === subject.task && assignments.length > 0);
   const [assignment] = subject.assignments;
   if (previous?.identity !== subject.identity || assignment === undefined) return;
   for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {

@@ -142,6 +142,7 @@ describe('in a cluster', () => {
       reeve.submit(inbox, null, { unique: { key: 'a', forMs: 1_000 }, signal }),
       reeve.submit(inbox, null, { debounce: { key: 'a', wait: 10 }, signal }),
       reeve.submit(inbox, null, { unique: 'a', shards: 2, signal }),
+      reeve.submitAll([{ handler: 'inbox', unique: 'a', signal } as never]),
       reeve.submit(inbox, null, { unique: 'a', signal: { ...signal, payload: 'x'.repeat(70_000) } }),
     ];
     const codes = await Promise.all(calls.map((call) => call.catch((error) => error.code)));

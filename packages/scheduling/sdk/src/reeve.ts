@@ -32,11 +32,11 @@ import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
 import type { RetryOptions, RetryPromise, StreamingTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
-import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
+import { isSubmitSignal, requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
 import { checkedName } from './submit/handler-name.ts';
 import { invalid } from './submit/invalid-task.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
-import { isSubmitSignal, type SubmitSignal } from './submit/signal-submitter.ts';
+import type { SubmitSignal } from './submit/signal-submitter.ts';
 import { checkTasks, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
 import {
   type SubmitCommandOptions,

@@ -1,5 +1,5 @@
 import { DURATION_MS_MAX, isNegativeDuration, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
-import { quoteValue } from '../submit/argument-checks.ts';
+import { isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
 import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES, TASK_OPTIONS } from './task-options.ts';
@@ -28,7 +28,7 @@ const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
  * Replaces aliases with the canonical options. An unknown option causes a warning, not an error, because released
  * applications may pass one.
  *
- * @throws ReeveError `invalid_task` for an alias with an invalid value
+ * @throws ReeveError `invalid_task` for an alias with an invalid value, and for a signal to send
  */
 export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, keyof TaskOptionAliases> {
   let resolved: Record<string, unknown> | undefined;
@@ -39,6 +39,11 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
       resolved[name] = value;
     }
     if (CANONICAL.has(name) || value === undefined) continue;
+    if (name === 'signal' && isSubmitSignal(value))
+      throw invalid(
+        'Only reeve.submit() sends a signal with a task.',
+        'Submit each task that has a `signal` by itself.',
+      );
     if (!isAlias(name)) {
       warnOnce(`Unknown task option ${quoteValue(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
       continue;

@@ -8,10 +8,15 @@ export function requireMilliseconds(value: unknown, name: string): void {
   throw invalidArgument(`\`${name}\` must be a number of milliseconds; got ${quoteValue(value)}.`);
 }
 
+/** Whether a `signal` option is a signal to send, and not an `AbortSignal`. */
+export function isSubmitSignal(value: unknown): value is { readonly name: string } {
+  return isObject(value, 'name') && !isObject(value, 'addEventListener');
+}
+
 /** @throws ReeveError `invalid_argument` unless the value is an `AbortSignal` or undefined */
 export function requireSignal(value: unknown): void {
   if (value === undefined || isObject(value, 'addEventListener')) return;
-  if (typeof (value as { name?: unknown } | null)?.name === 'string')
+  if (isSubmitSignal(value))
     throw invalidArgument('`signal` must be an AbortSignal here.', {
       advice: 'Only reeve.submit() sends a signal with a task. In a durable handler, call it inside a step.',
     });

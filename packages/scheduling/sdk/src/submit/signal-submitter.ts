@@ -41,11 +41,6 @@ const CONTENTION: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 /** A submit waits this long for a primary to pass on the signals that the last holder has left, and then overtakes them. */
 const FORWARD_WAIT_MS = 5_000;
 
-/** Whether the `signal` option is a signal to send, and not an `AbortSignal`. */
-export function isSubmitSignal(value: unknown): value is SubmitSignal {
-  return typeof value === 'object' && value !== null && 'name' in value && !('addEventListener' in value);
-}
-
 /** @throws ReeveError `invalid_task`, `invalid_argument` */
 export function parseSubmitSignal(given: SubmitSignal, task: OwnTask): ParsedSignal {
   warnUnknownOptions(given, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });

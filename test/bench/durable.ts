@@ -18,7 +18,7 @@ const SETTLE_MS = 45_000;
 
 type Say = (line: string) => void;
 
-/** Measures steps against `save()`, the memory of sleeping tasks, signal latency beside them, replays of a fan-out, and a release check. */
+/** Measures steps against `save()`, the memory of sleeping tasks, signal latency beside them, and replays of a fan-out. */
 export async function benchDurable(sleepers: number, say: Say): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: 200 });
   const reeve = await connect({ connect: fleet.connect });
@@ -29,9 +29,32 @@ export async function benchDurable(sleepers: number, say: Say): Promise<void> {
     await measureSignals(reeve, say);
     const attempts = (await (await reeve.submit('parent', { count: CHILDREN })).result()) as number;
     say(`${CHILDREN} children under all(): ${attempts - 1} replays`);
-    await measureReleaseCheck({ fleet, reeve, sleepers }, say);
   } finally {
     await reeve.close();
+    await fleet.stop();
+  }
+}
+
+/** Measures `reeve check-release` on tasks that sleep after three steps. */
+export async function benchReleaseCheck(tasks: number, say: Say): Promise<void> {
+  const fleet = await Fleet.start({ masters: 1, slots: 200 });
+  const [reeve, session] = await Promise.all([
+    connect({ connect: fleet.connect }),
+    openSession({ servers: fleet.connect }),
+  ]);
+  try {
+    await fleet.addWorker(['--handlers', HANDLERS, '--concurrency', '5000']);
+    const requests = Array.from({ length: tasks }, (_, n) => ({ handler: 'order', payload: { n } }));
+    for await (const _ of reeve.submitMany(requests));
+    while ((await countIn(session, new Layout().retries)) < tasks) await sleep(500);
+    const [startedMs, cpuBeforeS] = [performance.now(), fleet.coordinator.cpuS];
+    const output = await fleet.run('check-release', [HANDLERS]);
+    const seconds = (performance.now() - startedMs) / 1_000;
+    say(output.trim());
+    say(`check-release of ${tasks} tasks with 3 steps: ${seconds.toFixed(1)} s, ${Math.round(tasks / seconds)}/s`);
+    say(`coordinator: ${(fleet.coordinator.cpuS - cpuBeforeS).toFixed(1)} s of CPU`);
+  } finally {
+    await Promise.all([reeve.close(), session.close()]);
     await fleet.stop();
   }
 }
@@ -79,24 +102,6 @@ async function measureSleepers(
   }
   const assigned = (await reeve.workers()).reduce((sum, worker) => sum + worker.assigned, 0);
   say(`${total} sleepers, ${assigned} assignments`);
-}
-
-/** Checks tasks that sleep after three steps. The other sleepers are read, and left out. */
-async function measureReleaseCheck(
-  { fleet, reeve, sleepers }: { readonly fleet: Fleet; readonly reeve: Reeve; readonly sleepers: number },
-  say: Say,
-): Promise<void> {
-  const session = await openSession({ servers: fleet.connect });
-  const { retries } = new Layout();
-  const total = (await countIn(session, retries)) + sleepers;
-  const tasks = Array.from({ length: sleepers }, (_, n) => ({ handler: 'order', payload: { n } }));
-  for await (const _ of reeve.submitMany(tasks));
-  while ((await countIn(session, retries)) < total) await sleep(500);
-  await session.close();
-  const startedMs = performance.now();
-  await fleet.run('check-release', [HANDLERS, '--only', 'order']);
-  const seconds = (performance.now() - startedMs) / 1_000;
-  say(`check-release of ${sleepers} tasks with 3 steps: ${seconds.toFixed(1)} s, ${Math.round(sleepers / seconds)}/s`);
 }
 
 async function measureSignals(reeve: Reeve, say: Say): Promise<void> {

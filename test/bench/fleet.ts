@@ -103,9 +103,9 @@ export class Fleet {
     return { process, origin, key };
   }
 
-  /** Runs a command until it exits. */
-  async run(name: string, words: readonly string[]): Promise<void> {
-    await new Measured(name, [name, '--connect', this.connect, ...words]).ended();
+  /** Runs a command until it exits, and returns the end of its output. */
+  run(name: string, words: readonly string[]): Promise<string> {
+    return new Measured(name, [name, '--connect', this.connect, ...words]).ended();
   }
 
   /** Stops all processes and deletes their data. */

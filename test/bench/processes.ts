@@ -68,10 +68,11 @@ export class Measured {
     await work().finally(() => this.#child.kill('SIGCONT'));
   }
 
-  /** Waits until the process exits. */
-  async ended(): Promise<void> {
-    const [code] = await once(this.#child, 'exit');
-    if (code !== 0) throw new RangeError(`${this.name} ended with exit code ${code}`);
+  /** Waits until the process exits, and returns the end of its log. */
+  async ended(): Promise<string> {
+    const [code] = await once(this.#child, 'close');
+    if (code !== 0) throw new RangeError(`${this.name} ended with exit code ${code}:\n${this.#log}`);
+    return this.#log;
   }
 
   /** Sends SIGKILL. */

@@ -3,15 +3,18 @@ import { silent } from '@reeve/base';
 import { runMaster } from '@reeve/master';
 import { connect as connectTo, durableHandler } from '@reeve/sdk';
 import { coordinatorConfig, createServer } from '@reeve/server';
-import { atTestEnd, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, collectGarbage, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import { runWorker } from '../src/worker.ts';
 
 const STEPS = Number(process.env.RESTART_STEPS ?? 100_000);
 const STEPS_PER_RUN = 100;
-const SIGNALS_PER_RUN = 30;
 const RUNS = STEPS / STEPS_PER_RUN;
 /** By then, the stream pages, the signal receipts and the finished children have reached their bounds. */
 const WARM_RUNS = 50;
+const MEASURED_RUNS = 20;
+
+/** Each signal lists the receipts of the earlier ones, so a run sends many only until those have been measured at their bound. */
+const countSignals = (run: number) => (run < WARM_RUNS + MEASURED_RUNS ? 30 : 2);
 
 interface Size {
   readonly znodes: number;
@@ -19,7 +22,7 @@ interface Size {
 }
 
 test(
-  `one task runs ${STEPS} steps through restarts, and the coordinator's size stays level`,
+  `one task runs ${STEPS} steps through restarts, and the coordinator's size and the heap stay level`,
   async () => {
     const config = coordinatorConfig({
       dataDirectory: temporaryDirectory(),
@@ -36,16 +39,22 @@ test(
       return { znodes: read('znode_count'), bytes: read('approximate_data_size') };
     };
     const sizes: Size[] = [];
+    /** Of the coordinator, the master, the worker and the client together. */
+    const heapsMb: number[] = [];
     const loop = durableHandler({
       name: 'loop',
       run: async (run: number, { taskId, step, stream, submit, waitForSignal, restart }) => {
         if (run === RUNS) return run;
         await step('prepare', async () => {
           sizes[run] = await measure();
-          for (let at = 0; at < SIGNALS_PER_RUN; at += 1)
+          if ((run + 1) % (RUNS / 10) === 0) {
+            await collectGarbage();
+            heapsMb.push(Math.round(process.memoryUsage().heapUsed / 2 ** 20));
+          }
+          for (let at = 0; at < countSignals(run); at += 1)
             await reeve.task(taskId).sendSignal('next', at, { id: `${run} ${at}` });
         });
-        for (let at = 0; at < SIGNALS_PER_RUN; at += 1) await waitForSignal(`next-${at}`, { signals: ['next'] });
+        for (let at = 0; at < countSignals(run); at += 1) await waitForSignal(`next-${at}`, { signals: ['next'] });
         await Promise.all(
           Array.from({ length: STEPS_PER_RUN - 1 }, (_, at) => step(`work-${at}`, () => stream('out').write(at))),
         );
@@ -71,11 +80,15 @@ test(
       znodes: Math.max(...some.map(({ znodes }) => znodes)),
       bytes: Math.max(...some.map(({ bytes }) => bytes)),
     });
-    const [early, late] = [findPeak(sizes.slice(WARM_RUNS, WARM_RUNS + 20)), findPeak(sizes.slice(-20))];
-    process.stdout.write(`${JSON.stringify({ first: sizes[0], early, late })}\n`);
+    const [early, late] = [
+      findPeak(sizes.slice(WARM_RUNS, WARM_RUNS + MEASURED_RUNS)),
+      findPeak(sizes.slice(-MEASURED_RUNS)),
+    ];
+    process.stdout.write(`${JSON.stringify({ first: sizes[0], early, late, heapsMb })}\n`);
     // Less than the children of the runs in between would add.
     expect(late.znodes).toBeLessThan(early.znodes + 120);
     expect(late.bytes).toBeLessThan(early.bytes + 100_000);
+    expect(heapsMb.at(-1)).toBeLessThan((heapsMb[2] as number) + 8);
   },
   STEPS * 30,
 );

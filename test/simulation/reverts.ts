@@ -43,6 +43,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['held-up'],
     plan: 'large-backlog-on-slow-links.plan',
   },
+  'old-code-takes-new-branch': {
+    bug: 'a task that has taken the new branch of a change also runs the old one on a worker that is not replaced yet',
+    patches: [{ find: 'missing.length === 0 ? inner', replace: 'true ? inner' }],
+    rules: ['change-mixed'],
+    plan: 'mixed-code.plan',
+  },
   'heartbeat-behind-replies': {
     bug: 'a client drops a connection that delivers data, because its ping is answered only after that data',
     patches: [

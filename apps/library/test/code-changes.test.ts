@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry } from '@reeve/sdk';
-import { toResumedJournal } from '@reeve/tasks/journal';
+import { rewindJournal, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -73,6 +73,21 @@ describe('changed()', () => {
     expect((await deploy(sequence(quote, nap), sequence(added, ask))).result).toBe(false);
   });
 
+  const rest: Flow = ({ sleep }) => sleep('rest', '2d');
+
+  test.each<[string, Flow]>([
+    ['a sleep', rest],
+    ['two waits', sequence(rest, ({ waitForSignal }) => waitForSignal('go', { timeout: '1d' }))],
+    ['a child', async ({ submit }) => (await submit('pack', null, { childKey: 'pack', delay: '1d' })).result()],
+  ])('is false behind %s that the same deployment adds to a place that the task has passed', async (_, added) => {
+    const { result } = await deploy(sequence(quote, nap), sequence(added, ask), { children: { pack: () => 1 } });
+    expect(result).toBe(false);
+  });
+
+  test('is true behind a later wait, if the task was in a wait that followed a removed step', async () => {
+    expect((await deploy(sequence(quote, nap), sequence(nap, rest, ask))).result).toBe(true);
+  });
+
   test('answers each parallel branch by its own progress', async () => {
     const before: Flow = (context) =>
       Promise.all([sequence(quote, ({ sleep }) => sleep('rest', '2d'))(context), nap(context)]);
@@ -98,11 +113,9 @@ describe('changed()', () => {
     ]);
   });
 
-  test('keeps its answer in later replays, and can be removed without a wait', async () => {
+  test('keeps its answer in later replays', async () => {
     const withCall: Flow = async (context) => [await ask(context), await sequence(quote, nap)(context)][0];
     expect((await deploy(withCall, withCall)).result).toBe(true);
-    const { steps } = await run(withCall);
-    expect(await run(sequence(quote, nap), { steps })).toMatchObject({ outcome: 'succeeded', elapsedMs: 0 });
   });
 
   test('is true after a step that a manual retry repeats, and false before it', async () => {
@@ -137,9 +150,105 @@ describe('changed()', () => {
 
   test.each<[string, Flow]>([
     ['step_invalid', ({ changed }) => changed('')],
+    ['step_invalid', ({ changed }) => changed('pricing', { retire: true } as never)],
     ['step_nested', (context) => context.step('outer', () => ask(context))],
   ])('fails the task with %s', async (code, flow) => {
     expect((await run(flow)).error?.code).toBe(code);
+  });
+});
+
+describe('a task that has taken the new branch', () => {
+  const effects: string[] = [];
+  const effect =
+    (name: string): Flow =>
+    ({ step }) =>
+      step(name, () => effects.push(name), { undo: () => void effects.push(`undo ${name}`) });
+  const child =
+    (childKey: string): Flow =>
+    async ({ submit }) =>
+      (await submit('pack', childKey, { childKey })).result();
+  const children = { pack: () => 1 };
+  const branch =
+    (taken: Flow, old: Flow): Flow =>
+    async (context) =>
+      ((await ask(context)) ? taken : old)(context);
+  const [v1, v2] = [sequence(quote, effect('old'), nap), sequence(quote, branch(effect('new'), effect('old')), nap)];
+  const begin = async (flow: Flow) => {
+    const { steps } = await run(flow, { stopAfter: '1h', children });
+    effects.length = 0;
+    return steps;
+  };
+  const handedBack = { outcome: 'suspended', waitingFor: { missingChange: 'pricing' }, children: [] };
+
+  test.each<[string, Flow, RunDurableOptions]>([
+    ['run a step', v1, {}],
+    ['submit a child', sequence(quote, child('old'), nap), {}],
+    ['continue its wait', sequence(quote, nap), {}],
+    ['return', quote, {}],
+    ['throw', sequence(quote, fail), {}],
+    ['clean up', (context) => v1(context).catch(() => effect('release')(context)), { signal: AbortSignal.abort() }],
+  ])(
+    'is handed back by code without the call that would %s, and continues on code with it',
+    async (_, old, options) => {
+      const held = await run(old, { steps: await begin(v2), children, ...options });
+      expect([held, effects]).toMatchObject([handedBack, []]);
+      const { outcome } = await run(v2, { steps: held.steps, ...options });
+      expect([outcome, effects]).toEqual(options.signal ? ['cancelled', ['undo new']] : ['succeeded', []]);
+    },
+  );
+
+  test('is not undone by code without the call', async () => {
+    const failing = sequence(effect('reserve'), ask, fail);
+    const stuck = (context: DurableHandlerContext) =>
+      context.step('reserve', () => 1, { undo: fail, retries: 1, backoff: '1d' });
+    const steps = await begin(sequence(stuck, ask, fail));
+    expect([await run(sequence(effect('reserve'), fail), { steps }), effects]).toMatchObject([handedBack, []]);
+    expect([(await run(failing, { steps })).outcome, effects]).toEqual(['failed', ['undo reserve']]);
+  });
+
+  test('replays a child before the call, and runs a step that code with a literal call adds before it', async () => {
+    const flow = sequence(child('first'), ask, nap);
+    expect((await run(flow, { steps: await begin(flow), children })).outcome).toBe('succeeded');
+    const added = durableHandler({
+      run: async (_: null, context) => [await effect('audit')(context), await context.changed('pricing')],
+    });
+    expect((await runHandler(added, null, { steps: await begin(sequence(ask, nap)) })).result).toEqual([1, true]);
+  });
+
+  test('lets a change retire in two releases, and hands back a task whose old branch is gone', async () => {
+    const retired = sequence(quote, ({ changed }) => changed('pricing', { retired: true }), effect('new'), nap);
+    const v4 = sequence(quote, effect('new'), nap);
+    for (const [began, resumed] of [
+      [v2, retired],
+      [retired, v2],
+      [retired, v4],
+      [v4, retired],
+    ] as [Flow, Flow][])
+      expect([(await run(resumed, { steps: await begin(began) })).outcome, effects]).toEqual(['succeeded', []]);
+    const { steps } = await run(v2, { steps: await begin(v1), stopAfter: '1h' });
+    expect([await run(retired, { steps }), effects]).toMatchObject([handedBack, []]);
+  });
+
+  test('is free to take either branch after a retry that starts the branch over, and then keeps to it', async () => {
+    const rewind = { step: 'new', run: 1, toHash: String };
+    const entries = listAllEntries(await begin(v2));
+    const inRecordedOrder = ['quote', 'pricing', 'new', 'nap'].flatMap((end) =>
+      entries.filter(({ name }) => name.endsWith(end)),
+    );
+    const steps = toResumedJournal(rewindJournal(inRecordedOrder, rewind));
+    await run(v2, { steps });
+    expect(effects.splice(0)).toEqual(['new']);
+    const startLater: Flow = ({ sleep }) => sleep('later', 1);
+    const onOld = await run(sequence(quote, startLater, effect('old'), nap), { steps, stopAfter: '1h' });
+    await run(v2, { steps: onOld.steps });
+    expect(effects).toEqual(['old']);
+  });
+
+  test('stays bound after a plain retry, unless that repeats a step before the call', async () => {
+    const retry = async (flow: Flow) => toResumedJournal(listAllEntries(await begin(sequence(flow, ask, fail))));
+    expect(await run(v1, { steps: await retry(quote) })).toMatchObject(handedBack);
+    const saga = sequence(effect('reserve'), ask);
+    expect((await run(saga, { steps: await retry(effect('reserve')) })).result).toBe(true);
   });
 });
 

@@ -125,6 +125,7 @@ describe('TaskChecker', () => {
     ['a ~wait', 'a wait', 'would_fail', '"wait" was recorded as a sleep, but the code uses it as a step'],
     ['a b ~wait', 'a a', 'would_fail', 'The step name "a" is used twice'],
     ['a b ~wait', 'a ! b ~wait', 'would_fail', 'would throw before the recorded step "b"'],
+    ['a ?approve pay', 'a', 'ends_early', 'would return or restart before the open signal wait "approve"'],
     ['a b c ~wait', 'a c ~wait', 'call_skipped', 'would skip the recorded step "b"'],
     ['a b c ~wait', 'a c new ~wait', 'new_call', 'the new step "new" behind the recorded sleep "wait"'],
   ])('judges "%s", changed to "%s", as %s, and runs no step', async (before, after, kind, message) => {
@@ -165,6 +166,25 @@ describe('TaskChecker', () => {
       await program('a ~wait')(context);
     };
     expect(await check(before, program('a ~wait'))).toMatchObject({ kind: 'undo_unreached' });
+    expect(await check(before, program('reserve a ~wait'))).toMatchObject({ kind: 'undo_unreached' });
+  });
+
+  test('reports a removed changed() call, unless it was retired', async () => {
+    const asking =
+      (retired: boolean): Run =>
+      async (context) => {
+        await context.changed?.('audit', { retired });
+        await program('a ~wait')(context);
+      };
+    expect(await check(asking(false), program('a ~wait'))).toMatchObject({ kind: 'change_missing' });
+    expect(await check(asking(false), asking(true))).toMatchObject({ kind: 'unchanged' });
+    expect(await check(asking(true), program('a ~wait'))).toMatchObject({ kind: 'unchanged' });
+  });
+
+  test('reports a signal that an open wait stops accepting', async () => {
+    const waiting = (signals: string[]) => (context: DurableContext) => context.waitForSignal('wait', { signals });
+    expect(await check(waiting(['go']), waiting(['start']))).toMatchObject({ kind: 'signal_dropped' });
+    expect(await check(waiting(['go']), waiting(['start', 'go']))).toMatchObject({ kind: 'unchanged' });
   });
 
   test('accepts a child that has an undo, and reports a dropped one', async () => {

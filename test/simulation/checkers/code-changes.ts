@@ -3,13 +3,19 @@ import type { CheckoutPass } from '../workloads/deployment-records.ts';
 import { groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
 
-/** `changed()` is false for a task that had passed the point before the call existed, and true otherwise. It never changes. */
+/**
+ * `changed()` is false for a task that had passed the point before the call existed, and true otherwise. It never changes,
+ * and no task runs both branches, although workers with old and new code take turns.
+ */
 export function* checkCodeChanges(
   all: readonly CheckoutPass[],
   { ledger, commits }: { readonly ledger: Ledger; readonly commits: readonly Commit[] },
 ): Generator<Violation> {
   for (const [taskId, passes] of groupBy(all, (pass) => pass.taskId)) {
     const fail = (rule: string, message: string) => ({ rule, taskId, message });
+    const started = listStarted(taskId, { passes, ledger });
+    if (started.has('old') && started.has('new'))
+      yield fail('change-mixed', 'has begun both the old and the new branch');
     const answered = passes.filter(({ answer }) => answer !== undefined);
     const recordedAt = ledger.journals.listWrites(taskId).find(({ entry }) => entry.name.endsWith('pricing'))?.commit;
     const [first] = answered;
@@ -26,6 +32,19 @@ export function* checkCodeChanges(
     if (!hadPassed && !first.answer && !isInDoubt(decider, { old, ledger, commits }))
       yield fail('change-not-passed', 'changed() is false, but the old code had not got there');
   }
+}
+
+/** The names of the steps, waits and children that a task has begun. */
+function listStarted(
+  taskId: string,
+  { passes, ledger }: { passes: readonly CheckoutPass[]; ledger: Ledger },
+): ReadonlySet<unknown> {
+  const children = [...ledger.tasks.values()].filter(({ spec }) => spec.parent === taskId);
+  return new Set([
+    ...passes.flatMap(({ executed }) => executed),
+    ...ledger.journals.listWrites(taskId).map(({ entry }) => entry.name),
+    ...children.map(({ spec }) => (spec.work as { payload?: { part?: string } }).payload?.part),
+  ]);
 }
 
 interface Evidence {

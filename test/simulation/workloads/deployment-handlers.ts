@@ -29,28 +29,38 @@ export function loadCheckout(recorder: Recorder) {
       attempt: context.attempt,
       isNew,
       start: recorder.now(),
+      executed: [],
     };
     passes.push(pass);
-    await runStage(context, 'before', payload);
+    await runStage(context, 'before', pass);
     return pass;
   };
   const runOld = async (payload: Checkout, context: DurableHandlerContext) => {
     const pass = await begin(payload, context);
     pass.passed = recorder.now();
-    await runStage(context, 'old', payload);
+    await runStage(context, 'old', pass);
   };
   const runNew = async (payload: Checkout, context: DurableHandlerContext) => {
     const pass = await begin(payload, context);
     pass.answer = await context.changed('pricing');
     pass.passed = recorder.now();
-    await runStage(context, pass.answer ? 'new' : 'old', payload);
+    await runStage(context, pass.answer ? 'new' : 'old', pass);
   };
   return durableHandler({ run: isNew ? runNew : runOld });
 }
 
-async function runStage(context: DurableHandlerContext, name: string, { before, after, ms }: Checkout): Promise<void> {
+async function runStage(
+  context: DurableHandlerContext,
+  name: string,
+  { payload, executed }: CheckoutPass,
+): Promise<void> {
+  const { before, after, ms } = payload;
   const stage = name === 'before' ? before : after;
-  if (stage === 'step') await context.step(name, ({ signal }) => sleep(ms, { signal }));
+  const execute = ({ signal }: { readonly signal: AbortSignal }) => {
+    executed.push(name);
+    return sleep(ms, { signal });
+  };
+  if (stage === 'step') await context.step(name, execute);
   if (stage === 'sleep') await context.sleep(name, ms);
   if (stage === 'signal') await context.waitForSignal(name, { timeout: ms });
   if (stage === 'child') await (await context.submit('work', { ms, part: name }, { childKey: name })).finished();

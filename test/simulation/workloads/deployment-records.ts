@@ -20,6 +20,8 @@ export interface CheckoutPass {
   /** When the old code got to the point, or the new code had its answer. */
   passed?: Moment;
   answer?: boolean;
+  /** The names of the steps that it has executed. */
+  readonly executed: string[];
 }
 
 /** The state of the code that workers load when they start. */

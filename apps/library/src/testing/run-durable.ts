@@ -79,7 +79,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
 
 function toVisibleSteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   // A test that continues these steps may run other code.
-  const visible = entries.filter(isStepEntry).map(({ sourceHash: _, ...entry }) => entry);
+  const visible = entries.filter(isStepEntry).map(({ sourceHash: _, takenOver: __, ...entry }) => entry);
   orderEntries.set(
     visible,
     entries.filter((entry) => !isStepEntry(entry)),

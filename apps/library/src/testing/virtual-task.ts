@@ -197,6 +197,11 @@ export class VirtualTask implements ReplayHooks {
       this.#restart(next.payload);
       return true;
     }
+    if (interruption.missingChange !== undefined) {
+      // No other code will take the task.
+      this.waitingFor = interruption;
+      return false;
+    }
     const { childAnswers } = this.#options;
     const awaitsChild = interruption.anyOf !== undefined || interruption.allOf !== undefined;
     if (awaitsChild && !(childAnswers.hasRunning && this.#time.isScheduled(interruption))) await childAnswers.idle();

@@ -132,6 +132,12 @@ describe('explainWaiting()', () => {
       [idle],
       'starts when the earlier tasks with key serial:a have finished',
     ],
+    [
+      'change_not_deployed',
+      suspended({ until: NOW + 1_000, missingChange: 'tax' }),
+      [idle],
+      expect.stringContaining('changed("tax")'),
+    ],
     ['awaiting_children', suspended({ allOf: [idOf(1)] }), [idle], `awaiting child task ${idOf(1)}`],
     [
       'awaiting_children',

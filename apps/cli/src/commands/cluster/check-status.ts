@@ -31,6 +31,7 @@ const STUCK: ReadonlySet<string> = new Set([
   'handler_not_loaded',
   'commands_not_run',
   'release_not_served',
+  'change_not_deployed',
   'labels_not_offered',
   'memory_not_offered',
   'resources_not_offered',

@@ -111,7 +111,7 @@ function lostLines({ lostWorkers = [] }: Overview): string | undefined {
 
 /** These get lines of their own, because the more frequent reasons would crowd them out. */
 function isStranded({ code }: Overview['reasons'][number]): boolean {
-  return code === 'release_not_served';
+  return code === 'release_not_served' || code === 'change_not_deployed';
 }
 
 function reasonLines(reasons: Overview['reasons']): string | undefined {

@@ -56,6 +56,7 @@ const step = z
       .describe('How often a manual retry has given the step a new idempotency key.'),
     release: z.string().optional().describe('The release of the worker that recorded it.'),
     sourceHash: z.string().optional().describe('Identifies the text of a handler that calls changed().'),
+    takenOver: z.literal(true).optional().describe('It began on other code than the one that recorded it last.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     closed: z.literal(true).optional().describe('Marks a wait that takes no signal, such as the loser of a race.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),

@@ -31,6 +31,14 @@ export function checkName(name: unknown, example: string): void {
   );
 }
 
+/** Returns whether the options of a `changed()` call retire it. @throws MisuseError */
+export function isRetired(name: string, options: unknown = {}): boolean {
+  checkOptions(name, options, ['retired']);
+  const { retired = false } = options as { readonly retired?: unknown };
+  if (typeof retired !== 'boolean') throw invalid(name, `retired ${describe(retired)}`, 'Use true or false.');
+  return retired;
+}
+
 export function toStepPolicy(name: string, options: StepOptions, task: RetryPolicy): StepPolicy {
   checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable', 'undo']);
   const { retries = task.attemptsMax - 1, backoff, backoffMax, timeout = 0, cancellable = true } = options;

@@ -1,14 +1,16 @@
 import { type ChildActivity, quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import {
+  type ChangeAnswer,
   findEarlierRuns,
   findRunEnd,
   JOURNAL_ENTRIES_MAX,
   listCleanUp,
-  ORDER_PREFIX,
   parseUndoName,
+  readChange,
+  toChangeEntryName,
 } from '@reeve/tasks/journal';
-import { checkName, RESERVED_PREFIX } from './arguments.ts';
+import { checkName, isRetired, RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
 import type { ChildProgress } from './child-outcomes.ts';
 import type { CodeIdentity } from './code-identity.ts';
@@ -16,9 +18,6 @@ import type { LoadedJournal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
-
-/** Starts the name of the entry that holds an answer. */
-const CHANGE_PREFIX = `${ORDER_PREFIX}of change `;
 
 export interface CodeChangesOptions {
   readonly replay: Replay;
@@ -31,7 +30,7 @@ export interface CodeChangesOptions {
   readonly readActivity: (knownKeys: readonly string[]) => Promise<ChildActivity>;
 }
 
-/** The last outcome that the handler has received among those of calls that an earlier attempt had made. */
+/** The last outcome that the handler has received among those of calls that earlier code had made. */
 interface Position {
   /** In the loaded journal. */
   readonly index: number;
@@ -51,7 +50,7 @@ export class CodeChanges {
   }
 
   /** @throws MisuseError */
-  async answer(call: Call, name: string): Promise<boolean> {
+  async answer(call: Call, name: string, options: unknown): Promise<boolean> {
     const { replay } = this.#options;
     checkName(name, "changed('new-pricing')");
     replay.refuseInsideStep(`changed(${quoteValue(name)})`);
@@ -59,28 +58,38 @@ export class CodeChanges {
       const message = `changed(${quoteValue(name)}) exceeds the limit of ${JOURNAL_ENTRIES_MAX} changes per run. Use one name for all turns of a loop.`;
       throw misuse('step_limit', message);
     }
+    const retired = isRetired(name, options);
+    replay.gate?.confirm?.(name);
     const turn = replay.order.claim(UNNUMBERED, call.index);
-    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, turn);
+    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired });
     this.#answers.set(name, answering);
     // A replay would not see the error again, so the handler must not catch it.
     const answer = await answering.catch((error: unknown) => void replay.fail(error));
     await turn.wait();
-    return answer ?? new Promise<never>(() => {});
+    if (answer !== false || !retired) return answer ?? new Promise<never>(() => {});
+    replay.stopAtRetired(name);
+    return new Promise<never>(() => {});
   }
 
   /** Returns undefined if the pass has ended first. */
-  async #findOrRecord(name: string, turn: Turn): Promise<boolean | undefined> {
-    const { entries, journal, suspender, over } = this.#options.replay;
-    const recorded = entries.find(CHANGE_PREFIX + name);
-    if (recorded !== undefined) return recorded.value === true;
+  async #findOrRecord(name: string, { turn, retired }: { turn: Turn; retired: boolean }): Promise<boolean | undefined> {
+    const { replay, identity } = this.#options;
+    const { entries, journal, suspender, over, history } = replay;
+    const entry = { name: toChangeEntryName(name), kind: 'step', state: 'succeeded', ...identity.stamp } as const;
+    const stored = entries.find(entry.name);
+    const recorded = stored && readChange(stored);
+    if (recorded !== undefined && recorded.kind !== 'reopened') return recorded.kind !== 'old';
+    const taken: ChangeAnswer = retired ? { kind: 'retired' } : { kind: 'new', submits: history.children.length };
     // Parallel branches make their calls first, so that their records do not seem to lie ahead.
     await turn.reach();
     if (over.aborted) return undefined;
+    const hasPassed = () =>
+      recorded === undefined ? this.#mayHavePassed(name) : this.#hasRecordAfter({ index: -1, at: recorded.since });
     return suspender.work(async () => {
-      const value = !(await this.#mayHavePassed(name));
-      const entry = { name: CHANGE_PREFIX + name, kind: 'step', state: 'succeeded', value } as const;
-      await entries.record({ ...entry, startedAt: journal.now() });
-      return value;
+      // The next release has no call, so its tasks would seem to have passed a retired one on the old branch.
+      const isNew = retired || !(await hasPassed());
+      await entries.record({ ...entry, value: isNew ? taken : { kind: 'old' }, startedAt: journal.now() });
+      return isNew;
     });
   }
 
@@ -97,15 +106,13 @@ export class CodeChanges {
     const { keys = [], progress: { hasSubmitted = false, lastFinishedAt } = {} } = findChildren() ?? {};
     const hasNewOutcome = hasSubmitted || received.some((entry) => before.get(entry.name)?.order !== entry.order);
     if (hasNewOutcome && identity.hadCall(loaded.author, name)) return false;
-    const { index, at: entryAt } = this.#findPosition(received, name);
-    // A new child may stand in front of recorded steps, so its end says nothing about them.
-    const at = hasSubmitted ? entryAt : Math.max(entryAt, lastFinishedAt ?? entryAt);
-    if (this.#hasRecordAfter({ index, at })) return true;
+    const position = this.#findPosition(received, name);
+    if (this.#hasRecordAfter(position)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
       ...keys,
       ...listCleanUpChildren(loaded),
     ]);
-    if (lastSubmitAt !== undefined && lastSubmitAt >= at) return true;
+    if (lastSubmitAt !== undefined && lastSubmitAt >= position.at) return true;
     if (hasNewOutcome || (lastFinishedAt !== undefined && lastFinishedAt >= lastAttemptEndedAt)) return false;
     const last = received.at(-1);
     const isChildLast = lastFinishedAt !== undefined && lastFinishedAt > (last?.finishedAt ?? 0);
@@ -124,17 +131,22 @@ export class CodeChanges {
     return replay.entries.all.filter(isReceived).sort(({ order: a = 0 }, { order: b = 0 }) => a - b);
   }
 
-  /** A step that this code has added, or that a manual retry repeats, may stand in front of older records. */
+  /**
+   * A call that this code has added, or a step that a manual retry repeats, may stand in front of older records. So may any
+   * child, because its link does not name the code that has submitted it.
+   */
   #findPosition(received: readonly JournalEntry[], change: string): Position {
     const { loaded, identity } = this.#options;
     const indexes = new Map(loaded.entries.map(({ name }, index) => [name, index]));
     const last = received.findLast(({ name }) => {
       const stored = loaded.entries[indexes.get(name) ?? -1];
       if (stored === undefined || stored.generation !== undefined) return false;
-      return stored.state === 'pending' || !identity.hadCall(stored, change);
+      return stored.takenOver === true || !identity.hadCall(stored, change);
     });
     if (last === undefined) return { index: -1, at: Number.NEGATIVE_INFINITY };
-    return { index: indexes.get(last.name) as number, at: last.finishedAt ?? last.startedAt };
+    const index = indexes.get(last.name) as number;
+    // A manual retry may have repeated it long after the calls that follow it.
+    return { index, at: (loaded.entries[index]?.takenOver ? undefined : last.finishedAt) ?? last.startedAt };
   }
 
   /** Whether a step or wait that this pass has not reached began after the position. The clean-up of a failure is no progress. */

@@ -3,7 +3,8 @@ import type { CodeStamp } from '@reeve/tasks/journal';
 import { toHash } from './order-log.ts';
 
 interface Source {
-  readonly text: string;
+  /** The names that stand literally in its `changed()` calls. */
+  readonly changes: ReadonlySet<string | undefined>;
   readonly hash: string | undefined;
 }
 
@@ -15,42 +16,46 @@ export interface CodeIdentityOptions {
   readonly codeId: string | undefined;
 }
 
-const NO_SOURCE: Source = { text: '', hash: undefined };
+const NO_SOURCE: Source = { changes: new Set(), hash: undefined };
+/** A bundler may number the name of a variable. */
+const LITERAL_CALL = /\bchanged\d*\(\s*(['"`])(.*?)\1\s*[,)]/g;
 const sources = new WeakMap<object, Source>();
 
 /** Tells the records of the running code from those of other code. */
 export class CodeIdentity {
   /** What this code adds to its records. */
   readonly stamp: CodeStamp;
-  readonly #text: string;
+  readonly #changes: Source['changes'];
   /** Whether the stamp also changes with the functions that the handler calls. */
   readonly #coversHelpers: boolean;
 
   constructor({ release, run, codeId }: CodeIdentityOptions) {
-    const { text, hash } = run === undefined ? NO_SOURCE : readSource(run);
+    const { changes, hash } = run === undefined ? NO_SOURCE : readSource(run);
     const sourceHash = codeId ?? hash;
     this.stamp = { ...(release !== undefined && { release }), ...(sourceHash !== undefined && { sourceHash }) };
-    this.#text = text;
+    this.#changes = changes;
     this.#coversHelpers = (release ?? codeId) !== undefined;
+  }
+
+  /** Whether this code is known to have the call `changed(name)`, whose answer has this stamp. */
+  hasCall(answer: CodeStamp, name: string): boolean {
+    return this.#changes.has(name) || this.hadCall(answer, name);
   }
 
   /** Whether the code that made a record is known to have had the call `changed(name)`. */
   hadCall(record: CodeStamp | undefined, name: string): boolean {
-    if (record === undefined || record.release !== this.stamp.release || record.sourceHash !== this.stamp.sourceHash)
-      return false;
-    if (this.#coversHelpers) return true;
-    return (
-      record.sourceHash !== undefined && ["'", '"', '`'].some((quote) => this.#text.includes(quote + name + quote))
-    );
+    if (record === undefined || record.sourceHash !== this.stamp.sourceHash) return false;
+    return this.#changes.has(name) || (this.#coversHelpers && record.release === this.stamp.release);
   }
 }
 
-/** A handler that does not mention `changed` gets no hash, so its records stay small. */
+/** A handler without a literal `changed()` call gets no hash, so its records stay small. */
 function readSource(run: object): Source {
   let source = sources.get(run);
   if (source === undefined) {
     const text = String(HANDLER_SOURCE in run ? run[HANDLER_SOURCE] : run);
-    source = /\bchanged\b/.test(text) ? { text, hash: toHash(text) } : NO_SOURCE;
+    const changes = new Set([...text.matchAll(LITERAL_CALL)].map(([, , name]) => name));
+    source = changes.size === 0 ? NO_SOURCE : { changes, hash: toHash(text) };
     sources.set(run, source);
   }
   return source;

@@ -19,12 +19,14 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
+import { ChangeGate } from './change-gate.ts';
 import { CodeChanges } from './code-changes.ts';
 import { CodeIdentity } from './code-identity.ts';
 import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED, isInterrupted, type WaitRequest } from './durable-waits.ts';
+import { handBack } from './hand-back.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError } from './misuse-error.ts';
@@ -59,7 +61,7 @@ export interface ReplayHooks {
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall: (name: string) => void;
   /** Called before each pass through the handler. */
-  onPass?(replay: Replay): void;
+  onPass?(replay: Replay, steps: DurableSteps): void;
 }
 
 interface DurableParts {
@@ -191,7 +193,8 @@ export class DurableAttempt {
     const mayLackRecord = this.#isFromOldWorker && retriesLeft < this.#loaded.retry.attemptsMax - 1;
     const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
     const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
-    const end = await this.#recordEnd(replay, await run(handler));
+    const passed = await run(handler);
+    const end = (await this.#handBack(passed)) ?? (await this.#recordEnd(replay, passed));
     this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
     if (end.kind === 'suspended') return undefined;
     if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
@@ -220,6 +223,17 @@ export class DurableAttempt {
     return this.#loaded.hasSchema === undefined;
   }
 
+  /** Returns a suspension instead of `end` if the last pass has shown that this code cannot continue the task. */
+  async #handBack(end: ReplayEnd): Promise<ReplayEnd | undefined> {
+    const { missingChange, isHandingOver, warn } = this.#replay as Replay;
+    const { isAborted, signal } = this.#attempt;
+    const isCutOff = isHandingOver && end.kind === 'suspended';
+    const isWorkerError = end.kind === 'failed' && !(end.error instanceof MisuseError);
+    if (missingChange === undefined || isAborted || isCutOff || isWorkerError) return undefined;
+    const record = () => handBack(missingChange, { journal: this.#journal, entries: this.#entries, warn });
+    return { kind: 'suspended', conditions: await withCallLimits(record, { signal }) };
+  }
+
   /** Records what a retry has to know. Returns a suspension instead of `end` if another pass can get further. */
   async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
     const { isAborted, signal } = this.#attempt;
@@ -246,7 +260,8 @@ export class DurableAttempt {
     // The attempt that failed has called `onError`.
     this.#attempt.onFailure = undefined;
     const openPass = (options: PassOptions) => this.#openPass(options);
-    const end = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
+    const undone = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
+    const end = (await this.#handBack(undone)) ?? undone;
     if (end.kind === 'suspended') {
       this.#suspension = end.conditions;
       return undefined;
@@ -260,6 +275,7 @@ export class DurableAttempt {
     const { taskId, host } = attempt;
     const replay = new Replay({
       ...options,
+      createGate: (pass) => ChangeGate.wrap(pass, this.#identity, options.createGate?.(pass)),
       host,
       pace: this.#hooks?.pace ?? createPace(this.#journal),
       attemptSignal: attempt.signal,
@@ -292,7 +308,7 @@ export class DurableAttempt {
       this.#replay = replay;
       passes.set(attempt, replay);
       attempt.setPass(replay);
-      this.#hooks?.onPass?.(replay);
+      this.#hooks?.onPass?.(replay, steps);
       const end = await replay.run(() => enterHandler(handler));
       attempt.setPass(undefined);
       return end;
@@ -391,7 +407,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       const past = history.begin();
       return replay.expose(openChildren().all(items, past), past);
     },
-    changed: (name) => replay.expose(replay.track('work', (call) => changes.answer(call, name))),
+    changed: (name, options) => replay.expose(replay.track('work', (call) => changes.answer(call, name, options))),
     sleep: (name, duration) =>
       replay.expose(sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration))),
     sleepUntil: (name, time) => {

@@ -14,7 +14,13 @@ export interface Gate {
    */
   enter(call?: { readonly isCancellable: boolean }): Promise<void>;
   /** Resolves to true if a step or wait without an outcome has to end at once, so that the replay gets past it. */
-  skipsCall?(): Promise<boolean>;
+  readonly skipsCall?: (() => Promise<boolean>) | undefined;
+  /** A `changed()` call that has chosen the new branch for the task, and that the pass has not made yet. */
+  readonly missingChange?: string | undefined;
+  /** Resolves when the pass has made all those calls. */
+  readonly confirmed?: Promise<void>;
+  /** Reports a `changed()` call. */
+  confirm?(change: string): void;
 }
 
 /** The members of `Replay` that a gate uses. */

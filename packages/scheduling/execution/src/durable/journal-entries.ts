@@ -122,7 +122,9 @@ export class JournalEntries {
     const isRewrite = previous?.state === 'succeeded' && entry.state === 'succeeded' && previous.order === entry.order;
     if (isRewrite || (!isStepEntry(entry) && entry.order === undefined)) return entry;
     const { release: _, sourceHash: __, ...unstamped } = entry;
-    return { ...unstamped, ...this.#stamp };
+    const isOthers = previous?.release !== this.#stamp.release || previous?.sourceHash !== this.#stamp.sourceHash;
+    const isTakenOver = previous?.state === 'pending' && (isOthers || previous.takenOver === true);
+    return { ...unstamped, ...this.#stamp, ...(isTakenOver && { takenOver: true }) };
   }
 
   #checkTotal(name: string, bytes: number): void {

@@ -116,6 +116,7 @@ export class Replay {
   #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
+  #retiredChange: string | undefined;
   #isCancelled = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
@@ -129,7 +130,7 @@ export class Replay {
     this.onCall = options.onCall;
     this.warn = options.warn;
     const onSuspend = (conditions: WakeConditions) => {
-      if (!this.#isHandingOver) void this.waits.closeUnreached();
+      if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
       this.openBlock.close();
       this.#finish({ kind: 'suspended', conditions });
     };
@@ -143,7 +144,7 @@ export class Replay {
       skipped: listSkipped(entries),
       loose: this.earlierRuns && new LooseOutcomes(entries, journal, this.earlierRuns),
       inBackground: (write) => this.#inBackground(write),
-      onSkip: (numbers) => this.#inBackground(() => recordSkipped(entries, { numbers, now: journal.now() })),
+      onSkip: (numbers) => this.#recordSkipped(numbers),
       afterMicrotasks: pace.afterMicrotasks,
       pause: (signal) => this.suspender.work(() => this.pause(signal)),
     });
@@ -203,6 +204,11 @@ export class Replay {
     return this.interruption.delivered.aborted || this.undoesFor !== undefined;
   }
 
+  /** A change of which the task has taken a branch that this code does not have, or has not reached yet. */
+  get missingChange(): string | undefined {
+    return this.#retiredChange ?? this.gate?.missingChange;
+  }
+
   hasClaimed(name: string): boolean {
     return this.#names.has(name);
   }
@@ -254,6 +260,13 @@ export class Replay {
     if (this.isCleaningUp || this.over.aborted) return;
     this.#inBackground(() => this.interruption.recordLimit(error));
     this.#cancel();
+  }
+
+  /** The steps of a new branch are not gone merely because old code skips them. */
+  #recordSkipped(numbers: readonly number[]): void {
+    const record = () => this.#inBackground(() => recordSkipped(this.entries, { numbers, now: this.journal.now() }));
+    if (this.gate?.missingChange === undefined) record();
+    else void this.gate.confirmed?.then(record);
   }
 
   #inBackground(write: () => Promise<void>): void {
@@ -408,6 +421,12 @@ export class Replay {
   /** Ends the pass, and leaves the handler where it is. */
   stop(): void {
     this.#finish({ kind: 'suspended', conditions: {} });
+  }
+
+  /** Ends the pass, because the task has taken the old branch of a change, and this code has deleted that branch. */
+  stopAtRetired(change: string): void {
+    this.#retiredChange = change;
+    this.stop();
   }
 
   abortHandler(error: TaskError): void {

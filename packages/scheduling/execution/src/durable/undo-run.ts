@@ -48,7 +48,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   const readOnly = toUncancelled(journal, { record: async () => {}, receive: async () => undefined });
   const interruptedAt = entries.find(({ name }) => name === INTERRUPTION_ENTRY)?.order ?? Number.POSITIVE_INFINITY;
   const work = targets.filter(({ order = 0 }) => order < interruptedAt);
-  const isComplete = () => targets.every(({ name }) => first.steps.hasUndo(name));
+  const isComplete = () =>
+    first.replay.missingChange === undefined && targets.every(({ name }) => first.steps.hasUndo(name));
   const isPastWork = () =>
     work.every(({ name, order = 0 }) => first.replay.hasClaimed(name) || first.replay.order.isUnplaced(order));
   const first: OpenedPass = openPass({
@@ -60,7 +61,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     createGate: (replay) => new ClosedGate(replay, { isComplete, isPastWork }),
   });
   const replayed = await first.run(handler);
-  if (first.replay.isHandingOver) return { kind: 'suspended', conditions: { until: journal.now() } };
+  if (first.replay.isHandingOver || first.replay.missingChange !== undefined)
+    return { kind: 'suspended', conditions: { until: journal.now() } };
   const bypassed = findBypassed(first.replay, targets);
   const missing = targets.findIndex((entry) => !first.steps.hasUndo(entry.name) && !bypassed.has(entry));
   // The order matters more than promptness, as long as another attempt may reach the missing step.

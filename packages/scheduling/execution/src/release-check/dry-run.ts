@@ -3,11 +3,12 @@ import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
-import { findFinalFailure, listStepsToUndo, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
-import { decideWait } from '@reeve/tasks/waits';
+import { findFinalFailure, listStepsToUndo, toChildEntryName, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
+import { decideWait, isOpenWait } from '@reeve/tasks/waits';
 import type { HandlerMessage, RunMessage } from '../attempt/messages.ts';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
+import type { DurableSteps } from '../durable/durable-steps.ts';
 import type { Journal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { Pace, Replay } from '../durable/replay.ts';
@@ -55,6 +56,9 @@ export class DryRun {
   readonly #pending = new Set<Promise<unknown>>();
   #recorded: readonly RecordedCall[];
   #pass: Replay | undefined;
+  /** Those of the first pass. */
+  #steps: DurableSteps | undefined;
+  #droppedSignal: ObservedReplay['droppedSignal'];
   #result: AttemptResult | undefined;
   #progress: Deferred<void> | undefined;
   #isStopped = false;
@@ -88,7 +92,7 @@ export class DryRun {
       openJournal: () => this.#openJournal(),
       pace: this.#createPace(),
       onCall: (id) => this.#onCall(id),
-      onPass: (pass) => this.#onPass(pass),
+      onPass: (pass, steps) => this.#onPass(pass, steps),
     };
     const handlers = new Map([[attempt.handler, { ...this.#options.handler, onFailure: undefined, replayHooks }]]);
     void Promise.resolve(attempt.result()).then((result) => {
@@ -101,7 +105,8 @@ export class DryRun {
   /** Whether the attempt has ended, or has made every recorded call. */
   get isComplete(): boolean {
     const isBlind = this.children.problem !== undefined;
-    return this.#result !== undefined || isBlind || (this.#pass !== undefined && this.#unreached.size === 0);
+    const isReplayed = this.#pass !== undefined && this.#pass.missingChange === undefined && this.#unreached.size === 0;
+    return this.#result !== undefined || isBlind || isReplayed;
   }
 
   /** Resolves when only code outside steps or `endPauses` can get the replay any further. */
@@ -127,6 +132,9 @@ export class DryRun {
       recorded: this.#recorded,
       reached: new Map(this.#reached),
       newCalls: [...this.#newCalls.values()],
+      missingChange: this.#pass?.missingChange,
+      lostUndo: this.#recorded.find((call) => this.#hasLostUndo(call)),
+      droppedSignal: this.#droppedSignal,
       position: this.#position,
       end: this.#result ?? ((this.#pass?.openCalls ?? 0) > 0 ? 'waiting' : 'busy'),
       isUndoing: this.#isUndoing,
@@ -147,13 +155,20 @@ export class DryRun {
     return { calls: this.#reached.size, outcome: this.#pass?.order.lastDelivered ?? 0 };
   }
 
-  #onPass(pass: Replay): void {
+  #hasLostUndo({ kind, id, name, isUndoable }: RecordedCall): boolean {
+    if (isUndoable !== true || !this.#reached.has(id)) return false;
+    return this.#steps?.hasUndo(kind === 'child' ? toChildEntryName(name) : name) === false;
+  }
+
+  #onPass(pass: Replay, steps: DurableSteps): void {
     if (this.#isStopped) return pass.stop();
     // The clock stands still, so the timer of a suspension would only cost time.
     pass.suspender.stay();
     const isFirst = this.#pass === undefined;
     this.#pass = pass;
     if (!isFirst) return;
+    this.#steps = steps;
+    void pass.gate?.confirmed?.then(() => this.#notify());
     // The code that is running has left these outcomes out as well.
     const skipped = new Set<number | undefined>(listSkipped(pass.entries));
     const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
@@ -216,7 +231,10 @@ export class DryRun {
     const { journal, retry } = this.#options;
     const { entries, record, isCancelled } = journal;
     const now = this.#now;
-    const onEntry = ({ kind, name }: JournalEntry) => {
+    const onEntry = ({ kind, name, signals }: JournalEntry) => {
+      const open = signals && entries.find((entry) => entry.name === name && isOpenWait(entry));
+      const signal = open?.signals?.find((accepted) => !signals?.includes(accepted));
+      if (signal !== undefined) this.#droppedSignal ??= { wait: name, signal };
       if (!name.startsWith(RESERVED_PREFIX)) this.#onNewCall({ kind, name });
     };
     return {

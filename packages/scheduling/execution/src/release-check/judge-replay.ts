@@ -33,6 +33,12 @@ export interface ObservedReplay {
   readonly reached: ReadonlyMap<string, Position>;
   readonly newCalls: readonly NewCall[];
   readonly changedChild?: ChangedChild | undefined;
+  /** A change of which the task has taken a branch that the replay has not. */
+  readonly missingChange?: string | undefined;
+  /** A step that was recorded with an `undo`, and that the replay has called without one. */
+  readonly lostUndo?: RecordedCall | undefined;
+  /** A signal that an open wait has stopped accepting. */
+  readonly droppedSignal?: { readonly wait: string; readonly signal: string } | undefined;
   readonly position: Position;
   /** `waiting`: in a call of the context. `busy`: in code outside steps. */
   readonly end: AttemptResult | 'waiting' | 'busy';
@@ -62,14 +68,27 @@ const NOUNS: Readonly<Record<NewCall['kind'], string>> = {
 const UNCHANGED = toVerdict('unchanged', 'replay unchanged');
 
 export function judgeReplay(replay: ObservedReplay): Verdict {
-  const { recorded, reached, changedChild, isUndoing } = replay;
+  const { recorded, reached, changedChild, isUndoing, missingChange, lostUndo, droppedSignal } = replay;
+  if (missingChange !== undefined) {
+    const call = `changed(${quoteValue(missingChange)})`;
+    return toVerdict('change_missing', `would wait for other code, because this lacks the branch taken at ${call}`);
+  }
   const unreached = recorded.filter(({ id, isExpected }) => isExpected && !reached.has(id));
   const divergence = isUndoing ? undefined : findDivergence(replay, unreached);
   if (divergence !== undefined) return divergence;
   const undoable = unreached.find(({ isUndoable }) => isUndoable === true);
   if (undoable !== undefined)
     return toVerdict('undo_unreached', `would not reach the recorded ${describe(undoable)}, and so could not undo it`);
+  if (lostUndo !== undefined)
+    return toVerdict('undo_unreached', `would lose the undo of the recorded ${describe(lostUndo)}`);
   if (isUndoing) return UNCHANGED;
+  if (droppedSignal !== undefined) {
+    const { wait, signal } = droppedSignal;
+    return toVerdict(
+      'signal_dropped',
+      `would stop accepting the signal ${quoteValue(signal)} in the open wait ${quoteValue(wait)}`,
+    );
+  }
   if (changedChild !== undefined) {
     const { key, what } = changedChild;
     return toVerdict('child_changed', `would submit the existing child ${quoteValue(key)} with another ${what}`);
@@ -98,6 +117,9 @@ function findDivergence(replay: ObservedReplay, unreached: readonly RecordedCall
   }
   const ahead = findAhead(replay, unreached, position);
   if (ahead === undefined) return undefined;
+  const open = unreached.find(({ kind, order }) => kind !== 'child' && order === undefined);
+  if (typeof end === 'object' && end.kind === 'succeeded' && open !== undefined)
+    return toVerdict('ends_early', `would return or restart before the open ${describe(open)}`);
   if (end === 'busy') return toVerdict('hangs', `would hang before the recorded ${describe(ahead)}`);
   if (failure?.retry === 'later') return toUnchecked('the handler has deferred the task with RetryAfter');
   const thrown = findThrown(replay);

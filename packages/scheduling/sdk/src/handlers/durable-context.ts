@@ -150,13 +150,14 @@ export interface DurableHandlerContext<Input = unknown>
   readonly waitForSignal: WaitForSignal;
   /**
    * Resolves to false for a task that had passed this point before the call was deployed, and to true otherwise. The answer
-   * is recorded, and every call with the same name gets it.
+   * is recorded, and every call with the same name gets it. Code without the call does not run a task that got true. When you
+   * delete the old branch, keep the call for one more release, with `retired: true`.
    *
    * @example
    * if (await changed('new-pricing')) await step('charge-v2', chargeWithTax);
    * else await step('charge', charge);
    */
-  readonly changed: (name: string) => Promise<boolean>;
+  readonly changed: (name: string, options?: { readonly retired?: boolean | undefined }) => Promise<boolean>;
   /** Submits a child task. Cancelling the parent cancels the child, unless it is detached. */
   readonly submit: SubmitDurableChild;
   /**

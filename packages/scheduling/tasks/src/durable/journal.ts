@@ -2,6 +2,7 @@ import type { ReplayPosition } from '../records/task.ts';
 
 export type { CodeStamp } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
+export * from './change-answers.ts';
 export * from './clean-up.ts';
 export * from './entry-names.ts';
 export * from './kept-outcomes.ts';

@@ -1,4 +1,5 @@
 import type { JournalEntry } from '../records/task.ts';
+import { reopenChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
@@ -46,7 +47,13 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     if (entry.undoable === true) return [{ ...toReopened(entry, generation), undoable: true }];
     return generation === undefined ? [] : [toReopened(entry, generation)];
   });
-  return [...resumed, ...describeEarlierRuns(entries, resumed)];
+  const kept = new Set(resumed);
+  const first = entries.findIndex((entry) => entry.order !== undefined && !kept.has(entry));
+  const keptBefore = entries.slice(0, first).filter((entry) => kept.has(entry)).length;
+  return [
+    ...(first === -1 ? resumed : reopenChanges(resumed, keptBefore - 1)),
+    ...describeEarlierRuns(entries, resumed),
+  ];
 }
 
 /** The entry of a child ends with its submit, but a timer races with the child itself. */

@@ -1,8 +1,10 @@
 /** What a manual retry `from` a step does to a journal. */
 import type { JournalEntry } from '../records/task.ts';
+import { reopenChanges } from './change-answers.ts';
 import { findRunEnd } from './clean-up.ts';
 import {
   EARLIER_RUNS_ENTRY,
+  isStepEntry,
   ORDER_PREFIX,
   PAYLOAD_ENTRY,
   parseChildEntryName,
@@ -69,6 +71,7 @@ export function rewindJournal(
   if (from === undefined) return entries;
   const isPlaced = ({ name }: JournalEntry) =>
     !UNPLACED.has(name) && !ORDER_LOG.test(name) && parseUndoName(name) === undefined;
+  const isPlacedCall = (entry: JournalEntry) => isPlaced(entry) && isStepEntry(entry);
   const later = entries.slice(first).filter(isPlaced);
   const cut = Math.min(...later.flatMap(({ order }) => order ?? []));
   // A timer that was still running may have raced with the step, whose next run would lose to it at once.
@@ -80,7 +83,7 @@ export function rewindJournal(
   const rewound = [...Object.entries(findRewoundSteps(entries) ?? {}), ...steps.map(({ name }) => [toHash(name), run])];
   const value: RewoundSteps = Object.fromEntries(rewound.slice(-REWOUND_STEPS_MAX));
   return [
-    ...kept.map((entry) => withoutOutcomesSince(entry, cut)),
+    ...reopenChanges(kept, kept.findLastIndex(isPlacedCall)).map((entry) => withoutOutcomesSince(entry, cut)),
     { name: REWIND_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: from.startedAt },
   ];
 }

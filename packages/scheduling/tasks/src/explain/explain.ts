@@ -84,6 +84,7 @@ export interface WaitingReason {
     | 'handler_not_loaded'
     | 'commands_not_run'
     | 'release_not_served'
+    | 'change_not_deployed'
     | 'labels_not_offered'
     | 'memory_not_offered'
     | 'resources_not_offered'
@@ -201,9 +202,13 @@ function notDue(notBefore: number, retry: RetryRecord | undefined, now: number):
 }
 
 function describeSuspension(
-  { until, signals = [], anyOf = [], allOf = [] }: WakeConditions,
+  { until, signals = [], anyOf = [], allOf = [], missingChange }: WakeConditions,
   now: number,
 ): WaitingReason {
+  if (missingChange !== undefined) {
+    const message = `the code of the last worker lacked the task's branch of changed(${JSON.stringify(missingChange)}); deploy code that has it`;
+    return { code: 'change_not_deployed', message };
+  }
   const wait = until === undefined ? undefined : formatWait(until - now);
   const timeout = wait === undefined ? '' : `: timeout in ${wait}`;
   if (signals.length > 0) {

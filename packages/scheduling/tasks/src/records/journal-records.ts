@@ -74,6 +74,8 @@ export interface JournalEntry extends CodeStamp {
   readonly cleanUp?: true;
   /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */
   readonly generation?: number;
+  /** Marks a wait or a step that other code began than the one that `release` and `sourceHash` name. */
+  readonly takenOver?: true;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
   /** Marks a signal wait that its handler does not listen to, for example because it has lost a race. Its timeout keeps the mark. */
@@ -94,6 +96,8 @@ export interface WakeConditions {
   readonly anyOf?: readonly TaskId[];
   /** All of these tasks have finished. */
   readonly allOf?: readonly TaskId[];
+  /** The task waits only for `until`, because the code of its last worker lacked its branch of this `changed()` call. */
+  readonly missingChange?: string;
 }
 
 /** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. It has a stamp until other code loads the journal. */

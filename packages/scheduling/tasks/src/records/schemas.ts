@@ -234,6 +234,7 @@ const wakeConditions = z.object({
   signals: z.array(z.string()).exactOptional(),
   anyOf: taskIds.exactOptional(),
   allOf: taskIds.exactOptional(),
+  missingChange: z.string().exactOptional(),
 });
 
 const retry = z.object({
@@ -387,6 +388,7 @@ const step = z.object({
   cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),
   ...codeStamp,
+  takenOver: z.literal(true).exactOptional(),
   signals: z.array(z.string()).exactOptional(),
   closed: z.literal(true).exactOptional(),
   signal: signal.exactOptional(),

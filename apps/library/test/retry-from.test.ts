@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { DoNotRetry, durableHandler, type Reeve } from '@reeve/sdk';
+import { DoNotRetry, type DurableContext, durableHandler, type Reeve } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
@@ -40,8 +40,20 @@ const checkout = durableHandler({
 const approval = durableHandler({
   run: async (_: null, { step, waitForSignal }) => {
     await step('draft', () => 1);
-    await waitForSignal('go');
-    return (await waitForSignal('approve', { timeout: 1 }))?.name ?? 'unapproved';
+    return (await waitForSignal('approve'))?.payload;
+  },
+});
+
+/** Reads one more message after each retry. */
+let messagesToRead = 2;
+
+const inbox = durableHandler({
+  run: async (_: null, { step, waitForSignal }) => {
+    const count = await step('count', () => messagesToRead++);
+    const messages: unknown[] = [];
+    for (let at = 0; at < count; at += 1)
+      messages.push((await waitForSignal(`message ${at} of ${count}`, { signals: ['message'] }))?.payload);
+    return messages;
   },
 });
 
@@ -61,7 +73,7 @@ let reeve: Reeve;
 let connect: string;
 
 beforeAll(async () => {
-  const started = await startReeve({ handlers: { checkout, approval, booking, part }, onError: () => {} });
+  const started = await startReeve({ handlers: { checkout, approval, inbox, booking, part }, onError: () => {} });
   atTestEnd(started.stop);
   ({ reeve, connect } = started);
 });
@@ -107,13 +119,38 @@ test('retry({ from }) repeats what has built on an undone step, and undoes the n
   expect([listEffects('e'), countKeys('e')]).toEqual(['reserve print ticket release reserve print ticket release', 8]);
 });
 
-test('retry({ from }) discards pending signals', async () => {
+test('retry({ from }) delivers the signals of discarded waits again, ahead of the pending ones', async () => {
+  const task = await reeve.submit('inbox', null, { delayMs: 60_000 });
+  for (const payload of [1, 2, 3, 4]) await task.sendSignal('message', payload);
+  await task.start();
+  expect(await task.result()).toEqual([1, 2]);
+  const { kept } = await task.retry({ from: 'count' });
+  expect(kept?.map(({ name }) => name)).toEqual(['message 0 of 2', 'message 1 of 2', 'message']);
+  expect(await task.result()).toEqual([1, 2, 3]);
+  const filter = { handler: 'inbox', state: 'succeeded' } as const;
+  expect(await reeve.tasks.retry(filter, { from: 'count' })).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
+  await reeve.tasks.retry(filter, { from: 'count', includeCleanedUp: true });
+  expect(await task.result()).toEqual([1, 2, 3, 4]);
+});
+
+test('retry({ from }) names and discards an answer, and the signal of the wait that it begins with', async () => {
   const task = await reeve.submit('approval', null);
-  for (const name of ['approve', 'approve', 'go']) await task.sendSignal(name);
-  expect(await task.result()).toBe('approve');
-  await task.retry({ from: 'draft' });
-  await task.sendSignal('go');
-  expect(await task.result()).toBe('unapproved');
+  const untilOpen = async () => {
+    for await (const event of task.events({ waits: true }))
+      if (event.type === 'waits' && event.waits.length > 0) return;
+  };
+  await untilOpen();
+  await task.sendSignal('approve', 'old', { wait: 'approve', id: 'ada' });
+  await task.result();
+  const filter = { handler: 'approval', state: 'succeeded' } as const;
+  const { warning } = await reeve.tasks.retry(filter, { from: 'draft', dryRun: true });
+  expect(warning).toContain(`"approve" of task ${task.taskId}`);
+  for (const from of ['draft', 'approve']) {
+    const { awaitedAgain } = await task.retry({ from });
+    expect(awaitedAgain).toEqual([{ taskId: task.taskId, step: 'approve', signals: ['approve'] }]);
+    await task.sendSignal('approve', from, { id: 'ada' });
+    expect(await task.result()).toBe(from);
+  }
 });
 
 test('retry({ from }) refuses an unknown step with the names that exist, also in bulk', async () => {
@@ -179,4 +216,147 @@ test('a bulk retry with fromRelease repairs each task from its first step of tha
   const releases = (await reeve.task(old.taskId).steps()).entries.filter(({ kind }) => kind === 'step');
   expect(releases.map(({ release }) => release)).toEqual(['v1', 'v3']);
   expect((await reeve.tasks.retry({}, { fromRelease: 'v2' })).tasks).toBe(0);
+});
+
+/** Runs a worker whose handlers note their steps as `name@release`. The release `bad` computes the price 1. */
+async function deployShop(queue: string, release: string) {
+  type Run = (order: string, context: DurableContext) => Promise<unknown>;
+  const define = (run: Run, pinned = false) => durableHandler({ run, pinned });
+  const act = <T>(order: string, { step }: DurableContext, name: string, value?: T) =>
+    step(name, () => {
+      note(order, `${name}@${release}`, '');
+      return value;
+    });
+  const submit = (order: string, context: DurableContext, name: string) =>
+    context.submit(name, order, { childKey: name, queue });
+  const call = async (order: string, context: DurableContext, name: string) =>
+    (await submit(order, context, name)).result();
+  const price = release === 'bad' ? 1 : 100;
+  const requireFixed = () => {
+    if (release === 'bad') throw new DoNotRetry('bug');
+  };
+  const handlers = {
+    rate: (order: string) => {
+      note(order, `rate@${release}`, '');
+      return price;
+    },
+    quote: define(async (order, context) => {
+      await act(order, context, 'hold');
+      await context.waitForSignal('go');
+      return act(order, context, 'price', await call(order, context, 'rate'));
+    }),
+    sale: define(async (order, context) => {
+      await act(order, context, 'open');
+      await act(order, context, `charge-${await call(order, context, 'quote')}`);
+    }),
+    ship: define(async (order, context) => {
+      await context.step('check', requireFixed);
+      await act(order, context, 'ship');
+    }),
+    pinned: define(async (order, context) => {
+      const child = await submit(order, context, 'ship');
+      await act(order, context, 'pack');
+      await child.result();
+    }, true),
+    delegating: define(async (order, context) => void (await call(order, context, 'ship'))),
+    tolerant: define(async (order, context) => {
+      await act(order, context, 'pack');
+      await (await submit(order, context, 'ship')).finished();
+    }),
+    undoing: define(async (order, context) => {
+      await context.step('seat', () => note(order, `seat@${release}`, ''), { undo: () => {} });
+      await context.waitForSignal('go', { timeout: 60_000 });
+      await act(order, context, `charge-${await call(order, context, 'rate')}`);
+      requireFixed();
+    }),
+    stepless: define(async () => requireFixed()),
+    chat: define(async (order, context) => {
+      const message = await context.waitForSignal('message');
+      await context.step('check', requireFixed);
+      await act(order, context, `answer-${message?.payload}`);
+      await context.waitForSignal('end');
+    }),
+  };
+  const worker = await runWorker({ connect, release, queues: [queue], handlers, signals: [], onError: () => {} });
+  atTestEnd(() => worker.stop());
+  return worker;
+}
+
+async function untilWaiting(taskId: string): Promise<void> {
+  for await (const event of reeve.task(taskId).events({ waits: true }))
+    if (event.type === 'waits' && event.waits.length > 0) return;
+}
+
+test('fromRelease repairs the descendants under their ids, and repeats only what followed their results', async () => {
+  const queue = 'family';
+  const good = await deployShop(queue, 'good');
+  const sale = await reeve.submit('sale', 'sale', { queue });
+  const undoing = await reeve.submit('undoing', 'undoing', { queue });
+  await untilWaiting(undoing.taskId);
+  let quoteId: string | undefined;
+  while (quoteId === undefined) quoteId = (await reeve.tasks.list({ parent: sale.taskId })).tasks[0]?.taskId;
+  await untilWaiting(quoteId);
+  await good.drain();
+  const bad = await deployShop(queue, 'bad');
+  await Promise.all([reeve.task(quoteId).sendSignal('go'), undoing.sendSignal('go')]);
+  await Promise.all([sale.result(), undoing.finished()]);
+  await bad.drain();
+  await deployShop(queue, 'fixed');
+  const repair = (filter: object) =>
+    reeve.tasks.retry(
+      { queue, state: ['succeeded', 'failed'], ...filter },
+      { fromRelease: 'bad', includeCleanedUp: true },
+    );
+  expect(await repair({ handler: 'quote' })).toMatchObject({ tasks: 0, leftOut: { handled: 1, children: 0 } });
+  expect(await repair({})).toMatchObject({ tasks: 2, done: 2, leftOut: { handled: 0, children: 3 } });
+  await Promise.all([sale.result(), undoing.result()]);
+  expect(listEffects('sale')).toBe(
+    'open@good hold@good rate@bad price@bad charge-1@bad rate@fixed price@fixed charge-100@fixed',
+  );
+  expect(listEffects('undoing')).toBe('seat@good rate@bad charge-1@bad seat@fixed rate@fixed charge-100@fixed');
+  expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
+});
+
+test('fromRelease repairs each failure once, whether the states are retried together or in turn', async () => {
+  const queue = 'failures';
+  const bad = await deployShop(queue, 'bad');
+  const names = ['pinned', 'delegating', 'stepless', 'tolerant'];
+  const tasks = await Promise.all(names.map((name) => reeve.submit(name, name, { queue })));
+  await Promise.all(tasks.map((task) => task.finished()));
+  await bad.drain();
+  await deployShop(queue, 'fixed');
+  const done: number[] = [];
+  for (const state of ['failed', 'succeeded', 'failed', 'succeeded'] as const) {
+    done.push((await reeve.tasks.retry({ queue, state }, { fromRelease: 'bad' })).done);
+    await Promise.all(tasks.map((task) => task.result()));
+  }
+  expect(done).toEqual([3, 1, 0, 0]);
+  expect(names.map((name) => listEffects(name)?.split(' ').sort().join(' '))).toEqual([
+    'pack@bad pack@fixed ship@fixed',
+    'ship@fixed',
+    undefined,
+    'pack@bad pack@fixed ship@fixed',
+  ]);
+});
+
+test('fromRelease revives the oldest holder of a key, and names the others each time', async () => {
+  const queue = 'chats';
+  const bad = await deployShop(queue, 'bad');
+  const taskIds: string[] = [];
+  for (const payload of [1, 2, 3]) {
+    const task = await reeve.submit('chat', 'chat', { queue, unique: 'chat', signal: { name: 'message', payload } });
+    await task.finished();
+    taskIds.push(task.taskId);
+  }
+  await bad.drain();
+  await deployShop(queue, 'fixed');
+  const [oldest = '', ...others] = taskIds;
+  for (const done of [1, 0]) {
+    const result = await reeve.tasks.retry({ queue }, { fromRelease: 'bad' });
+    expect(result).toMatchObject({ done, failed: 2 });
+    expect(result.warning).toContain(others.map((taskId) => `${taskId} (holder ${oldest})`).join(', '));
+  }
+  await reeve.task(oldest).sendSignal('end');
+  await reeve.task(oldest).result();
+  expect(listEffects('chat')).toBe('answer-1@fixed');
 });

@@ -43,7 +43,7 @@ export function countsText(
     ...(handled === 0
       ? []
       : [
-          `Skipped ${count(handled, 'child task')} whose parent has used a fallback, continued without them or undone its work; retry the parent, or pass an id to retry one anyway`,
+          `Skipped ${count(handled, 'child task')} whose parent depends on them, or has used a fallback, continued without them or undone its work; retry the parent, or pass an id to retry one anyway`,
         ]),
     ...(orphaned === 0
       ? []

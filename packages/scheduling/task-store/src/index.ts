@@ -16,6 +16,7 @@ export { IdScan, listAllTasks } from './families/id-scan.ts';
 export { requireResumable } from './families/needed-tasks.ts';
 export { type PageWriter, readStoredRecord, writePages } from './families/record-pages.ts';
 export { type RequestProgress, RetryStore, toPrepareRequest } from './families/retry-store.ts';
+export { findBlocked, listRewinds, planRewind, type Rewind } from './families/rewind-plan.ts';
 export * from './history-store.ts';
 export { toHistoryTlsOptions } from './history-tls.ts';
 export * from './initialise.ts';

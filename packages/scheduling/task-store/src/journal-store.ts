@@ -3,17 +3,21 @@ import {
   decideWait,
   decodeStep,
   encodeJournal,
+  encodeSignal,
   encodeStep,
   findValue,
   isOpenWait,
   type JournalEntry,
   type JournalRecord,
   type Layout,
+  listDiscardedWaits,
   type Refusal,
+  type RewindPoint,
   rewindJournal,
   type TaskId,
   toClosed,
   toResumedJournal,
+  toReturnedName,
   type WaitTerms,
 } from '@reeve/tasks';
 import { hashEntryName } from './entry-hash.ts';
@@ -79,7 +83,9 @@ export class JournalStore {
   async open(handler: Author = {}): Promise<StoredJournal | Taken> {
     const { taskId } = this.#owner;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
-    const { journal, parts } = this.#planOpen(stored, handler, await this.#rewind(stored));
+    const inherited = await this.#rewind(stored);
+    if (inherited === 'taken') return inherited;
+    const { journal, parts } = this.#planOpen(stored, handler, inherited);
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
     if (refusal !== 'taken' && refusal?.code === 'no_node' && stored === undefined) {
       await addBucket(this.#client, this.#layout.steps, taskId);
@@ -94,16 +100,35 @@ export class JournalStore {
   }
 
   /** Returns the entries that remain if a retry since the last load began from a step. */
-  async #rewind(stored: StoredJournal | undefined): Promise<readonly JournalEntry[]> {
+  async #rewind(stored: StoredJournal | undefined): Promise<readonly JournalEntry[] | Taken> {
     const { taskId, run } = this.#owner;
     if (stored === undefined || stored.record.run === run) return stored?.entries ?? [];
     const [task] = await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
     const from = task?.retried?.from;
     if (from === undefined || from.run <= stored.record.run) return stored.entries;
+    if ((await this.#returnSignals(stored, from)) === 'taken') return 'taken';
     return rewindJournal(stored.entries, {
       ...from,
       toHash: (name) => hashEntryName(name).slice(0, SHORT_HASH_LENGTH),
     });
+  }
+
+  /**
+   * Makes the signals of the discarded waits pending again. Together they may exceed a transaction, so each has its own write.
+   * No wait can take one before the rewind is stored.
+   */
+  async #returnSignals({ record, entries }: StoredJournal, from: RewindPoint): Promise<Taken | undefined> {
+    const { taskId } = this.#owner;
+    const { run, submittedAt } = record;
+    for (const [at, wait] of listDiscardedWaits(entries, from).returned.entries()) {
+      const { signal, order = at, startedAt, finishedAt: receivedAt = startedAt } = wait;
+      const path = `${this.#layout.signalsOf(taskId)}/${toReturnedName(signal.name, { run, order, receivedAt })}`;
+      const refusal = await this.#write([{ op: 'create', path, data: encodeSignal({ ...signal, submittedAt }) }]);
+      if (refusal === 'taken') return refusal;
+      if (refusal !== undefined && refusal.code !== 'node_exists')
+        throw new TaskStoreError({ code: 'task_contended', taskId });
+    }
+    return undefined;
   }
 
   /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */

@@ -3,6 +3,7 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   acceptsSignal,
+  compareReturned,
   decodeRetried,
   decodeSignal,
   encodeSignal,
@@ -14,6 +15,7 @@ import {
   listSignalReceivers,
   type OpenWait,
   parseAnswerName,
+  parseReturnedName,
   parseSignalName,
   type ReceivedSignal,
   readSignalPosition,
@@ -136,6 +138,7 @@ export interface StoredSignal {
   readonly record: SignalRecord | undefined;
   /** On the coordinators' clock. */
   readonly sentAt: number;
+  /** 0 if a retry has returned it, because it precedes all others. */
   readonly czxid: number;
 }
 
@@ -424,14 +427,21 @@ export class SignalStore {
   async #readSignals(paths: readonly string[], options?: RequestOptions): Promise<readonly StoredSignal[]> {
     const results = await readAll(this.#client, paths, options);
     return results
-      .flatMap((result, at) => ('data' in result ? [{ result, path: paths[at] as string }] : []))
+      .flatMap((result, at) => {
+        if (!('data' in result)) return [];
+        const path = paths[at] as string;
+        const returned = parseReturnedName(path);
+        const record = findValue(toRecordResult('signal', result, decodeSignal));
+        const { ctime, czxid } = result.stat;
+        return { returned, path, record, sentAt: returned?.receivedAt ?? ctime, czxid: returned ? 0 : czxid };
+      })
       .sort(
-        (a, b) => a.result.stat.czxid - b.result.stat.czxid || readSignalPosition(a.path) - readSignalPosition(b.path),
+        (a, b) =>
+          compareReturned(a.returned, b.returned) ||
+          a.czxid - b.czxid ||
+          readSignalPosition(a.path) - readSignalPosition(b.path),
       )
-      .map(({ result, path }) => {
-        const found = toRecordResult('signal', result, decodeSignal);
-        return { path, record: findValue(found), sentAt: result.stat.ctime, czxid: result.stat.czxid };
-      });
+      .map(({ returned: _, ...signal }) => signal);
   }
 }
 

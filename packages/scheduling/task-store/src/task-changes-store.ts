@@ -14,9 +14,9 @@ import {
   type Layout,
   noticeMark,
   type PrepareRequest,
-  parseSignalName,
   type RecordPage,
   type Retried,
+  type RewindPoint,
   type SpecChange,
   type Stop,
   type TaskId,
@@ -36,7 +36,7 @@ import {
   splitGenerations,
 } from './families/needed-tasks.ts';
 import { keepJoiners } from './join-store.ts';
-import { addBucket, listFolders, planJournalDeletes } from './journal-folders.ts';
+import { addBucket, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
 import { type WriteItems, writeMulti } from './multi-write.ts';
 import { notifyJoiners, planOwedNotices } from './owed-notices.ts';
@@ -81,8 +81,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean;
-  /** The step from which a durable task runs again. Discards its pending signals. It requires `run` and `retried`. */
-  readonly fromStep?: string | undefined;
+  /** Where a durable task runs again. A task that is pinned to the release leaves it. It requires `run` and `retried`. */
+  readonly from?: RewindPoint | undefined;
   /** The names of the signals whose ids can be used again. It requires `retried`. */
   readonly awaitedSignals?: readonly string[] | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
@@ -162,13 +162,12 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, fromStep, request: _, pages: __, payload: ___, awaitedSignals: ____, ...options } = redrive;
+    const { retried, fresh, from, request: _, pages: __, payload: ___, awaitedSignals: ____, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const stale = fromStep === undefined ? [] : await this.#planSignalDeletes(taskId, options);
-      const parts = [...(await this.#planNextRun(run, redrive, options)), ...stale];
+      const parts = await this.#planNextRun(run, redrive, options);
       await markReopenedReaders(target, run, options);
       await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
@@ -192,7 +191,7 @@ export class TaskChangesStore {
    */
   async planResume(
     run: TaskRun,
-    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload'>,
+    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload' | 'from' | 'pages' | 'awaitedSignals'>,
   ): Promise<readonly TransactionPart[]> {
     await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
     return this.#planNextRun(run, resume, { isResumed: true });
@@ -200,7 +199,7 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, fromStep, awaitedSignals = [], request, pages = [], payload }: RedriveOptions,
+    { retried, fresh, from: { step, release } = {}, awaitedSignals = [], request, pages = [], payload }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
@@ -208,7 +207,7 @@ export class TaskChangesStore {
     const [earlier, next] = [decodeRetried(data), runNumber(stat.version, spec) + 1];
     const freshRun = fresh === true ? next : earlier?.freshRun;
     // The run that was to rewind the journal may have ended without loading it.
-    const from = fromStep === undefined ? earlier?.from : { step: fromStep, run: next };
+    const from = step === undefined ? earlier?.from : { step, run: next, ...(release !== undefined && { release }) };
     const awaited = [
       ...(earlier?.awaited ?? []).filter(({ signal }) => !awaitedSignals.includes(signal)),
       ...[...new Set(awaitedSignals)].map((signal) => ({ signal, run: next })),
@@ -221,7 +220,8 @@ export class TaskChangesStore {
       ...(from && { from }),
       ...(awaited.length > 0 && { awaited }),
     };
-    const kept = fresh === true ? withoutPin(data) : data;
+    // Otherwise a repair would run on the release whose work it replaces.
+    const kept = fresh === true || (release !== undefined && spec?.pinnedTo === release) ? withoutPin(data) : data;
     const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
     const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
     const [write, ...others] = parts;
@@ -232,13 +232,6 @@ export class TaskChangesStore {
       ...pages.map(toPagePart),
       ...others,
     ];
-  }
-
-  /** An approval of the old result must not approve the new one. The receipts stay, so a repeated call is still a duplicate. */
-  async #planSignalDeletes(taskId: TaskId, options: RequestOptions): Promise<readonly TransactionPart[]> {
-    const folder = this.#layout.signalsOf(taskId);
-    const [names = []] = await listFolders(this.#client, [folder], options);
-    return names.filter(parseSignalName).map((name) => ({ op: 'delete', path: `${folder}/${name}` }));
   }
 
   /** Replaces the request about an earlier run, if the primary has not deleted it yet. */

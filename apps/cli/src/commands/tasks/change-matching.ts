@@ -83,11 +83,12 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
   const choice: ChangeChoice = { do: what, filter, upTo, ...once };
   return withReeve(context, async (reeve) => {
     const selection = await scanTasks(context, reeve, { choice, raw });
-    const { taskIds, counts, incomplete, archived } = selection;
+    const { taskIds, counts, incomplete, archived, warning } = selection;
     if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
+    if (warning !== undefined) output.note(`Warning: ${warning}`);
     if (archived !== undefined) output.note(describeArchived(archived));
     if (raw.dryRun === true)
-      await output.show({ ...counts, ...(archived && { archived }), incomplete, upTo: choice.upTo }, () =>
+      await output.show({ ...counts, ...(archived && { archived }), incomplete, warning, upTo: choice.upTo }, () =>
         countsText(counts, output),
       );
     else if (output.format === 'text') await output.line(countsText(counts, output));

@@ -211,10 +211,7 @@ function addRetry(tasks: Command, act: Act): void {
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
     .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
     .option('--from <step>', 'Also rerun this step and everything after it, with new idempotency keys')
-    .option(
-      '--from-release <name>',
-      'Select the durable tasks with a step of this release, and rerun each from the first',
-    )
+    .option('--from-release <name>', 'Select the tasks with work of this release, and rerun each from there')
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
     .option(
       '--include-cleaned-up',

@@ -285,7 +285,7 @@ function Preview({ preview }: { readonly preview: ChangePreview }) {
 
 /** The matching tasks that the change does not reach. */
 function LeftOut({ preview }: { readonly preview: ChangePreview }) {
-  const { archived, leftOut } = preview;
+  const { archived, leftOut, warning } = preview;
   const { tasks = 0, complete } = archived ?? {};
   const which =
     tasks === 0 ? 'any archived tasks' : `${complete ? '' : 'at least '}${countText(tasks, 'archived task')}`;
@@ -294,8 +294,8 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
       {leftOut.rerun > 0 && <p>Leaves out {countText(leftOut.rerun, 'task')} replaced by a rerun.</p>}
       {leftOut.handled > 0 && (
         <p>
-          Leaves out {countText(leftOut.handled, 'child task')} whose parent has used a fallback, continued without them
-          or undone its work. Retry the parent, or open a task to retry it anyway.
+          Leaves out {countText(leftOut.handled, 'child task')} whose parent depends on them, or has used a fallback,
+          continued without them or undone its work. Retry the parent, or open a task to retry it anyway.
         </p>
       )}
       {leftOut.orphaned > 0 && (
@@ -307,6 +307,7 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
       {archived && (
         <p>Leaves out {which}. To run an archived task again as a new task, select or open it in the list.</p>
       )}
+      {warning && <p>{warning}</p>}
       <Completeness of={preview} />
     </>
   );

@@ -116,7 +116,14 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         const { counts } = counted.leaveOut(leftOut.values());
         const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
-        return { ...counts, by, upTo: choice.upTo, ...partial, ...unselected };
+        return {
+          ...counts,
+          by,
+          upTo: choice.upTo,
+          ...partial,
+          ...unselected,
+          ...(scope?.warning && { warning: scope.warning }),
+        };
       }
       const tasks = {
         taskIds: await applyLimit(context, choice, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),

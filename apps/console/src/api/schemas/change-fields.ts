@@ -9,7 +9,10 @@ export const cancelFields = {
 /** Where the retry of a durable task begins. In bulk, each also selects the tasks that have such a step. */
 export const retryStartFields = {
   from: z.string().optional().describe('Also rerun this step and everything after it, with new idempotency keys.'),
-  fromRelease: z.string().optional().describe('Like `from`, with the first step that was recorded on this release.'),
+  fromRelease: z
+    .string()
+    .optional()
+    .describe('Like `from`, with the first work of this release in the task or its children.'),
 };
 
 /** The options of a retry, for one task or in bulk. */

@@ -614,13 +614,17 @@ export const changePreview = z
         'Tasks whose clean-up steps have run or that keep a signal behind a step that runs again, and their descendants. They are retried only with "includeCleanedUp", or with "fresh" if the task that cleaned up is retried too.',
       ),
       handled: count.describe(
-        'Steps and children whose parent has used a fallback, continued without them or undone its work, and their descendants.',
+        'Steps and children whose parent depends on them, or has used a fallback, continued without them or undone its work, and their descendants.',
       ),
       orphaned: count.describe(
         'Steps and attached children of a deleted workflow or durable task, which may have handled their failure, and their descendants.',
       ),
     }),
     archived: archivedCount.optional().describe('The archived matches, which a retry leaves out.'),
+    warning: z
+      .string()
+      .optional()
+      .describe('Names the answers that a retry from a step discards, and the tasks that it cannot retry yet.'),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
     incomplete,

@@ -60,6 +60,7 @@ const step = z
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     closed: z.literal(true).optional().describe('Marks a wait that takes no signal, such as the loser of a race.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),
+    answered: z.literal(true).optional().describe('Marks a wait whose signal was sent to it with "wait".'),
     startedAt: time,
     finishedAt: time.optional(),
   })

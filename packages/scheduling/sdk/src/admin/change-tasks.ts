@@ -73,7 +73,7 @@ export async function* changeTasks(
   { signal, stop = signal }: ChangeSignals,
 ): AsyncGenerator<ChangeProgress> {
   const counts = { done: 0, skipped: 0, failed: 0 };
-  const retryOrder = order.do === 'retry' ? await RetryOrder.read(session, taskIds, signal) : undefined;
+  const retryOrder = order.do === 'retry' ? await RetryOrder.read(session, taskIds, { ...order, signal }) : undefined;
   const cancellation = new BulkCancellation(session, { ...order, taskIds, signal, stop });
   const changers = { retrier: new TaskRetrier(session), retryOrder, deleter: new TaskDeleter(session), cancellation };
   const { perSecond = Number.POSITIVE_INFINITY } = order;

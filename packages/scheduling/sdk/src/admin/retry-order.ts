@@ -2,6 +2,7 @@ import { chunk } from '@reeve/base';
 import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
 import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import type { StartOptions } from '../families/retry-start.ts';
 import { slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
 /** A task's place in the order of submits. */
@@ -13,7 +14,7 @@ interface Submit {
 
 /**
  * The order of a bulk retry: newest first, except that the tasks with a `serial` key swap places so that they come in
- * the order of their submits. It keeps nothing in memory about a task without keys that was never retried.
+ * the order of their submits. In a retry from a step, so do those with a deduplication key. It keeps nothing in memory about a task without keys that was never retried.
  */
 export class RetryOrder implements TaskIdSequence {
   readonly #selected: TaskIdSequence;
@@ -25,12 +26,20 @@ export class RetryOrder implements TaskIdSequence {
   readonly #debounced = new Map<string, Submit[]>();
   readonly #superseded = new Set<TaskId>();
 
-  private constructor(selected: TaskIdSequence) {
+  readonly #prefersOldest: boolean;
+
+  private constructor(selected: TaskIdSequence, { from, fromRelease }: StartOptions) {
+    // The first holder of a deduplication key has the state, such as the history of a chat, that its successors lack.
+    this.#prefersOldest = (from ?? fromRelease) !== undefined;
     this.#selected = selected;
   }
 
-  static async read(session: ReeveSession, selected: TaskIdSequence, signal: AbortSignal): Promise<RetryOrder> {
-    const order = new RetryOrder(selected);
+  static async read(
+    session: ReeveSession,
+    selected: TaskIdSequence,
+    { signal, ...start }: StartOptions & { readonly signal: AbortSignal },
+  ): Promise<RetryOrder> {
+    const order = new RetryOrder(selected, start);
     for (const taskIds of slices(selected)) await order.#readSpecs(session, taskIds, signal);
     await order.#findSuperseded(session, signal);
     const places = [...order.#serial.keys()];
@@ -84,6 +93,7 @@ export class RetryOrder implements TaskIdSequence {
         if (others.push(submit) === 1) this.#debounced.set(hash, others);
       }
       const keys = spec.value.keys?.filter(isSerialKey) ?? [];
+      if (this.#prefersOldest && spec.value.unique !== undefined) keys.push(spec.value.unique.hash);
       if (keys.length > 0) this.#serial.set(taskId, { ...submit, keys });
     }
   }

@@ -19,7 +19,8 @@ import { readReactions } from '../families/parent-reactions.ts';
 import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
 import { parseRetryStart, type StartOptions } from '../families/retry-start.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
-import { findTasksWithoutStart } from './retry-steps.ts';
+import { findRepairOwners, type RepairOwner } from './repair-owners.ts';
+import { RewindSearch } from './retry-steps.ts';
 
 const READ_MAX = 1_000;
 const SEARCHES_IN_FLIGHT = 16;
@@ -56,6 +57,8 @@ interface Selection extends StartOptions {
  * of a workflow or durable task, that can no longer be told.
  */
 export class RetryScope {
+  /** Set by `findLeftOut` if a retry from a step or a release leaves something for the operator to do. */
+  warning: string | undefined;
   readonly #session: ReeveSession;
   readonly #selection: Selection;
   /** Selected tasks that may have a parent, with their finish times. */
@@ -92,20 +95,52 @@ export class RetryScope {
     return this;
   }
 
-  /** With `from` or `fromRelease`, only the tasks that have such a step count as selected. @throws ReeveError `invalid_argument` */
+  /** With `from` or `fromRelease`, only the tasks that have such work count as selected. @throws ReeveError `invalid_argument` */
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const start = parseRetryStart(this.#selection);
     if (start === undefined) return this.#findRelated(selected, signal);
     const taskIds = [...selected];
-    const unmatched = await findTasksWithoutStart(this.#session, { taskIds, start }, signal);
-    const matched = taskIds.filter((taskId) => !unmatched.has(taskId));
-    const leftOut = new Map(await this.#findRelated(matched, signal));
-    await this.#readWithAncestors([...unmatched], signal);
-    for (const taskId of unmatched) {
-      const spec = this.#members.get(taskId)?.spec;
-      if (spec !== undefined) leftOut.set(taskId, { reason: 'unmatched', spec });
+    const search = new RewindSearch(this.#session, start);
+    const matched = await search.findMatched(taskIds, signal);
+    await this.#readWithAncestors(
+      taskIds.filter((taskId) => !matched.has(taskId) || this.#children.has(taskId)),
+      signal,
+    );
+    const owners =
+      'release' in start ? await this.#findOwners(matched, start.release, signal) : new Map<TaskId, never>();
+    const roots = taskIds.filter((taskId) => matched.has(taskId) && !owners.has(taskId));
+    const leftOut = new Map(await this.#findRelated(roots, signal));
+    const findReason = (taskId: TaskId): LeftOutTask['reason'] | undefined => {
+      const owner = owners.get(taskId);
+      if (owner === undefined) return matched.has(taskId) ? undefined : 'unmatched';
+      if (typeof owner === 'string') return 'children';
+      // Repaired on its own, the child would leave its old result in the ancestor, or run once more in that task's repair.
+      return matched.has(owner.taskId) ? (leftOut.get(owner.taskId)?.reason ?? 'children') : 'handled';
+    };
+    for (const taskId of taskIds) {
+      const [reason, spec] = [findReason(taskId), this.#members.get(taskId)?.spec];
+      if (reason !== undefined && spec !== undefined) leftOut.set(taskId, { reason, spec });
     }
+    this.warning = await search.findWarning((taskId) => !leftOut.has(taskId), signal);
     return leftOut;
+  }
+
+  /** Returns the children that are not to be repaired on their own. */
+  async #findOwners(
+    matched: ReadonlySet<TaskId>,
+    release: string,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<TaskId, RepairOwner>> {
+    const children = [...matched].filter((taskId) => this.#children.has(taskId));
+    const lines = children.map((taskId) => this.#listLine(taskId)).filter((line) => line.length > 1);
+    const owners = new Map(await findRepairOwners(this.#session, { lines, release }, signal));
+    for (const [taskId, owner] of owners) {
+      if (owner !== 'none') continue;
+      owners.delete(taskId);
+      // No retry of its parent covers a detached child.
+      if (this.#members.get(taskId)?.spec.attached !== true) this.#children.delete(taskId);
+    }
+    return owners;
   }
 
   async #findRelated(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
@@ -218,13 +253,13 @@ export class RetryScope {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
     if (this.#selection.fresh || this.#selection.includeCleanedUp) return found;
-    const inspector = new RetryInspector(this.#session);
+    const [inspector, start] = [new RetryInspector(this.#session), parseRetryStart(this.#selection)];
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
       const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
       const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
-        const risks = await inspector.findRisks(taskId, { signal }).catch(ignoreChanged);
+        const risks = await inspector.findRisks(taskId, { start, signal }).catch(ignoreChanged);
         if (risks?.cleanUps.length || risks?.kept.some(({ kind }) => kind === 'signal')) found.add(taskId);
       });
     }

@@ -1,46 +1,133 @@
 import { chunk, eachLimited } from '@reeve/base';
-import { existAll, readJournal } from '@reeve/task-store';
-import { RecordError, type TaskId } from '@reeve/tasks';
-import { findRetryStep, listRetrySteps, type RetryStart } from '@reeve/tasks/journal';
+import { findBlocked, listRewinds, planRewind, type Rewind, readFamilyOutlines, readKeys } from '@reeve/task-store';
+import { isDebounced, isHolding, RecordError, type TaskId } from '@reeve/tasks';
+import type { RetryStart } from '@reeve/tasks/journal';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { unknownStartError } from '../families/retry-start.ts';
+import { shareScan } from '../families/family-session.ts';
+import { listStartNames, unknownStartError } from '../families/retry-start.ts';
 
 const TASKS_PER_READ = 1_000;
 /** A stored journal has up to 10 MiB, and none is kept after its search. */
 const JOURNALS_IN_FLIGHT = 8;
-const NAMES_MAX = 1_000;
+/** The error about an unknown step lists the steps of this many tasks. */
+const EXAMPLES_MAX = 100;
+const NAMED_MAX = 10;
 
-/**
- * Returns the tasks that have no step from which this retry could begin.
- *
- * @throws ReeveError `invalid_argument` if some have steps, and none has the one that is named
- */
-export async function findTasksWithoutStart(
-  { connection, layout }: ReeveSession,
-  { taskIds, start }: { readonly taskIds: readonly TaskId[]; readonly start: RetryStart },
-  signal: AbortSignal,
-): Promise<ReadonlySet<TaskId>> {
-  const without = new Set(taskIds);
-  const names = new Set<string>();
-  for (const some of chunk(taskIds, TASKS_PER_READ)) {
-    const paths = some.map((taskId) => layout.stepsOf(taskId));
-    const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
-    const durable = some.filter((_, at) => hasJournal[at]);
-    await eachLimited(durable, JOURNALS_IN_FLIGHT, async (taskId) => {
-      const { entries = [] } =
-        (await connection.run(
-          (client, request) => readJournal(client, { layout, taskId }, request).catch(ignoreUnreadable),
-          { signal },
-        )) ?? {};
-      if (findRetryStep(entries, start) !== undefined) without.delete(taskId);
-      for (const { name } of listRetrySteps(entries)) if (names.size < NAMES_MAX) names.add(name);
-    });
-  }
-  if ('step' in start && names.size > 0 && without.size === taskIds.length) throw unknownStartError(start, names);
-  return without;
+interface KeyedTask {
+  readonly taskId: TaskId;
+  readonly zxid: number;
 }
 
-function ignoreUnreadable(error: unknown): undefined {
+/** Finds the selected tasks that a retry from a step or a release applies to, and what to warn about. */
+export class RewindSearch {
+  readonly #session: ReeveSession;
+  readonly #start: RetryStart;
+  readonly #matched = new Set<TaskId>();
+  /** For a selected task, the waits in its family whose signals are discarded. */
+  readonly #awaitedAgain = new Map<TaskId, readonly string[]>();
+  /** For a selected task, an unfinished descendant that would have to run again. */
+  readonly #unfinished = new Map<TaskId, TaskId>();
+  /** By the hash of their deduplication key. */
+  readonly #keyed = new Map<string, KeyedTask[]>();
+
+  constructor(session: ReeveSession, start: RetryStart) {
+    this.#session = session;
+    this.#start = start;
+  }
+
+  /** @throws ReeveError `invalid_argument` if some tasks have steps, and none has the one that is named */
+  async findMatched(taskIds: readonly TaskId[], signal: AbortSignal): Promise<ReadonlySet<TaskId>> {
+    const { connection, layout } = this.#session;
+    const [start, toTarget] = [this.#start, shareScan(this.#session)];
+    const examples: TaskId[] = [];
+    for (const some of chunk(taskIds, TASKS_PER_READ)) {
+      const tasks = await connection.run((client, request) => readFamilyOutlines({ client, layout }, some, request), {
+        signal,
+      });
+      await eachLimited(tasks, JOURNALS_IN_FLIGHT, async (task) => {
+        if (task.journalZxid !== undefined && examples.length < EXAMPLES_MAX) examples.push(task.taskId);
+        const rewind = await connection.run(
+          (client, request) => planRewind(toTarget(client), { task, start }, request).catch(ignoreUnreadable),
+          { signal },
+        );
+        if (rewind !== undefined) this.#add(rewind);
+      });
+    }
+    if ('step' in start && this.#matched.size === 0) await this.#refuseUnknownStep(examples, signal);
+    return this.#matched;
+  }
+
+  /** Names the tasks that will need an operator. */
+  async findWarning(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<string | undefined> {
+    const waits = [...this.#awaitedAgain].flatMap(([taskId, names]) => (isRetried(taskId) ? names : []));
+    const blocked = [...this.#unfinished].flatMap(([taskId, child]) =>
+      isRetried(taskId) ? `${child} of task ${taskId}` : [],
+    );
+    const rivals = await this.#listRivals(isRetried, signal);
+    const sentences = [
+      waits.length > 0 &&
+        `These waits lose their answers, which concerned the old results, and open again: ${toList(waits)}. If an answer still holds, send it again with "reeve tasks signal".`,
+      blocked.length > 0 &&
+        `A task is skipped while a child that has to run again is unfinished: ${toList(blocked)}. Wait for the child or cancel it, and repeat the command.`,
+      rivals.length > 0 &&
+        `These tasks cannot run while another one holds their deduplication key: ${toList(rivals)}. Repeat the command once the holder has finished. If it never does, send it their signals, which "reeve tasks get" shows, with "reeve tasks signal", and delete them.`,
+    ];
+    return sentences.filter(Boolean).join(' ') || undefined;
+  }
+
+  #add(rewind: Rewind): void {
+    const { taskId, spec, znode } = rewind.task;
+    this.#matched.add(taskId);
+    const waits = listRewinds(rewind).flatMap(({ task, awaitedAgain }) =>
+      awaitedAgain.map(({ step }) => `${JSON.stringify(step.slice(0, 200))} of task ${task.taskId}`),
+    );
+    if (waits.length > 0) this.#awaitedAgain.set(taskId, waits.slice(0, NAMED_MAX + 1));
+    const obstacle = findBlocked(rewind)?.obstacle;
+    if (typeof obstacle === 'object') this.#unfinished.set(taskId, obstacle.unfinished);
+    const hash = isDebounced(spec) ? undefined : spec.unique?.hash;
+    const keyed = { taskId, zxid: znode.stat.czxid };
+    if (hash !== undefined && this.#keyed.get(hash)?.push(keyed) === undefined) this.#keyed.set(hash, [keyed]);
+  }
+
+  /** The oldest task of a key is retried first, and takes the key unless an unfinished task has it. */
+  async #listRivals(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<readonly string[]> {
+    const { connection, layout } = this.#session;
+    const rivals: string[] = [];
+    for (const hashes of chunk([...this.#keyed.keys()], TASKS_PER_READ)) {
+      const holders = await connection.run((client, request) => readKeys(client, { layout, hashes }, request), {
+        signal,
+      });
+      for (const hash of hashes) {
+        const tasks = (this.#keyed.get(hash) ?? []).filter(({ taskId }) => isRetried(taskId));
+        tasks.sort((a, b) => a.zxid - b.zxid);
+        const found = holders.get(hash);
+        const holder = found !== undefined && isHolding(found) ? found : tasks.shift();
+        for (const { taskId } of tasks) rivals.push(`${taskId} (holder ${holder?.taskId})`);
+      }
+    }
+    return rivals;
+  }
+
+  async #refuseUnknownStep(examples: readonly TaskId[], signal: AbortSignal): Promise<void> {
+    const { connection, layout } = this.#session;
+    const names = new Set<string>();
+    await eachLimited(examples, JOURNALS_IN_FLIGHT, async (taskId) => {
+      const found = await connection.run(
+        (client, request) =>
+          listStartNames({ client, layout }, { taskId, start: this.#start }, request).catch(ignoreUnreadable),
+        { signal },
+      );
+      for (const name of found ?? []) names.add(name);
+    });
+    if (names.size > 0) throw unknownStartError(this.#start, names);
+  }
+}
+
+function toList(names: readonly string[]): string {
+  return `${names.slice(0, NAMED_MAX).join(', ')}${names.length > NAMED_MAX ? ' and more' : ''}`;
+}
+
+export function ignoreUnreadable(error: unknown): undefined {
   if (error instanceof RecordError) return undefined;
   throw error;
 }

@@ -9,6 +9,8 @@ import { type ChangeSettings, takeLimited } from './take-limited.ts';
 /** The tasks of a bulk change. `counts` ignores the limit. */
 export interface Selection extends ChosenTasks, ArchivedMatches {
   readonly counts: ChangeCounts;
+  /** See `RetryScope`. */
+  readonly warning: string | undefined;
 }
 
 interface SelectOptions extends ChangeSettings {
@@ -64,6 +66,7 @@ export async function selectTasks(
     ...partial,
     ...(scope && (await countArchivedMatches(session, chosen, signal))),
     counts: counted.counts,
+    warning: scope?.warning,
     taskIds: limit < taskIds.length ? await takeLimited(session, taskIds, { ...options, choice, limit }) : taskIds,
     finishedUntil: chosen.finishedUntil,
     queuedUntil: choice.upTo,

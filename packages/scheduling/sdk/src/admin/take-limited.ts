@@ -55,9 +55,9 @@ export async function takeLimited(
 async function listRetries(
   session: ReeveSession,
   selected: TaskIdSequence,
-  { fresh = false, signal }: LimitOptions,
+  { fresh = false, from, fromRelease, signal }: LimitOptions,
 ): Promise<Candidates> {
-  const order = await RetryOrder.read(session, selected, signal);
+  const order = await RetryOrder.read(session, selected, { from, fromRelease, signal });
   const retrier = new TaskRetrier(session);
   const findChangeable = async (taskIds: readonly TaskId[]) => {
     const found = new Set(taskIds.filter((taskId) => !order.isSuperseded(taskId)));

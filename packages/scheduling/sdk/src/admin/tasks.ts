@@ -55,7 +55,7 @@ export interface BulkRetryOptions extends BulkOptions {
   readonly fresh?: boolean | undefined;
   /** Selects the durable tasks that have recorded this step, and reruns it and everything after it. */
   readonly from?: string | undefined;
-  /** Selects the durable tasks that have recorded a step on this release, and reruns each from its first such step. */
+  /** Selects the tasks with work of this release, also in a child, and reruns that work and everything after it. */
   readonly fromRelease?: string | undefined;
   /** Also retries at-most-once tasks, which may already have done their work. */
   readonly includeOnce?: boolean | undefined;
@@ -93,6 +93,8 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };
+  /** For a retry with `from` or `fromRelease`: names the answers that it discards, and the tasks that it cannot retry yet. */
+  readonly warning?: string;
 }
 
 type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions>;
@@ -185,7 +187,7 @@ export class Tasks {
     const wanted = options.fromRelease !== undefined && Object.keys(given ?? {}).length === 0 ? { since: 0 } : given;
     const filter = parseChangeFilter(action, wanted, Math.min(upTo, Date.now()));
     const choice = { do: action, filter, upTo, once: includeOnce ? ('too' as const) : undefined };
-    const { counts, incomplete, archived, ...selected } = await selectTasks(this.#session, choice, {
+    const { counts, incomplete, archived, warning, ...selected } = await selectTasks(this.#session, choice, {
       ...rest,
       signal,
       limit,
@@ -198,7 +200,13 @@ export class Tasks {
         { code: 'aborted', advice: `To continue, repeat the call with { upTo: ${upTo} }.` },
         `Aborted after ${progress.done} of ${progress.tasks} tasks.`,
       );
-    return { ...progress, leftOut: counts.leftOut, ...(archived && { archived }), ...(incomplete && { incomplete }) };
+    return {
+      ...progress,
+      leftOut: counts.leftOut,
+      ...(archived && { archived }),
+      ...(incomplete && { incomplete }),
+      ...(warning && { warning }),
+    };
   }
 }
 

@@ -55,7 +55,7 @@ interface Resumption extends Pick<StepResumption, 'taskId' | 'taskRun' | 'signal
   /** They are written with the request. */
   readonly pages: readonly RecordPage[];
   /** Returns undefined if the task cannot resume. */
-  readonly planChange: (task: FamilyTask) => Pick<ResumeRequest, 'payload'> | undefined;
+  readonly planChange: (task: FamilyTask) => Pick<ResumeRequest, 'payload' | 'fromRelease'> | undefined;
 }
 
 /**
@@ -91,10 +91,11 @@ export async function retryDueChild(session: FamilySession, retry: DueChildRetry
     timeoutMs: Number.POSITIVE_INFINITY,
   });
   if (task?.finishedZxid !== due.finishedZxid) return false;
+  const fromRelease = record.record.findRepair(task);
   const planChange = ({ kind, spec }: FamilyTask) => {
-    if (payload === undefined) return {};
+    if (payload === undefined) return { fromRelease };
     const isInline = findPayloadBlob(spec.work) === undefined && measureJson(payload) <= PAYLOAD_BYTES_MAX;
-    return kind === 'plain' && isInline ? { payload } : undefined;
+    return kind === 'plain' && isInline ? { payload, fromRelease } : undefined;
   };
   // The `redriven` of a durable task's attempt is the run that began its journal.
   const parent = { ...retry.parent, redriven: record.record.run };

@@ -5,6 +5,9 @@ import {
   FamilyStore,
   type FamilyTask,
   listPredecessors,
+  listRewinds,
+  planRewind,
+  type Rewind,
   readFamilyOutlines,
   readFamilyTask,
   requireResumable,
@@ -18,11 +21,17 @@ import {
   type HandlerCall,
   hasUndoSteps,
   isSettledChild,
-  type JournalEntry,
   listOwnTasks,
   type TaskId,
 } from '@reeve/tasks';
-import { findCleanUpSteps, findFirstUndone, type KeptOutcome, limitKept, listKeptOutcomes } from '@reeve/tasks/journal';
+import {
+  findCleanUpSteps,
+  findFirstUndone,
+  type KeptOutcome,
+  limitKept,
+  listKeptOutcomes,
+  type RetryStart,
+} from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -30,7 +39,7 @@ import type { AwaitedSignal, CleanUpStep, KeptResult } from '../results/task-han
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
 import { RetrySignals } from './retry-signals.ts';
-import { listKeptBefore, type Rewind } from './retry-start.ts';
+import { listKeptBefore } from './retry-start.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -41,7 +50,7 @@ export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 
 /** What the retry of a workflow or durable task changes. */
 export interface WorkflowChanges {
-  /** Set if a durable task runs again from a step. */
+  /** Set for a retry from a step or a release. */
   readonly rewind?: Rewind | undefined;
   /** The steps that start over. */
   readonly resetSteps?: readonly string[] | undefined;
@@ -71,7 +80,7 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** The steps of workflows that would wait again for a signal. */
+  /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
   readonly awaitedAgain: readonly AwaitedSignal[];
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
@@ -126,9 +135,17 @@ export class RetryInspector {
   }
 
   /** Finds what an operator should know before a retry: nothing for a task that is not in the tree. @throws ReeveError `task_not_finished` */
-  async findRisks(taskId: TaskId, options: CallOptions): Promise<Pick<Inspection, 'cleanUps' | 'kept'>> {
+  async findRisks(
+    taskId: TaskId,
+    { start, ...options }: CallOptions & { readonly start?: RetryStart | undefined },
+  ): Promise<Pick<Inspection, 'cleanUps' | 'kept'>> {
     const root = await this.readRoot(taskId, options);
-    return root === undefined ? { cleanUps: [], kept: [] } : this.inspect(root, {}, options);
+    if (root === undefined) return { cleanUps: [], kept: [] };
+    return this.inspect(root, { rewind: start && (await this.planRewind(root, start, options)) }, options);
+  }
+
+  planRewind(task: FamilyTask, start: RetryStart, options: CallOptions): Promise<Rewind | undefined> {
+    return this.#run((client, request) => planRewind(this.toTarget(client), { task, start }, request), options);
   }
 
   async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
@@ -136,12 +153,13 @@ export class RetryInspector {
     // A signal that a nested workflow keeps is found from its step too.
     const kept = new Map<string, KeptResult>();
     const tree = new FoundTree();
+    const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after }]) => {
-        const own = task === root ? changes : {};
+        const own = task === root ? changes : { rewind: rewinds.get(task.taskId) };
         found[at] = await this.#run(
           (client, request) => this.#examine(client, { task, by, after, ...own }, request),
           options,
@@ -228,12 +246,15 @@ export class RetryInspector {
     );
     const found = new Set(unrecorded);
     const retried = new Set(children.flatMap(({ taskId }) => family.record.listLinksTo(taskId).map(({ key }) => key)));
-    const kept = rewind
-      ? listKeptBefore(rewind, { entries, family })
-      : [...listKeptOutcomes(entries), ...(await this.#findKeptSignals(client, { parent, entries }, request))];
+    const after = findFirstUndone(entries)?.name ?? rewind?.label;
+    const kept = [
+      ...(rewind ? listKeptBefore(rewind, { entries, family }) : listKeptOutcomes(entries)),
+      ...(after === undefined ? [] : await this.#findKeptSignals(client, { parent, after }, request)),
+    ];
     return {
       children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
       cleanUps: findCleanUpSteps(entries),
+      awaitedAgain: (rewind?.awaitedAgain ?? []).map((wait) => ({ taskId: parent.taskId, ...wait })),
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
     };
   }
@@ -241,11 +262,9 @@ export class RetryInspector {
   /** An approval that came too late for its wait is kept too, and the retry's wait would take it. An answer is discarded. */
   async #findKeptSignals(
     client: Coordination,
-    { parent, entries }: { readonly parent: FamilyTask; readonly entries: readonly JournalEntry[] },
+    { parent, after }: { readonly parent: FamilyTask; readonly after: string },
     request: RequestOptions,
   ): Promise<readonly KeptOutcome[]> {
-    const after = findFirstUndone(entries)?.name;
-    if (after === undefined) return [];
     const pending = await new SignalStore(client, this.#session.layout).readPending(parent.taskId, request);
     const names = pending.flatMap(({ record }) =>
       record?.submittedAt === parent.spec.submittedAt && record.wait === undefined ? record.name : [],

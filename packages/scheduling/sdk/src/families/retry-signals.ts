@@ -101,5 +101,5 @@ export function describeAwaited(root: TaskId, awaited: readonly AwaitedSignal[])
     return `${signals.map((name) => JSON.stringify(name)).join(' or ')} in step ${JSON.stringify(step)}${place}`;
   });
   const list = `${names.join(', ')}${awaited.length > NAMED_MAX ? ' and more' : ''}`;
-  return `An undone step runs again, so this retry discards earlier signals and waits again for ${list}. If an earlier signal still holds, as one that reports a payment may, send it again with "reeve tasks signal".`;
+  return `A step runs again, so this retry discards earlier signals and waits again for ${list}. If an earlier signal still holds, as one that reports a payment may, send it again with "reeve tasks signal".`;
 }

@@ -4,6 +4,7 @@ import {
   type Family,
   type FamilyTask,
   forgetSteps,
+  listRewinds,
   OldProcesses,
   readFamilyOutlines,
   TaskChangesStore,
@@ -18,7 +19,7 @@ import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
-import { planRewind, unknownStartError } from './retry-start.ts';
+import { listStartNames, requireUnblocked, unknownStartError } from './retry-start.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
@@ -93,7 +94,7 @@ export class TaskRetrier {
       run: root?.run,
       retried,
       fresh,
-      fromStep: rewind?.step,
+      from: rewind,
       awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
@@ -101,12 +102,6 @@ export class TaskRetrier {
       payload,
     };
     const { connection, layout } = this.#session;
-    // Otherwise the repair would run on the release whose work it replaces.
-    if (start !== undefined && 'release' in start && root?.spec.pinnedTo === start.release && root.status !== undefined)
-      await connection.runGuarded(
-        (client, call) => new TaskChangesStore(client, layout).repin([taskId], undefined, call),
-        options,
-      );
     await connection.runGuarded(
       (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
       options,
@@ -124,13 +119,18 @@ export class TaskRetrier {
       requireStep(workflow, start.step);
       return { resetSteps: [start.step], from: start.step };
     }
-    if (root.kind !== 'durable') throw unknownStartError(start, []);
-    const family = await this.#inspector.readFamily(root, options);
-    const rewind = await this.#session.connection.run(
-      (client, request) => planRewind(this.#inspector.toTarget(client), { root, family, start }, request),
-      options,
-    );
-    if (!(await this.#mayGetOldWorker(root, options))) return { rewind };
+    const { connection, layout } = this.#session;
+    const rewind = await this.#inspector.planRewind(root, start, options);
+    if (rewind === undefined) {
+      const known = await connection.run(
+        (client, request) => listStartNames({ client, layout }, { taskId: root.taskId, start }, request),
+        options,
+      );
+      throw unknownStartError(start, known);
+    }
+    requireUnblocked(rewind);
+    const rewound = listRewinds(rewind).flatMap(({ task, label }) => (label === undefined ? [] : task));
+    if (rewound.length === 0 || !(await this.#mayGetOldWorker(rewound, options))) return { rewind };
     const message = `Cannot retry task ${root.taskId} from a step, because a worker older than version 1.3 could run it.`;
     throw new ReeveError({ code: 'refused', taskId: root.taskId, advice: 'Upgrade its workers first.' }, message);
   }
@@ -217,7 +217,7 @@ export class TaskRetrier {
     // The primary stops the tasks of a cancelled run. Those of a lost one would run beside their replacements.
     if (root.status?.outcome !== 'cancelled') await this.#requireFinished(family, steps, options);
     const pages = family.writer?.toPages(toResets(steps, root.run + 1));
-    if (pages !== undefined && !(await this.#mayGetOldWorker(root, options))) return pages;
+    if (pages !== undefined && !(await this.#mayGetOldWorker([root], options))) return pages;
     await this.#checkRedrive(root, { ...options, finishedUntil });
     await connection.runGuarded(
       (client, call) => forgetSteps(toTarget(client), { workflow: root, steps }, call),
@@ -227,11 +227,11 @@ export class TaskRetrier {
   }
 
   /** A worker of version 1.2 would ignore the record, and keep the steps. */
-  async #mayGetOldWorker({ spec }: FamilyTask, options: CallOptions): Promise<boolean> {
+  async #mayGetOldWorker(tasks: readonly FamilyTask[], options: CallOptions): Promise<boolean> {
     const { connection, layout } = this.#session;
     const old = new OldProcesses('families');
     const workers = await connection.run((client, request) => old.readWorkers(client, layout, request), options);
-    return findSuitedWorker(workers, spec) !== undefined;
+    return tasks.some(({ spec }) => findSuitedWorker(workers, spec) !== undefined);
   }
 
   async #requireFinished({ record }: Family, steps: readonly string[], options: CallOptions): Promise<void> {

@@ -38,7 +38,7 @@ export interface RetryOptions extends CallOptions {
   readonly fresh?: boolean;
   /** Also reruns this step and everything after it, with new idempotency keys, even if it succeeded. */
   readonly from?: string | undefined;
-  /** Like `from`, with the first step of a durable task that a worker of this release has recorded. */
+  /** Like `from`, with the first work that this release has done for the task or its children. */
   readonly fromRelease?: string | undefined;
   /** The id of the new task, if this one is archived. Repeating the call with the same id creates one task. */
   readonly newTaskId?: string;
@@ -62,9 +62,9 @@ export interface KeptResult {
   readonly after: string;
 }
 
-/** A step of a workflow that waits again after an undo. Its earlier signal may have approved the undone result. */
+/** A step of a workflow that waits again after an undo, or a wait that `from` repeats. Its earlier signal may have approved the old result. */
 export interface AwaitedSignal {
-  /** The retried workflow, or one that resumes with the retried task. */
+  /** The retried task, or one that resumes with it. */
   readonly taskId: TaskId;
   /** A signal step, or an undone step whose nested workflow has signal steps. */
   readonly step: string;

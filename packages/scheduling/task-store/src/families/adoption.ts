@@ -90,7 +90,8 @@ export async function inferMissing(
 
 /** Names what an entry is about. An entry of a later run with the same subject supersedes it. */
 function toSubject(entry: FamilyEntry): string {
-  if (entry.kind === 'halt' || entry.kind === 'rewind' || entry.kind === 'due') return entry.kind;
+  if (entry.kind === 'halt' || entry.kind === 'rewind' || entry.kind === 'repair' || entry.kind === 'due')
+    return entry.kind;
   if (entry.kind === 'child') return `child ${entry.key} ${entry.taskId}`;
   return `${entry.kind} ${entry.kind === 'failure' ? entry.key : entry.step}`;
 }

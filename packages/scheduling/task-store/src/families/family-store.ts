@@ -106,7 +106,8 @@ export class FamilyStore {
 
   /**
    * Lists the children that the given run of a durable task retries: those that did not succeed, unless its handler
-   * cancelled them or built on their failure. Those that are still being cancelled with it count too.
+   * cancelled them or built on their failure. Those that are still being cancelled with it count too, as do those that a
+   * retry from a release repairs.
    */
   async listResumed(
     { parent, family, run, unrecorded }: ResumedRun,
@@ -119,10 +120,12 @@ export class FamilyStore {
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
     ];
+    const hasFailed = ({ taskId: child, status }: FamilyTask) =>
+      !settled.has(child) && (status ? !isSettledChild(status) : isStopping);
     const children = (await readFamilyOutlines(this.#target, linked, options))
       .filter(({ spec }) => spec.parent === taskId && spec.attached === true)
-      .filter(({ status }) => (status ? !isSettledChild(status) : isStopping))
-      .filter((child) => !settled.has(child.taskId) && !isResumedFor(child, { taskId, redriven: run }))
+      .filter((child) => hasFailed(child) || family.record.findRepair(child) !== undefined)
+      .filter((child) => !isResumedFor(child, { taskId, redriven: run }))
       .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0));
     return { children, entries };
   }

@@ -7,6 +7,7 @@ import {
   listAssignmentPaths,
   listUndoneSteps,
   type PrepareRequest,
+  RecordError,
   type ResumeRequest,
   type Retried,
   type TaskId,
@@ -14,12 +15,13 @@ import {
 } from '@reeve/tasks';
 import type { PrimaryStore } from '../primary-store.ts';
 import { readAll } from '../read-records.ts';
-import { TaskChangesStore } from '../task-changes-store.ts';
+import { type RedriveOptions, TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { type AdoptionTarget, listPredecessors } from './adoption.ts';
 import { type Family, FamilyStore, type ResumedChildren } from './family-store.ts';
 import { type FamilyTask, mayBeParent, readFamilyTask } from './family-task.ts';
 import { restartTask } from './restart-store.ts';
+import { findBlocked, planRewind } from './rewind-plan.ts';
 
 const RETRIES_IN_FLIGHT = 16;
 /** Each conflict means that the task or its deduplication key has changed since the read. */
@@ -41,7 +43,7 @@ export interface RetryStoreOptions extends AdoptionTarget {
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
 
-interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'found'> {
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'found' | 'fromRelease'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
@@ -98,7 +100,8 @@ export class RetryStore {
     const holders: TaskId[] = [];
     await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
       for (const { taskId: child, run } of sequence) {
-        const refusal = await this.#resume(child, { run, retried, parent, found: found.get(child) });
+        const fromRelease = family.record.findRepair({ taskId: child, run });
+        const refusal = await this.#resume(child, { run, retried, parent, found: found.get(child), fromRelease });
         // Siblings that share a deduplication key run one after the other.
         if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
@@ -156,7 +159,7 @@ export class RetryStore {
   /** A worker may ask only for a child of a workflow or durable task that is running. It learns of a refusal from the deletion of its request. */
   async #resumeStep(
     task: FamilyTask,
-    { run, resumedBy, holder, payload, found }: ResumeRequest,
+    { run, resumedBy, holder, payload, found, fromRelease }: ResumeRequest,
   ): Promise<RequestProgress> {
     const parent = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
     const isRunning = parent?.run === resumedBy.redriven && parent.kind !== 'plain' && !parent.finishedZxid;
@@ -169,6 +172,7 @@ export class RetryStore {
       parent,
       fences: holder && listAssignmentPaths(this.#options.layout, parent.taskId, holder),
       found,
+      fromRelease,
       ...(task.kind !== 'durable' && { payload }),
     });
     const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === parent.taskId;
@@ -178,14 +182,20 @@ export class RetryStore {
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
   async #resume(taskId: TaskId, resumption: Resumption): Promise<Refusal | undefined> {
-    const { run, retried, payload, parent, found, fences = [] } = resumption;
+    const { run, retried, payload, parent, found, fromRelease, fences = [] } = resumption;
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
       if (task?.run !== run) return undefined;
       try {
         const request = toPrepareRequest(task, { found });
-        const parts = await new TaskChangesStore(client, layout).planResume(task, { retried, request, payload });
+        const repair = fromRelease === undefined ? {} : await this.#planRepair(task, fromRelease);
+        const parts = await new TaskChangesStore(client, layout).planResume(task, {
+          retried,
+          request,
+          payload,
+          ...repair,
+        });
         const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
         const checks = [check, ...fences.slice(0, 1).map((path) => ({ op: 'check', path }) as const)];
         const [refusal] = await store.write({ items: [[...checks, ...parts]], toParts: (own) => own });
@@ -201,6 +211,25 @@ export class RetryStore {
       }
     }
     return new TaskStoreError({ code: 'task_contended', taskId });
+  }
+
+  /** The client has checked the same plan, so it is refused only if the family has changed since. @throws TaskStoreError */
+  async #planRepair(
+    task: FamilyTask,
+    release: string,
+  ): Promise<Pick<RedriveOptions, 'from' | 'pages' | 'awaitedSignals'>> {
+    const { taskId } = task;
+    const rewind = await planRewind(this.#options, { task, start: { release } }).catch((error: unknown) => {
+      throw error instanceof RecordError ? new TaskStoreError({ code: 'task_not_resumable', taskId }) : error;
+    });
+    if (rewind === undefined) return {};
+    if (findBlocked(rewind) !== undefined) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
+    const family = rewind.entries.length === 0 ? undefined : await this.#families.read(task);
+    return {
+      from: rewind,
+      pages: family?.writer?.toPages(rewind.entries),
+      awaitedSignals: rewind.awaitedAgain.flatMap(({ signals }) => signals),
+    };
   }
 
   async #drop(taskId: TaskId, task: FamilyTask | undefined): Promise<RequestProgress> {

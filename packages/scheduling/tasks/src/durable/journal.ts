@@ -4,6 +4,7 @@ export type { CodeStamp } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './change-answers.ts';
 export * from './clean-up.ts';
+export * from './discarded-signals.ts';
 export * from './entry-names.ts';
 export * from './kept-outcomes.ts';
 export * from './resumed-journal.ts';

@@ -63,5 +63,5 @@ export function describeKeptOutcomes(
   const steps = [...new Set(shown.map(({ after }) => quote(after)))];
   const subject = steps.length === 1 ? `step ${steps[0]} runs` : `steps ${steps.join(', ')} run`;
   const list = names.join(', ') + (kept.length > NAMED_MAX ? ' and more' : '');
-  return `The ${subject} again, but this retry keeps these later results: ${list}. If any of them has used or approved the old outcome, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the step that runs again.`;
+  return `The ${subject} again, but this retry keeps these later results: ${list}. If any of them has used or approved the old outcome, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the step that runs again or, for a signal, its wait.`;
 }

@@ -20,7 +20,7 @@ export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
 /** By the hash of a step's name, the latest run that has started it over. That run is part of its idempotency key. */
 export type RewoundSteps = Readonly<Record<string, number>>;
 
-/** Where a retry begins: at a step or wait, or at the first step that a worker of a release has recorded. */
+/** Where a retry begins: at a step or wait, or at the first work of a release. */
 export type RetryStart = { readonly step: string } | { readonly release: string };
 
 interface Rewind {
@@ -46,7 +46,7 @@ export function listRetrySteps(entries: readonly JournalEntry[]): readonly Journ
   return entries.filter(({ name }) => !name.startsWith('reeve:') || parseChildEntryName(name) !== undefined);
 }
 
-/** A wait runs no code of its release, and starting it over would discard its signal. */
+/** A wait runs no code of its release. */
 export function findRetryStep(entries: readonly JournalEntry[], start: RetryStart): JournalEntry | undefined {
   return listRetrySteps(entries).find(({ name, kind, release }) =>
     'step' in start ? [name, toStepLabel(name)].includes(start.step) : kind === 'step' && release === start.release,

@@ -59,5 +59,5 @@ export function decideWait<Signal extends Candidate>(
   // A late signal shows that the timeout has passed, whatever this worker's clock says.
   if (consumed === undefined) return oldest === undefined && now < wakeAt ? undefined : { decided };
   const { submittedAt: _task, run: _run, wait: _wait, sentIn: _sentIn, ...signal } = consumed.record as SignalRecord;
-  return { decided: { ...decided, signal }, consumed };
+  return { decided: { ...decided, signal, ...(answer && { answered: true }) }, consumed };
 }

@@ -104,6 +104,15 @@ export interface ChildRewind {
   readonly taskId: TaskId;
 }
 
+/** The retry of a durable task from a release also retries this run of a child from that release, even if it succeeded. */
+export interface ChildRepair {
+  readonly kind: 'repair';
+  readonly run: number;
+  readonly taskId: TaskId;
+  readonly taskRun: number;
+  readonly release: string;
+}
+
 /** The retry of a durable task has left a failed child to its worker, because an undone step has to run again first. */
 export interface DueChild {
   readonly kind: 'due';
@@ -115,7 +124,7 @@ export interface DueChild {
 }
 
 export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | ForeignWait;
-export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | DueChild;
+export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
 
 const run = z.int();
 const step = z.string();
@@ -133,6 +142,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),
+  z.object({ kind: z.literal('repair'), run, taskId, taskRun: run, release: z.string() }),
   z.object({ kind: z.literal('due'), run, taskId, finishedZxid: z.number() }),
 ]);
 

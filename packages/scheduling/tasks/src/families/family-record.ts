@@ -1,5 +1,5 @@
 import type { TaskId } from '../records/task-id.ts';
-import type { ChildLink, DueChild, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
+import type { ChildLink, ChildRepair, DueChild, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
 
 /** The current run of a parent. */
 export interface RecordedRun {
@@ -20,6 +20,7 @@ export class FamilyRecord {
   /** By kind and step. */
   readonly #byStep = new Map<string, StepEntry[]>();
   readonly #due = new Map<TaskId, DueChild>();
+  readonly #repairs = new Map<TaskId, ChildRepair>();
   #halt: RunHalt | undefined;
   #hasEarlierRuns = false;
   #rewoundIn: number | undefined;
@@ -56,6 +57,7 @@ export class FamilyRecord {
       append(this.#byKey, entry.key, entry);
       append(this.#byTask, entry.taskId, entry);
     } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
+    else if (entry.kind === 'repair') this.#repairs.set(entry.taskId, entry);
     else if (entry.kind === 'due') this.#due.set(entry.taskId, entry);
     else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
     else if (entry.run === this.run) this.#halt = entry;
@@ -69,6 +71,12 @@ export class FamilyRecord {
   /** The entry stays after the child's retry. It applies only while the child has the status that it names. */
   findDue(taskId: TaskId): DueChild | undefined {
     return this.#due.get(taskId);
+  }
+
+  /** The release from which this run of a child is to be retried, if any. */
+  findRepair({ taskId, run }: { readonly taskId: TaskId; readonly run: number }): string | undefined {
+    const repair = this.#repairs.get(taskId);
+    return repair?.taskRun === run ? repair.release : undefined;
   }
 
   /** Returns the record as a retry that starts these steps over would find it. */
@@ -114,7 +122,8 @@ function dropRewound(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
   for (const entry of entries) {
     const first =
       entry.kind === 'rewind' ? kept.findIndex((one) => one.kind === 'child' && one.taskId === entry.taskId) : -1;
-    if (first !== -1) kept.length = first;
+    // A repair concerns an earlier child, and may still be due.
+    if (first !== -1) for (const one of kept.splice(first)) if (one.kind === 'repair') kept.push(one);
     kept.push(entry);
   }
   return kept;

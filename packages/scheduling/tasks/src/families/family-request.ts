@@ -59,6 +59,8 @@ export interface ResumeRequest {
   readonly holder?: AttemptHolder | undefined;
   /** Replaces the payload of a nested workflow whose input has changed. */
   readonly payload?: unknown;
+  /** See `ChildRepair`. */
+  readonly fromRelease?: string | undefined;
   readonly found?: readonly FoundChild[] | undefined;
 }
 
@@ -98,6 +100,7 @@ const request = z.discriminatedUnion('do', [
     run: z.int(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }),
     holder: z.object({ workerId: znodeName, batch: znodeName.optional() }).optional(),
+    fromRelease: z.string().optional(),
     found,
   }),
 ]);

@@ -9,7 +9,7 @@ export interface Retried {
   /** The run that the last `fresh` retry began. Nothing that an earlier run did is reused. */
   readonly freshRun?: number;
   /** The last retry of a durable task from a step. The first attempt of that run, or of a later one, rewinds the journal. */
-  readonly from?: { readonly step: string; readonly run: number };
+  readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
   readonly awaited?: readonly { readonly signal: string; readonly run: number }[];
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
@@ -26,7 +26,7 @@ const record = z.object({
     at: z.number(),
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
-    from: z.object({ step: z.string(), run: z.int() }).exactOptional(),
+    from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     finishedZxid: z.int().exactOptional(),
     failedInRun: z.int().exactOptional(),
@@ -60,7 +60,7 @@ export function withRetried(data: Buffer | null, retried: Retried | undefined, n
   return Buffer.from(JSON.stringify({ ...rest, ...(retried && { retried: { ...retried, ...notes } }) }));
 }
 
-/** Removes the pin from an encoded task record, for a run that keeps nothing of the earlier ones. */
+/** Removes the pin from an encoded task record, for a run that keeps no work of that release. */
 export function withoutPin(data: Buffer | null): Buffer | null {
   const { pinnedTo, ...rest } = tryParseObject(data) ?? {};
   return pinnedTo === undefined ? data : Buffer.from(JSON.stringify(rest));

@@ -82,6 +82,8 @@ export interface JournalEntry extends CodeStamp {
   readonly closed?: true;
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
   readonly signal?: ReceivedSignal;
+  /** Marks a wait whose signal was an answer, sent to this wait. */
+  readonly answered?: true;
   readonly startedAt: number;
   readonly finishedAt?: number;
 }

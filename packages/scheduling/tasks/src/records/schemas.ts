@@ -392,6 +392,7 @@ const step = z.object({
   signals: z.array(z.string()).exactOptional(),
   closed: z.literal(true).exactOptional(),
   signal: signal.exactOptional(),
+  answered: z.literal(true).exactOptional(),
   startedAt: z.number(),
   finishedAt: z.number().exactOptional(),
 });

@@ -1,0 +1,188 @@
+/* Decides what a retry from a step or a release discards in a family. Writes nothing. */
+
+import { eachLimited } from '@reeve/base';
+import type { RequestOptions } from '@reeve/client';
+import {
+  type DiscardedWaits,
+  decideStop,
+  type FamilyEntry,
+  findRetryStep,
+  isSettledChild,
+  listDiscardedWaits,
+  listOwnTasks,
+  NOTICE_QUEUE,
+  type RetryStart,
+  type RewindPoint,
+  type TaskId,
+  toStepLabel,
+} from '@reeve/tasks';
+import { readJournalZnodes } from '../read-journal.ts';
+import type { AdoptionTarget } from './adoption.ts';
+import { type Family, FamilyStore } from './family-store.ts';
+import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
+
+/** A stored journal has up to 10 MiB, and each level of a family reads this many at once. */
+const JOURNALS_IN_FLIGHT = 4;
+
+/** The retry of one task from a step or a release. Without a `step`, it discards no journal entry. */
+export interface Rewind extends RewindPoint {
+  readonly task: FamilyTask;
+  /** Names the first step or child that runs again. Undefined for an ordinary retry. */
+  readonly label: string | undefined;
+  /** The children that are submitted again as new tasks. */
+  readonly children: readonly TaskId[];
+  /** The earlier children with work of the release. They are retried under their ids, each from its own point. */
+  readonly repairs: readonly Rewind[];
+  /** Records both kinds of children in the task's record. */
+  readonly entries: readonly FamilyEntry[];
+  /** The discarded waits whose signals become pending again. */
+  readonly returned: readonly string[];
+  /** The discarded waits whose signals have to be sent again. */
+  readonly awaitedAgain: readonly { readonly step: string; readonly signals: readonly string[] }[];
+  /** Why the retry has to be refused: its record may lack children, or one that is to run again is unfinished. */
+  readonly obstacle: 'unrecorded' | { readonly unfinished: TaskId } | undefined;
+}
+
+interface RewindRequest {
+  readonly task: FamilyTask;
+  readonly start: RetryStart;
+  /** Deleting and resubmitting ids can form a cycle. */
+  readonly ancestors?: readonly TaskId[];
+}
+
+const NO_WAITS: DiscardedWaits = { returned: [], awaitedAgain: [] };
+
+/**
+ * Returns undefined if the task has no such step, or no work of the release. A task is rewound to its first step of the
+ * release, or to the end of its first child with work of the release, because whatever came later may rest on that result.
+ *
+ * @throws RecordError
+ */
+export async function planRewind(
+  target: AdoptionTarget,
+  request: RewindRequest,
+  options?: RequestOptions,
+): Promise<Rewind | undefined> {
+  const { task, start } = request;
+  const { taskId, retried } = task;
+  const release = 'release' in start ? start.release : undefined;
+  const ordinary = release !== undefined && endsOnRelease(task, release) ? toOrdinary(task, release) : undefined;
+  if (task.kind !== 'durable') return ordinary;
+  const journal = await readJournalZnodes(target.client, { layout: target.layout, taskId }, options);
+  if (journal === undefined) return ordinary;
+  const { znodes, record } = journal;
+  const entries = znodes.map(({ entry }) => entry);
+  const named = findRetryStep(entries, start);
+  if (named === undefined && release === undefined) return undefined;
+  // An earlier retry from a step may have ended before a worker applied it.
+  const pending = retried?.from && retried.from.run > record.run ? retried.from.step : undefined;
+  const ownZxid =
+    znodes.find(({ entry }) => entry === named || entry.name === pending)?.czxid ?? Number.POSITIVE_INFINITY;
+  const family = await new FamilyStore(target).read(task, options);
+  const linked = await readFamilyOutlines(target, listOwnTasks(family.record.entries), options);
+  const earlier =
+    release === undefined ? [] : splitAt(linked, ownZxid).before.filter((child) => !isRepairDue(family, child));
+  const affected = await planRepairs(target, { ...request, children: earlier }, options);
+  if (named === undefined && affected.length === 0) return ordinary;
+  const zxid = affected.reduce((least, { task: child }) => Math.min(least, child.finishedZxid ?? least), ownZxid);
+  const first = znodes.find(({ czxid }) => czxid >= zxid)?.entry;
+  const { after } = splitAt(linked, zxid);
+  const replaced = new Set(after);
+  const repairs = affected.filter((repair) => !replaced.has(repair.task));
+  const cause = repairs.find((repair) => repair.task.finishedZxid === zxid) ?? (first ? undefined : repairs[0]);
+  const point = { step: first?.name, release };
+  return {
+    ...toOrdinary(task, release, listDiscardedWaits(entries, point)),
+    ...point,
+    label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toStepLabel(first.name),
+    children: after.map((child) => child.taskId),
+    repairs,
+    entries: toEntries(family, { after, repairs, firstRun: record.firstRun }),
+    obstacle: findObstacle(task, family, [...after, ...repairs.map((repair) => repair.task)]),
+  };
+}
+
+/** Returns the rewind and those of the descendants that it repairs, parents first. */
+export function listRewinds(rewind: Rewind): readonly Rewind[] {
+  return [rewind, ...rewind.repairs.flatMap(listRewinds)];
+}
+
+/** Returns the first rewind with an obstacle. A child that is still being stopped takes its own children with it. */
+export function findBlocked(rewind: Rewind): Rewind | undefined {
+  return listRewinds(rewind).find(({ task, obstacle }) => obstacle !== undefined && task.finishedZxid !== undefined);
+}
+
+/** Whether the release has produced the task's outcome, or is to produce it. */
+function endsOnRelease({ kind, status, spec }: FamilyTask, release: string): boolean {
+  if (kind === 'workflow' || spec.queue === NOTICE_QUEUE) return false;
+  return status?.release === release || spec.pinnedTo === release;
+}
+
+function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WAITS): Rewind {
+  return {
+    task,
+    release,
+    label: undefined,
+    children: [],
+    repairs: [],
+    entries: [],
+    returned: waits.returned.map(({ name }) => name),
+    awaitedAgain: waits.awaitedAgain.map(({ name, signal }) => ({ step: name, signals: [signal.name] })),
+    obstacle: undefined,
+  };
+}
+
+/** Splits the children, in the order of their links, at the first one that was submitted after a transaction. */
+function splitAt(children: readonly FamilyTask[], zxid: number): Record<'before' | 'after', readonly FamilyTask[]> {
+  const first = children.findIndex(({ znode }) => znode.stat.czxid > zxid);
+  return first === -1
+    ? { before: children, after: [] }
+    : { before: children.slice(0, first), after: children.slice(first) };
+}
+
+/** After an undo, a child is repaired when the handler submits it again. The task is rewound already, and may never do so. */
+function isRepairDue({ record }: Family, child: FamilyTask): boolean {
+  const due = record.findDue(child.taskId);
+  return due !== undefined && due.finishedZxid === child.finishedZxid && record.findRepair(child) !== undefined;
+}
+
+/** A detached child is a task of its own, and one that the handler has cancelled stays cancelled. */
+async function planRepairs(
+  target: AdoptionTarget,
+  { task, start, ancestors = [], children }: RewindRequest & { readonly children: readonly FamilyTask[] },
+  options: RequestOptions | undefined,
+): Promise<readonly Rewind[]> {
+  const line = [...ancestors, task.taskId];
+  const candidates = children
+    .filter(({ taskId, spec }) => spec.parent === task.taskId && spec.attached === true && !line.includes(taskId))
+    .filter(({ status }) => status === undefined || status.outcome === 'succeeded' || !isSettledChild(status));
+  const plans: (Rewind | undefined)[] = [];
+  await eachLimited(candidates.entries(), JOURNALS_IN_FLIGHT, async ([at, child]) => {
+    plans[at] = await planRewind(target, { task: child, start, ancestors: line }, options);
+  });
+  return plans.filter((plan) => plan !== undefined);
+}
+
+function toEntries(
+  { record }: Family,
+  { after, repairs, firstRun }: { after: readonly FamilyTask[]; repairs: readonly Rewind[]; firstRun: number },
+): readonly FamilyEntry[] {
+  // The ids of the new children must differ from those of every earlier run.
+  const run = record.entries.reduce((last, one) => Math.max(last, one.run), Math.max(record.run, firstRun)) + 1;
+  return [
+    ...after.slice(0, 1).map(({ taskId }) => ({ kind: 'rewind', run, taskId }) as const),
+    ...repairs.map(
+      ({ task, release = '' }) => ({ kind: 'repair', run, taskId: task.taskId, taskRun: task.run, release }) as const,
+    ),
+  ];
+}
+
+function findObstacle(parent: FamilyTask, family: Family, children: readonly FamilyTask[]): Rewind['obstacle'] {
+  if (children.length > 0 && family.isInferred) return 'unrecorded';
+  // The primary stops the attached children of a cancelled run. Any other would run beside its replacement.
+  const isStopping = decideStop(parent)?.cancellation !== undefined;
+  const running = children.find(
+    ({ finishedZxid, spec }) => finishedZxid === undefined && !(isStopping && spec.attached === true),
+  );
+  return running && { unfinished: running.taskId };
+}

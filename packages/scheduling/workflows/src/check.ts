@@ -1,4 +1,5 @@
 import { checkBranching, checkVersion } from './check-branching.ts';
+import { checkConcats } from './check-concat.ts';
 import { checkReferences } from './check-references.ts';
 import { checkUndoSteps } from './check-undo-steps.ts';
 import { isItemCondition } from './condition.ts';
@@ -40,6 +41,7 @@ export function checkWorkflow(value: unknown): Workflow {
   checkDefinition(parsed);
   // Not a rule for workers: stored runs and schedules may have such steps.
   checkDeadSteps(parsed);
+  checkConcats(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);
   const workflow = { ...parsed, steps: Object.fromEntries(steps) };
   return !hasBranching(workflow) && needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;

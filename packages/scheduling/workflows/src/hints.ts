@@ -1,6 +1,7 @@
 /* Describes valid workflows that probably do not do what their author means. */
 
 import { BRANCHING_VERSION } from '@reeve/tasks';
+import { listMisplacedConcats } from './check-concat.ts';
 import { isItemCondition, listOperands } from './condition.ts';
 import { listStoppedSteps } from './dead-steps.ts';
 import { listPaths } from './dependencies.ts';
@@ -11,7 +12,7 @@ import { splitPayload } from './task-template.ts';
 import { type AnyStep, hasBranching, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 export interface Hint {
-  readonly code: 'REEVE_STEP_NEVER_RUNS' | 'REEVE_WORKFLOW_BRANCH';
+  readonly code: 'REEVE_STEP_NEVER_RUNS' | 'REEVE_WORKFLOW_BRANCH' | 'REEVE_WORKFLOW_CONCAT';
   readonly message: string;
 }
 
@@ -26,6 +27,7 @@ export function listHints(workflow: Workflow): readonly Hint[] {
   return [
     ...listStoppedSteps(workflow).map((message) => ({ code: 'REEVE_STEP_NEVER_RUNS', message }) as const),
     ...branches.map((message) => ({ code: 'REEVE_WORKFLOW_BRANCH', message }) as const),
+    ...listMisplacedConcats(workflow).map((message) => ({ code: 'REEVE_WORKFLOW_CONCAT', message }) as const),
     ...nested,
   ];
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { checkRun, checkWorkflow, parseRun } from '@reeve/workflows';
+import { checkRun, checkWorkflow, listHints, parseRun } from '@reeve/workflows';
 import { idOf } from '../../tasks/test/fixtures.ts';
 
 const task = { handler: 'work' };
@@ -90,6 +90,26 @@ test.each([
   ['Step a: Step a runs after the unknown step', nested(withStep({ after: 'x' }))],
 ])('checkWorkflow() reports: %s (%#)', (message, workflow) => {
   expect(() => checkWorkflow(workflow)).toThrow(message);
+});
+
+const concat = { $concat: ['id:', input] };
+
+test.each([
+  ['in its payload', withPayload({ ids: [concat] })],
+  ['in "when"', withStep({ when: { value: input, equals: concat } })],
+  ['in "each"', withStep({ each: [concat] })],
+  ['in a default', withStep({ task: { argv: ['ls', { ...input, default: concat }] } })],
+  ['The result has', { ...withStep({}), result: concat }],
+])('checkWorkflow() rejects a $concat that joins nothing in version 3, and hints otherwise: %s', (place, workflow) => {
+  expect(() => checkWorkflow({ ...workflow, version: 3 })).toThrow(place);
+  expect(listHints(checkWorkflow(workflow))).toEqual([
+    { code: 'REEVE_WORKFLOW_CONCAT', message: expect.stringContaining(place) },
+  ]);
+});
+
+test('checkWorkflow() accepts $concat in a string field, and as data without references', () => {
+  const workflow = withStep({ task: { ...task, payload: { $concat: ['$first', '$last'] }, tags: { id: concat } } });
+  expect(listHints(checkWorkflow({ ...workflow, version: 3 }))).toEqual([]);
 });
 
 test('checkWorkflow() accepts "shell" without "argv" in nested workflows', () => {

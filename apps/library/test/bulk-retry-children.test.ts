@@ -95,6 +95,14 @@ test.each<[string, Steps, number]>([
   expect(await (await runSteps(steps))({ handler: 'fail' })).toMatchObject({ tasks });
 });
 
+test('a bulk retry counts an undone nested workflow and its step as children of the root that it retries', async () => {
+  const preview = await runSteps({
+    pack: { task: nest({ box: { task: fail } }) },
+    unpack: { undoes: 'pack', task: pass },
+  });
+  expect(await preview()).toEqual({ ...NONE, tasks: 1, children: 2 });
+});
+
 test('includeCleanedUp selects a step after a clean-up, but only its id retries one after an undo', async () => {
   const options = { includeCleanedUp: true };
   expect(await (await runSteps(cleanedUp))({}, options)).toMatchObject({ tasks: 1 });

@@ -172,9 +172,13 @@ export class RetryScope {
       for (const taskId of retried) if (onceWork.has(this.#identifyWork(taskId))) leaveOut(taskId, 'once');
     // Retried on its own, the failed step of such a task would build on the reversed work too.
     const followsCleanUp = (taskId: TaskId) => [...this.#ancestors(taskId)].some(([one]) => cleanedUp.has(one));
+    const unaffected = new Set(
+      cleanedUp.size > 0 ? [...retried].filter((taskId) => !cleanedUp.has(taskId) && !followsCleanUp(taskId)) : [],
+    );
     for (const taskId of cleanedUp.size > 0 ? retried : []) {
       const finishedAt = this.#children.get(taskId) ?? 0;
-      if (!cleanedUp.has(taskId) && !followsCleanUp(taskId)) continue;
+      // An undone step could not resume on its own, but the retry of its workflow starts it over.
+      if (this.#listLine(taskId).some((one) => unaffected.has(one))) continue;
       leaveOut(taskId, this.#isCovered(taskId, { finishedAt, retried: new Set() }) ? 'children' : 'cleanedUp');
     }
     for (const [taskId, reason] of await this.#findLeftOutChildren(retried, signal)) leaveOut(taskId, reason);

@@ -152,6 +152,48 @@ test('--from and --fresh start over, and --from rejects an undo step', async () 
   expect(await retry({ fresh: true })).toEqual(['succeeded', 'reserve', 'mail', 'charge', 'ship', 'label']);
 });
 
+describe('a retry that starts succeeded steps over', () => {
+  const corrected = { steps: { ...order, ship: { after: 'charge', task: act('ship', 'fast') } } };
+
+  test.each([
+    ['from', { from: 'ship' }, 'steps ship, label'],
+    ['a corrected definition', { workflow: corrected }, 'steps ship, label'],
+    ['fresh', { fresh: true }, 'steps ship, label'],
+  ])('with %s names them, and so does each failure until they have succeeded again', async (_, options, names) => {
+    const { run, finish, retry } = await start({ steps: order });
+    await finish();
+    broken.add('ship');
+    const { warning } = await reeve.workflows.retry(run.taskId, options);
+    expect(warning).toContain('fresh' in options ? 'of steps reserve, charge, ship, label,' : `of ${names},`);
+    const named = (steps: string) => ({ undoFailed: true, message: expect.stringContaining(`not undone: ${steps})`) });
+    expect((await run.finished()).error).toMatchObject(named(names));
+    const { steps } = await reeve.workflows.get(run.taskId);
+    const noted = steps.filter(({ message }) => message?.includes('not undone'));
+    expect(noted.map(({ name }) => name)).toEqual(['ship', 'label']);
+    await retry({ fresh: true }, 'label');
+    expect((await run.finished()).error).toMatchObject(named('step label'));
+    expect((await retry())[0]).toBe('succeeded');
+  });
+
+  test('names those after a step that was retried by its id', async () => {
+    const { run, finish } = await start({ steps: order });
+    await finish();
+    const { steps } = await reeve.workflows.get(run.taskId);
+    const ship = reeve.task(steps.find(({ name }) => name === 'ship')?.taskId ?? '');
+    await ship.retry();
+    await ship.finished();
+    expect((await run.retry()).warning).toContain('of step label,');
+    await finish();
+  });
+
+  test('names none that were undone', async () => {
+    const { run, finish } = await start({ steps: order }, 'ship');
+    await finish();
+    expect((await reeve.workflows.retry(run.taskId, { from: 'reserve' })).warning).toBeUndefined();
+    expect((await run.finished()).error?.undoFailed).toBeUndefined();
+  });
+});
+
 test('a corrected definition cannot lose an undo that has run', async () => {
   const { charge, ship, refund } = { ...order, charge: { task: act('charge') } };
   const { finish, retry } = await start({ steps: { charge, ship, refund } }, 'ship');

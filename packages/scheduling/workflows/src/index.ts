@@ -6,6 +6,7 @@ export * from './fan-out-run.ts';
 export * from './handled-steps.ts';
 export { listHints } from './hints.ts';
 export * from './items.ts';
+export { formatLeftovers, listContinuedSteps, listLeftovers, listStepsInPlace } from './leftovers.ts';
 export * from './outline.ts';
 export { findUndoConflict, listUndoKeys, listUnstartedUndos, type UndoKeys } from './owed-undos.ts';
 export * from './passed-clean-ups.ts';

@@ -1,6 +1,7 @@
 import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import type { ChildTask } from './child-task.ts';
 import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
+import { listLeftovers } from './leftovers.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './step-rules.ts';
 import { findStepStates, type StepState } from './step-states.ts';
@@ -124,7 +125,13 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     outcomes.set(name, toOutcome(decided.why ?? (decided.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
     if (verdict.state === 'succeeded' && undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }
-  return [...summaries.values()];
+  const leftovers = new Set(status === undefined ? [] : listLeftovers(workflow, record));
+  return [...summaries.values()].map((summary) => (leftovers.has(summary.name) ? withLeftover(summary) : summary));
+}
+
+function withLeftover(summary: StepSummary): StepSummary {
+  const latest = summary.message === undefined ? '' : `; latest run: ${summary.message}`;
+  return { ...summary, message: `the work of an earlier run was not undone${latest}` };
 }
 
 function toKept({ why, message }: Verdict): Verdict {

@@ -9,6 +9,7 @@ import {
   digestValue,
   failuresAllowed,
   findUsage,
+  formatLeftovers,
   hasBranching,
   hasPassed,
   type Item,
@@ -16,6 +17,7 @@ import {
   isFanOutTask,
   isWaitStep,
   lacksResult,
+  listLeftovers,
   type ReadyStep,
   resolveParallel,
   resolveResult,
@@ -151,9 +153,14 @@ export class WorkflowAttempt {
     if (result.kind === 'succeeded') return result;
     // A cancellation may have arrived meanwhile.
     const error = this.#cancelCause ?? result.error;
-    const message = undoFailure ? `${error.message} (then undo step ${formatFailure(undoFailure)})` : error.message;
+    const leftovers = listLeftovers(this.#options.run.workflow, this.#runLog.record);
+    const remarks = [
+      ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
+      ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
+    ];
+    const message = [error.message, ...remarks].join(' ');
     const steps = toStepRecords(this.#state.outcomes, this.#errors, (name) => this.#runs.stands(name));
-    const undoFailed = (undoFailure !== undefined || this.#hasFailedUndo) && { undoFailed: true as const };
+    const undoFailed = (remarks.length > 0 || this.#hasFailedUndo) && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
   }
 

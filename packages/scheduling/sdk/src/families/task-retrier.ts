@@ -11,7 +11,16 @@ import {
   toPrepareRequest,
 } from '@reeve/task-store';
 import { findSuitedWorker } from '@reeve/task-store/families';
-import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
+import {
+  bucketOf,
+  type HandlerCall,
+  hasUndoSteps,
+  listOwnTasks,
+  type RecordPage,
+  type Retried,
+  type TaskId,
+  toResets,
+} from '@reeve/tasks';
 import type { RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -19,6 +28,7 @@ import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
+import { findLeftovers, type Leftovers } from './retry-leftovers.ts';
 import { listStartNames, requireUnblocked, unknownStartError } from './retry-start.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
@@ -42,6 +52,8 @@ export interface RetryRequest extends CallOptions {
 interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain'> {
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
+  /** Names the steps that start over without their undo. */
+  readonly leftoverWarning: string | undefined;
 }
 
 const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], kept: [], awaitedAgain: [], refusal: undefined };
@@ -85,6 +97,7 @@ export class TaskRetrier {
     const pages = rewind
       ? family?.writer?.toPages(rewind.entries)
       : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
+    const leftovers = root && family && (await this.#findLeftovers({ root, family, fresh, ...changes }, options));
     const work = root?.spec.work;
     const payload =
       changes.workflow && work?.kind === 'handler'
@@ -98,7 +111,7 @@ export class TaskRetrier {
       awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
-      pages,
+      pages: leftovers ? [...(pages ?? []), ...(family?.writer?.toPages(leftovers.entries) ?? [])] : pages,
       payload,
     };
     const { connection, layout } = this.#session;
@@ -107,7 +120,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, kept, awaitedAgain, reusedWarning: warning };
+    return { cleanUps, kept, awaitedAgain, reusedWarning: warning, leftoverWarning: leftovers?.warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */
@@ -133,6 +146,16 @@ export class TaskRetrier {
     if (rewound.length === 0 || !(await this.#mayGetOldWorker(rewound, options))) return { rewind };
     const message = `Cannot retry task ${root.taskId} from a step, because a worker older than version 1.3 could run it.`;
     throw new ReeveError({ code: 'refused', taskId: root.taskId, advice: 'Upgrade its workers first.' }, message);
+  }
+
+  async #findLeftovers(restart: Restart, options: CallOptions): Promise<Leftovers | undefined> {
+    const { kind, spec } = restart.root;
+    if (kind !== 'workflow' || !hasUndoSteps(spec.work as HandlerCall)) return undefined;
+    const { toTarget } = this.#inspector;
+    return this.#session.connection.run(
+      (client, request) => findLeftovers(toTarget(client), restart, request),
+      options,
+    );
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {

@@ -203,7 +203,8 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const start = parseRetryStart({ from, fromRelease, fresh: options.fresh });
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
-      const { cleanUps, kept, awaitedAgain, reusedWarning } = await new TaskRetrier(this.#context).retry(this.taskId, {
+      const retrier = new TaskRetrier(this.#context);
+      const { cleanUps, kept, awaitedAgain, reusedWarning, leftoverWarning } = await retrier.retry(this.taskId, {
         ...options,
         retried,
         start,
@@ -214,6 +215,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
+        leftoverWarning,
         reusedWarning,
       ]
         .filter(Boolean)

@@ -81,7 +81,7 @@ export interface RetryResult {
   readonly kept?: readonly KeptResult[];
   /** The steps whose signals have to be sent again. The retried task accepts their ids again. Absent if there are none. */
   readonly awaitedAgain?: readonly AwaitedSignal[];
-  /** Names the `cleanUps`, `kept` and `awaitedAgain`, and says what to do about them. */
+  /** Names the `cleanUps`, `kept`, `awaitedAgain` and the steps that start over without their undo, and says what to do. */
   readonly warning?: string;
 }
 

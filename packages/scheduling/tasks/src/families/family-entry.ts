@@ -79,6 +79,13 @@ export interface StepReset {
   readonly run: number;
 }
 
+/** The step starts over in this run, although its earlier work is in place and its undo step has not run. */
+export interface StepLeftover {
+  readonly kind: 'leftover';
+  readonly step: string;
+  readonly run: number;
+}
+
 /** A sleep or signal step that has passed in the journal of another task. */
 export interface ForeignWait {
   readonly kind: 'wait';
@@ -123,7 +130,7 @@ export interface DueChild {
   readonly finishedZxid: number;
 }
 
-export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | ForeignWait;
+export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | StepLeftover | ForeignWait;
 export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
 
 const run = z.int();
@@ -138,7 +145,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end'), run, step, state: z.string() }),
   z.object({ kind: z.literal('list'), run, step }),
   z.object({ kind: z.literal('failure'), run, step, key: z.string(), message: z.string() }),
-  z.object({ kind: z.literal(['tolerated', 'reset']), run, step }),
+  z.object({ kind: z.literal(['tolerated', 'reset', 'leftover']), run, step }),
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),

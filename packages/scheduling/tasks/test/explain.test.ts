@@ -136,7 +136,7 @@ describe('explainWaiting()', () => {
       'change_not_deployed',
       suspended({ until: NOW + 1_000, missingChange: 'tax' }),
       [idle],
-      expect.stringContaining('changed("tax")'),
+      `the code of the last worker lacked the task's branch of changed("tax"); deploy code that has it`,
     ],
     ['awaiting_children', suspended({ allOf: [idOf(1)] }), [idle], `awaiting child task ${idOf(1)}`],
     [

@@ -141,7 +141,9 @@ function* checkUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
     if (!mayHaveEffect || undos.some(({ undoes, outcome }) => undoes?.step === name && outcome === 'succeeded'))
       continue;
     const hasFailed = findLastWrite(subject, toUndoName(name))?.entry.state === 'failed';
-    if (!(hasFailed && status.error?.message.includes('the undo of step')))
+    // The message names the first undo that has failed, and counts the others.
+    const isReported = status.error?.undoFailed && /the undo of (step|child) /.test(status.error.message);
+    if (!(hasFailed && isReported))
       yield ['undo-missed', `ended as ${status.outcome} without undoing step ${name}: ${status.error?.message}`];
   }
 }

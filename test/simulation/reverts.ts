@@ -106,6 +106,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['undo-missed'],
     plan: 'compensation.plan',
   },
+  'failed-undo-hidden': {
+    bug: 'a parent hides the failed undo in a child that it has awaited',
+    patches: [{ find: 'withFailedUndos(failure.error, entries)', replace: 'failure.error' }],
+    rules: ['undo-missed'],
+    plan: 'failed-undo-in-child.plan',
+  },
   'undone-result-kept': {
     bug: 'a manual retry builds on a step that was undone',
     patches: [{ find: 'if (undone.has(name)) return', replace: 'if (false) return' }],

@@ -122,6 +122,14 @@ describe('a manual retry', () => {
       hotel,
       parent: durableHandler({ run: (_: null, context) => program(context) }),
       flight: (room: string) => flaky(`flight for ${room}`),
+      saga: durableHandler({
+        async run(_: null, { step }) {
+          await step('charge', () => note('charge'), { undo: () => flaky('refund') });
+          return step('ship', () => flaky('ship'));
+        },
+      }),
+      hangs: (_: null, { signal }: { signal: AbortSignal }) =>
+        isDown ? new Promise((_resolve, reject) => signal.addEventListener('abort', reject)) : 'room',
       slow: () => gate.promise.then(() => note(`room ${++rooms}`)),
     };
     const cluster = await startReeve({ handlers, onError: () => {} });
@@ -160,6 +168,75 @@ describe('a manual retry', () => {
     expect((await task.retry()).kept).toBeUndefined();
     await task.result();
     expect(ran).toEqual(['room 1', 'cancel room 1', 'room 2', 'flight for room 2']);
+  });
+
+  test('resumes a failed child that is detached', async () => {
+    const task = await fail(async ({ submit }) =>
+      (await submit('flight', 'Ada', { childKey: 'flight', detach: true, undo: () => note('refund') })).result(),
+    );
+    isDown = false;
+    await task.retry();
+    expect([await task.result(), ran]).toEqual(['flight for Ada', ['flight for Ada']]);
+  });
+
+  test('does not name the undo of a child without a result as a clean-up', async () => {
+    const task = await fail(async ({ submit }) =>
+      (await submit('hangs', null, { childKey: 'hotel', timeout: 20, undo: () => note('cancel') })).result(),
+    );
+    expect((await task.finished()).error?.undoFailed).toBe(true);
+    isDown = false;
+    expect((await task.retry()).warning).toBeUndefined();
+    expect([await task.result(), ran]).toEqual(['room', []]);
+  });
+
+  const FAILED_UNDO = { undoFailed: true, message: expect.stringMatching(/undo (of|in) child "pay"/) };
+
+  test.each<[string, Run]>([
+    [
+      'is to undo',
+      async ({ submit }) => {
+        await submit('saga', null, { childKey: 'pay', undo: () => {} });
+        throw new Error('no');
+      },
+    ],
+    ['fails with', async ({ submit }) => (await submit('saga', null, { childKey: 'pay' })).result()],
+    [
+      'awaits behind another failure',
+      async ({ submit, all }) =>
+        all([submit('flight', 'Ada', { childKey: 'flight' }), submit('saga', null, { childKey: 'pay' })]),
+    ],
+  ])('forgets the failed undo in a child that the parent %s, once that child has succeeded', async (_, run) => {
+    const task = await fail(async (context) => {
+      await run(context);
+      throw new Error('no');
+    });
+    expect((await task.finished()).error).toMatchObject(FAILED_UNDO);
+    isDown = false;
+    await task.retry();
+    const { outcome, error } = await task.finished();
+    expect([outcome, error?.undoFailed, ran.includes('ship')]).toEqual(['failed', undefined, true]);
+  });
+
+  test('keeps the failed undo in a child whose failure it keeps', async () => {
+    const task = await fail(async ({ submit, step }) => {
+      await (await submit('saga', null, { childKey: 'pay' })).result().catch(() => step('bank', () => {}));
+      await step('flight', () => flaky('flight'));
+    });
+    await task.retry();
+    expect([(await task.finished()).error, ran]).toMatchObject([FAILED_UNDO, ['charge']]);
+  });
+
+  test('finds the failed undo of an awaited child in the error of a cancelled parent', async () => {
+    gate = deferred();
+    program = async ({ submit, waitForSignal }) => {
+      await (await submit('saga', null, { childKey: 'pay' })).finished();
+      gate.resolve();
+      await waitForSignal('never');
+    };
+    const task = await reeve.submit('parent', null);
+    await gate.promise;
+    await task.cancel();
+    expect(await task.finished()).toMatchObject({ outcome: 'cancelled', error: FAILED_UNDO });
   });
 
   test('follows a run that has waited for its unfinished child', async () => {

@@ -6,7 +6,7 @@ import { startReeve } from '../src/testing.ts';
 jest.setTimeout(60_000);
 
 /** The kind of child, what it gets, and whether it is submitted before the step. */
-type Plan = 'seat' | 'constant' | 'first' | 'sharded' | 'durable' | 'durable seat';
+type Plan = 'seat' | 'constant' | 'first' | 'sharded' | 'durable' | 'durable seat' | 'saga seat';
 
 const ran: string[] = [];
 let broken: 'reserve' | 'ticket' | 'end' | undefined;
@@ -16,7 +16,8 @@ let reeve: Reeve;
 const book = durableHandler({
   async run(plan: Plan, { step, submit }) {
     const options = { childKey: 'ticket', ...(plan === 'sharded' && { shards: 1 }) };
-    const print = (text: string) => submit(plan.startsWith('durable') ? 'deliver' : 'ticket', text, options);
+    const child = plan === 'saga seat' ? 'saga' : plan.startsWith('durable') ? 'deliver' : 'ticket';
+    const print = (text: string) => submit(child, text, options);
     const early = plan === 'first' ? await print('any') : undefined;
     const reserve = () => {
       if (broken === 'reserve') throw new Error('Sold out');
@@ -39,6 +40,13 @@ const deliver = durableHandler({
   },
 });
 
+const saga = durableHandler({
+  async run(text: string, { step }) {
+    await step('bill', () => ran.push(`bill ${text}`), { undo: () => {} });
+    return step('print', () => ticket(text));
+  },
+});
+
 const quote = durableHandler({
   async run(_: null, { step, waitForSignal }) {
     const seat = await step('offer', () => ++seats, { undo: () => {} });
@@ -54,7 +62,7 @@ function ticket(text: string): string {
 }
 
 beforeAll(async () => {
-  const cluster = await startReeve({ handlers: { book, deliver, quote, ticket } });
+  const cluster = await startReeve({ handlers: { book, deliver, quote, saga, ticket } });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
 }, 60_000);
@@ -101,6 +109,15 @@ test('a retry resumes a failed durable child after the undone step', async () =>
   ]);
 });
 
+test('a retry starts a failed durable child over with the new result, if it has undone all its work', async () => {
+  const task = await failOnce('saga seat', 'ticket');
+  await task.retry();
+  expect([await task.result(), ran.splice(0)]).toEqual([
+    ['seat 2', 'seat 2'],
+    ['seat 2', 'bill seat 2', 'print seat 2'],
+  ]);
+});
+
 test('a retry resumes a failed sharded child after the undone step', async () => {
   const task = await failOnce('sharded', 'ticket');
   await task.retry();
@@ -140,10 +157,17 @@ test('a bulk retry leaves out a task that would keep a signal after an undone st
 test.each<[string, Plan, typeof broken]>([
   ['succeeded child', 'seat', 'end'],
   ['failed child with recorded steps', 'durable seat', 'ticket'],
-])('a retry fails if a %s was given the undone result', async (_, plan, fault) => {
+])('a retry fails if a %s was given the undone result, and the next one has to start over', async (_, plan, fault) => {
   const task = await failOnce(plan, fault);
   await task.retry();
   const { error } = await task.finished();
   expect(error).toMatchObject({ code: 'step_changed', message: expect.stringMatching(/"ticket".*"reserve".*--fresh/) });
   expect(ran.splice(0)).toEqual(['seat 2', 'release seat 2']);
+  await expect(task.retry()).rejects.toMatchObject({
+    code: 'task_not_resumable',
+    message: expect.stringMatching(/--from "reserve".*--fresh/),
+  });
+  await task.retry({ from: 'reserve' });
+  expect(await task.result()).toEqual(['seat 3', 'seat 3']);
+  ran.length = 0;
 });

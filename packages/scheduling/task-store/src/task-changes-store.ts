@@ -80,7 +80,7 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly run?: number | undefined;
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
-  readonly fresh?: boolean;
+  readonly fresh?: boolean | undefined;
   /** Where a durable task runs again. A task that is pinned to the release leaves it. It requires `run` and `retried`. */
   readonly from?: RewindPoint | undefined;
   /** The names of the signals whose ids can be used again. It requires `retried`. */
@@ -172,8 +172,7 @@ export class TaskChangesStore {
       await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, taskId, options))] }];
-      const journals = await this.#planJournalDeletes([run], options);
-      return [{ run, parts: [...keepJoiners(journals.get(taskId) ?? [], this.#layout.signalsOf(taskId)), ...parts] }];
+      return [{ run, parts: [...(await this.#planFreshStart(run, options)), ...parts] }];
     };
     const isDone: RunChange['isDone'] = (before, now) => {
       // Retention deletes a task whether or not it was retried first.
@@ -191,10 +190,16 @@ export class TaskChangesStore {
    */
   async planResume(
     run: TaskRun,
-    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload' | 'from' | 'pages' | 'awaitedSignals'>,
+    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload' | 'fresh' | 'from' | 'pages' | 'awaitedSignals'>,
   ): Promise<readonly TransactionPart[]> {
     await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
-    return this.#planNextRun(run, resume, { isResumed: true });
+    const parts = await this.#planNextRun(run, resume, { isResumed: true });
+    return resume.fresh === true ? [...(await this.#planFreshStart(run, {})), ...parts] : parts;
+  }
+
+  async #planFreshStart(run: TaskRun, options: RedriveOptions): Promise<readonly TransactionPart[]> {
+    const journals = await this.#planJournalDeletes([run], options);
+    return keepJoiners(journals.get(run.taskId) ?? [], this.#layout.signalsOf(run.taskId));
   }
 
   async #planNextRun(
@@ -220,8 +225,9 @@ export class TaskChangesStore {
       ...(from && { from }),
       ...(awaited.length > 0 && { awaited }),
     };
-    // Otherwise a repair would run on the release whose work it replaces.
-    const kept = fresh === true || (release !== undefined && spec?.pinnedTo === release) ? withoutPin(data) : data;
+    // A repair must not run on the release whose work it replaces. A child that starts over for its parent stays on its release.
+    const isUnpinned = (fresh === true && !options.isResumed) || (release !== undefined && spec?.pinnedTo === release);
+    const kept = isUnpinned ? withoutPin(data) : data;
     const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
     const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
     const [write, ...others] = parts;

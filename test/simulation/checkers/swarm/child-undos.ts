@@ -2,10 +2,11 @@
 import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { Execution } from '../../swarm/observations.ts';
 import { type Evidence, type Finding, findForcedMs, type Subject } from './subject.ts';
-import { NEVER } from './timing.ts';
+import { NEVER, timeOf } from './timing.ts';
 
 export function* checkChildUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind !== 'durable') return;
+  yield* checkAwaitedFailures(subject, evidence);
   const runs = evidence.subjects.filter(({ identity, from }) => identity === subject.identity && from <= subject.from);
   const isOwn = ({ job, parent, from }: Subject) =>
     job.hasUndo && runs.includes(parent as Subject) && from <= subject.to;
@@ -34,16 +35,38 @@ export function* checkChildUndos(subject: Subject, evidence: Evidence): Generato
   }
 }
 
+function endsWithoutFailedUndo(subject: Subject, evidence: Evidence): boolean {
+  const { outcome, error } = subject.run.status ?? {};
+  if ((outcome !== 'failed' && outcome !== 'cancelled') || error?.undoFailed) return false;
+  return findForcedMs(subject, evidence) === NEVER && subject.assignments.length > 0;
+}
+
+/** A run that has received the failure of its own child does not hide that an undo has failed there. */
+function* checkAwaitedFailures(subject: Subject, evidence: Evidence): Generator<Finding> {
+  if (!endsWithoutFailedUndo(subject, evidence)) return;
+  const failed = subject.passes
+    .flatMap(({ calls }) => calls)
+    .filter(({ kind, error }) => kind === 'result' && error?.code === 'task_failed');
+  for (const { taskIds = [], end } of failed) {
+    for (const id of taskIds) {
+      const child = evidence.subjects.findLast(({ task, from }) => task.id === id && from <= subject.to);
+      const mayBeJoined = child?.args.unique || child?.args.debounceMs;
+      if (child?.parent?.identity !== subject.identity || mayBeJoined || child.to > timeOf(end)) continue;
+      if (child.run.status?.error?.undoFailed) yield ['undo-missed', `hides the failed undo in its child ${id}`];
+    }
+  }
+}
+
 /** A run that fails or is cancelled outlasts the child, and either undoes its success or says that it has not. */
 function* checkEnd(subject: Subject, child: Subject, evidence: Evidence): Generator<Finding> {
-  const { outcome, error } = subject.run.status ?? {};
-  if ((outcome !== 'failed' && outcome !== 'cancelled') || error?.undoFailed) return;
-  if (findForcedMs(subject, evidence) < NEVER || subject.assignments.length === 0) return;
+  if (!endsWithoutFailedUndo(subject, evidence)) return;
+  const { outcome } = subject.run.status ?? {};
   const { id } = child.task;
   const { status } = child.run;
   if (child.to > subject.to) yield ['undo-missed', `ended as ${outcome} before its child ${id}`];
   else if (status?.outcome === 'succeeded' && !hasUndone(subject, child))
     yield ['undo-missed', `ended as ${outcome} without undoing its child ${id}`];
+  else if (status?.error?.undoFailed) yield ['undo-missed', `hides the failed undo in its child ${id}`];
   const hasHadEffect = child.passes.some(({ end, error: thrown }) => end !== undefined && thrown === undefined);
   if (child.kind === 'plain' && status?.outcome === 'cancelled' && hasHadEffect)
     yield ['undo-missed', `does not name its child ${id}, which was cancelled after its work`];

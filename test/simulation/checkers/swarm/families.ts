@@ -22,7 +22,7 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['fan-out', 'has another priority than the whole'];
   const previous = evidence.subjects.findLast((other) => other.task === task && other.from < subject.from);
   if (previous === undefined || !run.isRetry || part !== undefined) return;
-  if (!job.isAttached) yield ['child-revived', 'was retried with its parent, although it is detached'];
+  if (!job.isAttached && !job.hasUndo) yield ['child-revived', 'was retried with its parent, although it is detached'];
   if (previous.parent?.identity !== parent.identity)
     yield ['child-revived', 'was retried with its parent, although a fresh retry had discarded it'];
   const { outcome, error } = previous.run.status ?? {};
@@ -38,7 +38,7 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
 
 /**
  * Before a retried task gets a worker, the children that had failed, or that its cancellation has ended, are retried too. After
- * an undo, each is retried while the handler submits it, and no sooner.
+ * an undo, each is retried while the handler submits it, and no sooner. So is a detached child that has an undo.
  */
 function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
@@ -46,12 +46,14 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   const previous = earlier.findLast(({ task, assignments }) => task === subject.task && assignments.length > 0);
   const [assignment] = subject.assignments;
   if (previous?.identity !== subject.identity || assignment === undefined) return;
-  for (const child of previous.children.filter(({ job, from }) => job.isAttached && from <= previous.to)) {
+  for (const child of previous.children.filter(
+    ({ job, from }) => (job.isAttached || job.hasUndo) && from <= previous.to,
+  )) {
     const submits = evidence.submissions.filter(
       ({ pass, job }) => pass !== undefined && subject.passes.includes(pass) && job.name === child.job.name,
     );
     const removedMs = timeOf(child.run.removed);
-    const waitsForSubmit = hasUndoneStep(previous);
+    const waitsForSubmit = hasUndoneStep(previous) || !child.job.isAttached;
     const isByPrimary = child.run.removed !== undefined && evidence.masters.has(child.run.removed.session);
     const isRetried = child.task.runs[child.task.runs.indexOf(child.run) + 1]?.isRetry === true;
     if (
@@ -81,12 +83,15 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
   }
 }
 
-/** A retry is refused only if a task was deleted. */
+/** A retry is refused only if a task was deleted, or if it would resume one that has failed with `step_changed`. */
 function* checkRefusedRetries({ task }: Subject, { calls, subjects }: Evidence): Generator<Finding> {
   if (!calls.some(({ taskId, error }) => taskId === task.id && error === 'task_not_resumable')) return;
   const isDeleted = ({ task: { isDeleted, runs } }: Subject) =>
     isDeleted || runs.slice(1).some(({ isRetry }) => !isRetry);
-  if (!subjects.some(isDeleted))
+  const isWithin = (one: Subject | undefined): boolean =>
+    one !== undefined && (one.task === task || isWithin(one.parent));
+  const isDoomed = (one: Subject) => one.run.status?.error?.code === 'step_changed' && isWithin(one);
+  if (!subjects.some(isDeleted) && !subjects.some(isDoomed))
     yield ['retry', 'its retry was refused with task_not_resumable, although it could resume'];
 }
 

@@ -23,6 +23,7 @@ import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes
 import { ChildWaits } from './child-waits.ts';
 import type { DurableSteps } from './durable-steps.ts';
 import { CANCELLATION_NOTICE_MS } from './durable-waits.ts';
+import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
 import { RedoneSteps } from './redone-steps.ts';
@@ -38,6 +39,7 @@ export interface DurableChildrenOptions extends ParentPass {
 interface Parent extends DurableChildrenOptions {
   readonly outcomes: ChildOutcomes;
   readonly waits: ChildWaits;
+  readonly failedUndos: FailedUndos;
   /** Whether a timer, backoff or signal wait may have ended while the task was not running. A child that finished earlier still wins against it. */
   readonly hasOverdueWait: boolean;
 }
@@ -73,8 +75,9 @@ export class DurableChildren {
         state === 'pending' && (kind === 'signal' || wakeAt <= now),
     );
     const waits = new ChildWaits(replay, options.submitter);
-    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), waits, hasOverdueWait };
-    this.#redoneSteps = new RedoneSteps(replay, options.submitter);
+    const failedUndos = new FailedUndos(replay);
+    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), waits, failedUndos, hasOverdueWait };
+    this.#redoneSteps = new RedoneSteps(options);
   }
 
   /** The keys of the children that the handler has submitted. */
@@ -109,6 +112,7 @@ export class DurableChildren {
     const entry = SubmitEntry.open(replay, call, options);
     const key = entry?.key ?? childKey;
     if (key !== childKey) given.childKey = this.#claim(key, handlerName);
+    if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const place = () => request(replay, () => this.#place(key, submission, entry));
     const fetch = ({ isRecorded }: KnownOutcome) =>
@@ -268,6 +272,9 @@ class DurableChild extends ChildTask<unknown> {
     // A manual retry deletes a `failed` entry, and so sees the joined task's outcome after that task's own retry.
     const state = status.outcome === 'succeeded' ? 'succeeded' : 'failed';
     if (this.joined) await request(replay, () => recordValue(replay, { name, state, value: status }));
+    // The undos of a joined task are the concern of its owner.
+    const record = this.joined ? undefined : this.#parent.failedUndos.planRecord(this.taskId, this.key, status);
+    if (record !== undefined) await request(replay, record);
     return status;
   }
 

@@ -1,13 +1,16 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
-import { type ChildPlacement, quoteValue } from '@reeve/sdk/in-handler';
+import type { ChildPlacement } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskSpec, Work } from '@reeve/tasks';
-import { describeStep } from '@reeve/tasks/journal';
+import { CHANGED_CHILD_ENTRY, type ChangedChild, describeChangedChild, findFinalFailure } from '@reeve/tasks/journal';
 import { findFanOutKind } from '@reeve/tasks/workflow-handler';
 import type { ChildSubmitter } from '../handler/child-submitter.ts';
 import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
+import type { ParentPass } from './undoable-child.ts';
+
+const KEY_CHARACTERS_MAX = 200;
 
 type HandlerWork = Extract<Work, { kind: 'handler' }>;
 
@@ -15,12 +18,17 @@ type HandlerWork = Extract<Work, { kind: 'handler' }>;
 export class RedoneSteps {
   readonly #replay: Replay;
   readonly #submitter: ChildSubmitter;
+  readonly #parentId: TaskId;
+  /** A pass that only collects the `undo` functions starts nothing. */
+  readonly #isUndoing: boolean;
   /** The steps that a manual retry runs with a new idempotency key. */
   readonly #names: readonly string[];
 
-  constructor(replay: Replay, submitter: ChildSubmitter) {
+  constructor({ replay, submitter, taskId }: ParentPass) {
     this.#replay = replay;
     this.#submitter = submitter;
+    this.#parentId = taskId;
+    this.#isUndoing = findFinalFailure(replay.entries.all) !== undefined;
     this.#names = replay.entries.all.flatMap(({ name, generation }) => (generation === undefined ? [] : name));
   }
 
@@ -39,12 +47,22 @@ export class RedoneSteps {
     const step = await this.#findChangingStep(taskId, json);
     const change = step && { payload: JSON.parse(json) as unknown };
     const isRetried =
-      mayBeDue && (await this.#submitter.callUntilAborted({ do: 'retry_due_child', taskId, ...change }));
+      mayBeDue &&
+      !this.#isUndoing &&
+      (await this.#submitter.callUntilAborted({ do: 'retry_due_child', taskId, ...change }));
     if (step === undefined || isRetried) return;
-    throw misuse(
-      'step_changed',
-      `The child ${quoteValue(key)} was submitted with another payload before the ${describeStep(step.name)} was undone and ran again. Retry the task with --fresh.`,
-    );
+    const { entries, journal, over } = this.#replay;
+    const value: ChangedChild = { childKey: key.slice(0, KEY_CHARACTERS_MAX), step: step.name };
+    // It is `failed`, so that a retry from a step deletes it.
+    if (!over.aborted)
+      await entries.record({
+        name: CHANGED_CHILD_ENTRY,
+        kind: 'step',
+        state: 'failed',
+        value,
+        startedAt: journal.now(),
+      });
+    throw misuse('step_changed', describeChangedChild(this.#parentId, value));
   }
 
   /** The step that has run again since the child was submitted, if the child has another payload than this one. */

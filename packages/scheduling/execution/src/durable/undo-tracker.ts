@@ -6,6 +6,7 @@ import {
   type FinalFailure,
   findFinalFailure,
   isStepEntry,
+  withFailedUndos,
 } from '@reeve/tasks/journal';
 import { type AttemptResult, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 
@@ -49,10 +50,11 @@ export class UndoTracker {
     const failure = result.kind === 'failed' ? result : undefined;
     const isUndoing = this.finalFailure !== undefined;
     if (isUndoing ? !isFinal && failure?.retry !== 'policy' : !isFinal) return { result };
+    const final = failure && { ...failure, error: withFailedUndos(failure.error, entries) };
     const decision = isUndoing
       ? continueUndo(entries, { error: failure?.error, now })
-      : failure && beginUndo(entries, { failure: { ...pickFailure(failure), ...facts }, now });
-    if (decision === undefined) return { result };
+      : final && beginUndo(entries, { failure: { ...pickFailure(final), ...facts }, now });
+    if (decision === undefined) return { result: final ?? result };
     const started = result.startedAt !== undefined && { startedAt: result.startedAt };
     if (decision.kind === 'resume')
       return { result: { ...toSuspension({ until: decision.until }), ...started }, entry: decision.entry };

@@ -153,6 +153,7 @@ export async function awaitChildToUndo(
 function describeDoubt(entry: JournalEntry, child: StepTask | undefined): string | undefined {
   if (child?.status === undefined) return entry.state === 'succeeded' ? 'has been deleted' : undefined;
   const { outcome, attempts, error } = child.status;
+  if (error?.undoFailed) return 'has an undo that failed';
   const isInterrupted = outcome === 'cancelled' || outcome === 'lost' || error?.code === 'timed_out';
   if (child.kind !== 'plain' || attempts === 0 || !isInterrupted) return undefined;
   return `was interrupted (${error?.code ?? outcome}), so it has no result, but may have had its effect`;

@@ -220,7 +220,7 @@ export class RetryScope {
     for (const taskId of new Set(taskIds.flatMap((one) => this.#listLine(one)))) {
       const spec = this.#members.get(taskId)?.spec;
       if (spec?.parent === undefined) continue;
-      if (!this.#members.get(spec.parent)?.isWorkflow && spec.attached !== true) continue;
+      if (!this.#members.get(spec.parent)?.isWorkflow && spec.attached === undefined) continue;
       families.set(spec.parent, (families.get(spec.parent) ?? new Map()).set(taskId, spec));
     }
     const toTarget = shareScan(this.#session);

@@ -3,6 +3,7 @@ import { type Backoff, backoffMs, measureJson } from '@reeve/base';
 import {
   addBucket,
   existAll,
+  FamilyStore,
   type FamilyTask,
   isResumedFor,
   readFamilyTask,
@@ -19,7 +20,7 @@ import {
   toPagePart,
   type Work,
 } from '@reeve/tasks';
-import type { FamilySession } from '../families/family-session.ts';
+import { type FamilySession, shareScan } from '../families/family-session.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { unknownTaskError } from '../results/task-result.ts';
@@ -55,7 +56,7 @@ interface Resumption extends Pick<StepResumption, 'taskId' | 'taskRun' | 'signal
   /** They are written with the request. */
   readonly pages: readonly RecordPage[];
   /** Returns undefined if the task cannot resume. */
-  readonly planChange: (task: FamilyTask) => Pick<ResumeRequest, 'payload' | 'fromRelease'> | undefined;
+  readonly planChange: (task: FamilyTask) => Pick<ResumeRequest, 'payload' | 'fresh' | 'fromRelease'> | undefined;
 }
 
 /**
@@ -76,8 +77,8 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
 }
 
 /**
- * Has the primary retry a failed child that the retry of a durable task has left to its worker. Only a child without recorded
- * work can get another payload. Returns false if the child is not due, or cannot get the payload.
+ * Has the primary retry a failed child that the retry of a durable task has left to its worker. A durable child with another
+ * payload starts over, if it has left nothing in place. Returns false if the child is not due, or cannot get the payload.
  *
  * @throws ReeveError `key_taken` or `task_not_resumable`
  */
@@ -86,15 +87,20 @@ export async function retryDueChild(session: FamilySession, retry: DueChildRetry
   const { taskId, payload, record, signal } = retry;
   const due = record.record.findDue(taskId);
   if (due === undefined) return false;
-  const task = await connection.run((client, request) => readFamilyTask({ client, layout }, taskId, request), {
-    signal,
-    timeoutMs: Number.POSITIVE_INFINITY,
-  });
+  const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+  const task = await connection.run((client, request) => readFamilyTask({ client, layout }, taskId, request), limits);
   if (task?.finishedZxid !== due.finishedZxid) return false;
+  const toTarget = shareScan(session);
+  const startsOver =
+    payload !== undefined &&
+    task.kind === 'durable' &&
+    (await connection.run((client, request) => new FamilyStore(toTarget(client)).canStartOver(task, request), limits));
   const fromRelease = record.record.findRepair(task);
   const planChange = ({ kind, spec }: FamilyTask) => {
     if (payload === undefined) return { fromRelease };
     const isInline = findPayloadBlob(spec.work) === undefined && measureJson(payload) <= PAYLOAD_BYTES_MAX;
+    // A repair has to leave the child's release, which a fresh start does not.
+    if (startsOver && isInline && fromRelease === undefined) return { payload, fresh: true as const };
     return kind === 'plain' && isInline ? { payload, fromRelease } : undefined;
   };
   // The `redriven` of a durable task's attempt is the run that began its journal.

@@ -3,12 +3,13 @@ import {
   type AdoptionTarget,
   FamilyStore,
   type FamilyTask,
+  findChildIds,
   readFamilyOutlines,
   readFamilyTask,
   readJournalZnodes,
 } from '@reeve/task-store';
 import { findRunEnd, isSettledChild, listUndoneSteps, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { findCleanUpSteps, isHandlerStep, ORDER_PREFIX } from '@reeve/tasks/journal';
+import { findCleanUpSteps, isHandlerStep, listUndoableChildKeys, ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { ParentReaction } from '@reeve/workflows';
 
 type Reactions = ReadonlyMap<TaskId, ParentReaction | undefined>;
@@ -59,8 +60,9 @@ async function readDurableReactions(
   const hasCleanedUp = !hasSucceeded && findCleanUpSteps(entries).length > 0;
   const end = findRunEnd(entries);
   const [settled, cleanUpKeys] = [new Set(end?.settledChildren), new Set(end?.cleanUpChildren)];
+  const undoable = findChildIds(family, listUndoableChildKeys(entries));
   const find = ({ taskId, spec, status, znode }: FamilyTask): ParentReaction | undefined => {
-    if (spec.attached !== true || cleanUpKeys.has(spec.childKey ?? '')) return undefined;
+    if ((spec.attached !== true && !undoable.has(taskId)) || cleanUpKeys.has(spec.childKey ?? '')) return undefined;
     const hasFailed = status !== undefined && status.outcome !== 'succeeded';
     if (hasUndone || settled.has(taskId) || (hasFailed && isSettledChild(status))) return 'handled';
     if (hasCleanedUp) return 'cleanedUp';

@@ -21,10 +21,14 @@ import {
   type HandlerCall,
   hasUndoSteps,
   isSettledChild,
+  type JournalEntry,
   listOwnTasks,
   type TaskId,
 } from '@reeve/tasks';
 import {
+  CHANGED_CHILD_ENTRY,
+  type ChangedChild,
+  describeChangedChild,
   findCleanUpSteps,
   findFirstUndone,
   type KeptOutcome,
@@ -256,6 +260,7 @@ export class RetryInspector {
       cleanUps: findCleanUpSteps(entries),
       awaitedAgain: (rewind?.awaitedAgain ?? []).map((wait) => ({ taskId: parent.taskId, ...wait })),
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
+      refusal: rewind === undefined ? changedChildError(parent, entries) : undefined,
     };
   }
 
@@ -376,6 +381,14 @@ function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError
     { code: 'task_not_resumable', taskId },
     `The retry of workflow ${taskId} would repeat its at-most-once step ${JSON.stringify(step)}, because a step before it was retried by its id. To repeat it, retry with --from ${step}, or for a nested workflow with --from and the step that contains it.`,
   );
+}
+
+/** The retry would run the undone steps again, only to fail at the same child and undo them once more. */
+function changedChildError({ taskId, status }: FamilyTask, entries: readonly JournalEntry[]): ReeveError | undefined {
+  const changed = entries.find(({ name }) => name === CHANGED_CHILD_ENTRY)?.value as ChangedChild | undefined;
+  if (changed === undefined || status?.error?.code !== 'step_changed') return undefined;
+  const message = `Task ${taskId} would fail with step_changed again. ${describeChangedChild(taskId, changed)}`;
+  return new ReeveError({ code: 'task_not_resumable', taskId }, message);
 }
 
 function toRefusal(error: unknown): Error {

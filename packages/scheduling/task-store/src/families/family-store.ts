@@ -6,9 +6,12 @@ import {
   type FamilyEntry,
   FamilyRecord,
   findRunEnd,
+  hasStandingWork,
   isSettledChild,
   type JournalEntry,
   listOwnTasks,
+  listUndoableChildKeys,
+  listUndoneChildKeys,
   RecordError,
   type Stop,
   type TaskId,
@@ -107,7 +110,7 @@ export class FamilyStore {
   /**
    * Lists the children that the given run of a durable task retries: those that did not succeed, unless its handler
    * cancelled them or built on their failure. Those that are still being cancelled with it count too, as do those that a
-   * retry from a release repairs.
+   * retry from a release repairs. A detached child counts only if it has an `undo`.
    */
   async listResumed(
     { parent, family, run, unrecorded }: ResumedRun,
@@ -120,14 +123,34 @@ export class FamilyStore {
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
     ];
-    const hasFailed = ({ taskId: child, status }: FamilyTask) =>
-      !settled.has(child) && (status ? !isSettledChild(status) : isStopping);
+    const hasFailed = ({ taskId: child, spec, status }: FamilyTask) =>
+      !settled.has(child) && (status ? !isSettledChild(status) : isStopping && spec.attached === true);
+    const undoable = findChildIds(family, listUndoableChildKeys(entries));
     const children = (await readFamilyOutlines(this.#target, linked, options))
-      .filter(({ spec }) => spec.parent === taskId && spec.attached === true)
+      .filter((child) => child.spec.parent === taskId && (child.spec.attached === true || undoable.has(child.taskId)))
       .filter((child) => hasFailed(child) || family.record.findRepair(child) !== undefined)
       .filter((child) => !isResumedFor(child, { taskId, redriven: run }))
       .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0));
     return { children, entries };
+  }
+
+  /** Whether a finished durable task has left nothing in place that it would repeat if it started over. */
+  async canStartOver(task: FamilyTask, options?: RequestOptions): Promise<boolean> {
+    const { client, layout } = this.#target;
+    const journal = await readJournalZnodes(client, { layout, taskId: task.taskId }, options);
+    const entries = (journal?.znodes ?? []).map(({ entry }) => entry);
+    if (task.status?.error?.undoFailed || hasStandingWork(entries)) return false;
+    const family = await this.read(task, options);
+    const undone = findChildIds(family, listUndoneChildKeys(entries));
+    const own = new Set([
+      ...listOwnTasks(family.record.entries),
+      ...(await this.findUnrecorded(task, family, options)),
+    ]);
+    const others = [...own].filter((taskId) => !undone.has(taskId));
+    const children = await readFamilyOutlines(this.#target, others, options);
+    const hasOnlyThrown = ({ kind, status }: FamilyTask) =>
+      kind === 'plain' && status?.error?.code === 'handler_failed';
+    return children.length === others.length && children.every(hasOnlyThrown);
   }
 
   /** Plans the cancellation of what a finished run has left running. The writes fail if the parent has changed since its read. */
@@ -179,6 +202,11 @@ export class FamilyStore {
       throw error;
     }
   }
+}
+
+/** The ids of the tasks that have been linked under these keys. */
+export function findChildIds({ record }: Family, keys: readonly string[]): ReadonlySet<TaskId> {
+  return new Set(keys.flatMap((key) => record.listTasks(key).map(({ taskId }) => taskId)));
 }
 
 /** Whether the latest retry of a task was made for this run of its parent. */

@@ -43,7 +43,7 @@ export interface RetryStoreOptions extends AdoptionTarget {
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
 
-interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'found' | 'fromRelease'> {
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'fresh' | 'found' | 'fromRelease'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
@@ -115,7 +115,8 @@ export class RetryStore {
 
   /**
    * After an undo, a child could print a ticket for a seat that was released. So it is recorded as due, and the worker asks
-   * for its retry when the handler submits it again. Returns the other children, or undefined after a conflict.
+   * for its retry when the handler submits it again. So is a detached child, which may belong to a clean-up that this run does
+   * not need. Returns the other children, or undefined after a conflict.
    */
   async #leaveToWorker(
     { parent, family: { record, writer } }: { readonly parent: FamilyTask; readonly family: Family },
@@ -124,8 +125,8 @@ export class RetryStore {
     if (writer === undefined) return children;
     const hasUndone = listUndoneSteps(entries).size > 0;
     // The last run may have ended before it had repeated the undone step.
-    const isDue = ({ taskId, finishedZxid = 0 }: FamilyTask) =>
-      hasUndone || record.findDue(taskId)?.finishedZxid === finishedZxid;
+    const isDue = ({ taskId, spec, finishedZxid = 0 }: FamilyTask) =>
+      hasUndone || spec.attached !== true || record.findDue(taskId)?.finishedZxid === finishedZxid;
     const run = parent.run + (parent.spec.restarted?.count ?? 0);
     const due = children
       .filter(isDue)
@@ -159,7 +160,7 @@ export class RetryStore {
   /** A worker may ask only for a child of a workflow or durable task that is running. It learns of a refusal from the deletion of its request. */
   async #resumeStep(
     task: FamilyTask,
-    { run, resumedBy, holder, payload, found, fromRelease }: ResumeRequest,
+    { run, resumedBy, holder, payload, fresh, found, fromRelease }: ResumeRequest,
   ): Promise<RequestProgress> {
     const parent = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
     const isRunning = parent?.run === resumedBy.redriven && parent.kind !== 'plain' && !parent.finishedZxid;
@@ -173,7 +174,7 @@ export class RetryStore {
       fences: holder && listAssignmentPaths(this.#options.layout, parent.taskId, holder),
       found,
       fromRelease,
-      ...(task.kind !== 'durable' && { payload }),
+      ...(task.kind === 'durable' ? fresh && { payload, fresh } : { payload }),
     });
     const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === parent.taskId;
     if (refusal !== undefined && !isOutdated) this.#options.onSkipped(task.taskId, refusal.code);
@@ -182,16 +183,17 @@ export class RetryStore {
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
   async #resume(taskId: TaskId, resumption: Resumption): Promise<Refusal | undefined> {
-    const { run, retried, payload, parent, found, fromRelease, fences = [] } = resumption;
+    const { run, retried, payload, fresh, parent, found, fromRelease, fences = [] } = resumption;
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
       if (task?.run !== run) return undefined;
       try {
-        const request = toPrepareRequest(task, { found });
+        const request = toPrepareRequest(task, { fresh, found });
         const repair = fromRelease === undefined ? {} : await this.#planRepair(task, fromRelease);
         const parts = await new TaskChangesStore(client, layout).planResume(task, {
           retried,
+          fresh,
           request,
           payload,
           ...repair,

@@ -4,6 +4,7 @@ import {
   EARLIER_RUNS_ENTRY,
   INTERRUPTION_ENTRY,
   isStepEntry,
+  parseChildEntryName,
   parseUndoName,
   RUN_END_ENTRY,
   toChildLabel,
@@ -134,7 +135,7 @@ export function guessCleanUp(entries: readonly JournalEntry[]): readonly number[
 
 /**
  * Returns the entries of the clean-up that a manual retry cannot take into account: the steps of `catch` and `finally`
- * blocks, and each undo that began and did not succeed.
+ * blocks, and each undo that was due and did not succeed.
  */
 export function findCleanUpEntries(
   entries: readonly JournalEntry[],
@@ -142,10 +143,14 @@ export function findCleanUpEntries(
 ): readonly JournalEntry[] {
   const { cleanUp, suspected } = listCleanUp(entries);
   const orders = new Set<number | undefined>([...cleanUp, ...suspected, ...guessed]);
+  // The entry of a child gets its value before the `undo` is called, which it never is for a child without a result.
+  const neverDue = new Set<string | undefined>(
+    entries.flatMap(({ name, value }) => (value === undefined && parseChildEntryName(name) !== undefined ? name : [])),
+  );
   return entries.filter((entry) =>
     parseUndoName(entry.name) === undefined
       ? isHandlerStep(entry) && orders.has(entry.order)
-      : entry.state !== 'succeeded',
+      : entry.state !== 'succeeded' && !neverDue.has(entry.undoes),
   );
 }
 

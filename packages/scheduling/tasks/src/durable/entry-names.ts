@@ -21,6 +21,9 @@ export const EARLIER_RUNS_ENTRY = `${ORDER_PREFIX}of earlier runs`;
 /** Exists once a task has failed for good or is cancelled, and has steps to undo. */
 export const UNDOING_ENTRY = `${ORDER_PREFIX}of the undo`;
 
+/** Exists if the run has failed because it passed another payload to a child that it keeps. Its value is a `ChangedChild`. */
+export const CHANGED_CHILD_ENTRY = `${ORDER_PREFIX}of the changed child`;
+
 const UNDO_PREFIX = 'reeve:undo ';
 const CHILD_PREFIX = 'reeve:child ';
 

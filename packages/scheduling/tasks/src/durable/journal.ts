@@ -9,6 +9,7 @@ export * from './entry-names.ts';
 export * from './kept-outcomes.ts';
 export * from './resumed-journal.ts';
 export * from './rewind.ts';
+export * from './standing-work.ts';
 export * from './undo.ts';
 
 /** Maximum number of entries in a task's journal. */

@@ -3,7 +3,7 @@ import { reopenChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
-import { type ChildRecord, findFinalFailure, listUndoneSteps } from './undo.ts';
+import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
 const DISCARDED_MAX = 10_000;
@@ -37,6 +37,9 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
+    const failedUndo = findFailedUndo(entry);
+    // The retry replays the failure of a settled child without reading it again.
+    if (failedUndo !== undefined) return end?.settledChildren.includes(failedUndo.taskId) ? [entry] : [];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
     if (mayHaveLostToFailure(entry)) return [];

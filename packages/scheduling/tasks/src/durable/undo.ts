@@ -1,11 +1,19 @@
 /** Decides when a durable task undoes its steps, and when it is done with that. */
 import type { JournalEntry, TaskError, TaskId } from '../records/task.ts';
-import { parseChildEntryName, parseUndoName, toUndoName, UNDOING_ENTRY } from './entry-names.ts';
+import {
+  ORDER_PREFIX,
+  parseChildEntryName,
+  parseUndoName,
+  toStepLabel,
+  toUndoName,
+  UNDOING_ENTRY,
+} from './entry-names.ts';
 
 /** An attempt to undo that ends early, for example by a crash, is repeated this many times. */
 const UNDO_RETRIES = 3;
 const UNDO_BACKOFF_MS = 1_000;
 const MESSAGE_CHARACTERS_MAX = 500;
+const FAILED_UNDO_PREFIX = `${ORDER_PREFIX}of the failed undo in `;
 
 /** The failure or cancellation that ends a task once its steps are undone. */
 export interface FinalFailure {
@@ -24,6 +32,50 @@ export interface ChildRecord {
   readonly finishedAt: number;
 }
 
+/** A child without an `undo` whose failure the handler has awaited, and whose error has `undoFailed`. */
+export interface FailedUndo {
+  readonly taskId: TaskId;
+  readonly childKey: string;
+}
+
+/** A child that cannot get the payload that the handler passes after an undone step has run again. */
+export interface ChangedChild {
+  readonly childKey: string;
+  /** The name of that step's entry. */
+  readonly step: string;
+}
+
+/** The name of the entry whose value is a `FailedUndo`. It has succeeded if the child has been retried since. */
+export function toFailedUndoName(child: TaskId): string {
+  return FAILED_UNDO_PREFIX + child;
+}
+
+export function findFailedUndo({ name, state, value }: JournalEntry): FailedUndo | undefined {
+  return state === 'failed' && name.startsWith(FAILED_UNDO_PREFIX) ? (value as FailedUndo) : undefined;
+}
+
+/** Adds the failed undos of the awaited children to the error that ends a task. */
+export function withFailedUndos(error: TaskError, entries: readonly JournalEntry[]): TaskError {
+  const [first, ...others] = entries.flatMap((entry) => findFailedUndo(entry) ?? []);
+  if (first === undefined) return error;
+  const child = `child ${JSON.stringify(first.childKey)} (task ${first.taskId})`;
+  const more = others.length === 0 ? '' : ` and in ${others.length} more`;
+  return { ...error, message: `${error.message}; an undo in ${child}${more} did not complete`, undoFailed: true };
+}
+
+export function describeChangedChild(parent: TaskId, { childKey, step }: ChangedChild): string {
+  const from = JSON.stringify(toStepLabel(step));
+  return `The child ${JSON.stringify(childKey)} was submitted with another payload before the ${describeStep(step)} was undone and ran again. It keeps that payload, because starting it over could repeat work that was not undone. To submit it as a new task, run "reeve tasks retry ${parent}" with --from ${from} or with --fresh.`;
+}
+
+/** The keys of the children that have an `undo` and belong to the current run. */
+export function listUndoableChildKeys(entries: readonly JournalEntry[]): readonly string[] {
+  return entries.flatMap((entry) => {
+    const childKey = entry.undoable === true ? parseChildEntryName(entry.name) : undefined;
+    return childKey === undefined ? [] : toRunKey(childKey, entry);
+  });
+}
+
 /** The key under which a child with this entry is submitted. Each manual retry after its undo gets a new child. */
 export function toRunKey(childKey: string, { generation = 0 }: JournalEntry): string {
   return generation === 0 ? childKey : `${childKey} (run ${generation + 1})`;
@@ -40,9 +92,11 @@ export type UndoDecision =
   | { readonly kind: 'resume'; readonly entry: JournalEntry; readonly until: number }
   | { readonly kind: 'finish'; readonly failure: FinalFailure };
 
-/** Whether the functions of this file need the entry. They need the value of `UNDOING_ENTRY` only. */
-export function concernsUndo({ name, undoable }: JournalEntry): boolean {
-  return undoable === true || name === UNDOING_ENTRY || parseUndoName(name) !== undefined;
+/** Whether the decisions of this file need the entry. They need no value of a step. */
+export function concernsUndo(entry: JournalEntry): boolean {
+  const { name, undoable } = entry;
+  if (undoable === true || name === UNDOING_ENTRY) return true;
+  return parseUndoName(name) !== undefined || findFailedUndo(entry) !== undefined;
 }
 
 /** Returns how the task will end, if it is undoing its steps. */

@@ -57,8 +57,10 @@ export interface ResumeRequest {
   readonly resumedBy: { readonly taskId: string; readonly redriven: number };
   /** The request lapses with the workflow's assignment to this worker. A later attempt repeats it. */
   readonly holder?: AttemptHolder | undefined;
-  /** Replaces the payload of a nested workflow whose input has changed. */
+  /** Replaces a payload that has changed. A durable task gets it only with `fresh`. */
   readonly payload?: unknown;
+  /** A durable task starts over. */
+  readonly fresh?: true | undefined;
   /** See `ChildRepair`. */
   readonly fromRelease?: string | undefined;
   readonly found?: readonly FoundChild[] | undefined;
@@ -99,6 +101,7 @@ const request = z.discriminatedUnion('do', [
     do: z.literal('resume'),
     run: z.int(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }),
+    fresh: z.literal(true).optional(),
     holder: z.object({ workerId: znodeName, batch: znodeName.optional() }).optional(),
     fromRelease: z.string().optional(),
     found,

@@ -262,7 +262,8 @@ function completeFailedCleanUp(ended: Attempt, result: Failed, context: Completi
   const completion = completeFailure(ended, result, { ...context, policy });
   if (completion.kind === 'retry') return completion;
   const { error = result.error } = completion.status;
-  const cancelled = buildCancelled(ended, CANCELLED, { now: context.now, ...(ended.isCleaningUp && { cause: error }) });
+  const reason = { ...CANCELLED, ...(error.undoFailed && { undoFailed: error.undoFailed }) };
+  const cancelled = buildCancelled(ended, reason, { now: context.now, ...(ended.isCleaningUp && { cause: error }) });
   return completion.holds === undefined ? cancelled : { ...cancelled, holds: completion.holds };
 }
 

@@ -1,0 +1,32 @@
+import { expect, test } from '@jest/globals';
+import { hasStandingWork, type JournalEntry, listUndoneChildKeys } from '../src/durable/journal.ts';
+
+const step = (fields: Partial<JournalEntry>): JournalEntry => ({
+  name: 'a',
+  kind: 'step',
+  state: 'succeeded',
+  startedAt: 0,
+  ...fields,
+});
+const undo = (undoes: string, state: JournalEntry['state']) => step({ name: `reeve:undo ${undoes}`, undoes, state });
+const failed = (code: string) => step({ state: 'failed', error: { code, message: 'no' } });
+
+test.each<[string, boolean, JournalEntry[]]>([
+  ['a success', true, [step({})]],
+  ['an undone success', false, [step({ undoable: true }), undo('a', 'succeeded')]],
+  ['a failed undo', true, [step({ undoable: true }), undo('a', 'failed')]],
+  ['a step that has thrown', false, [failed('step_failed')]],
+  ['an interrupted step', true, [failed('aborted')]],
+  ['a step that an earlier run has undone', false, [step({ state: 'pending', generation: 1 })]],
+  ['such a step that has begun again', true, [step({ state: 'pending', generation: 1, undoable: true })]],
+  ['a received signal', true, [step({ kind: 'signal', signal: { name: 'paid', payload: null } })]],
+  ['a sleep', false, [step({ kind: 'sleep' })]],
+])('hasStandingWork() of %s is %s', (_, expected, entries) => {
+  expect(hasStandingWork(entries)).toBe(expected);
+});
+
+test('listUndoneChildKeys() lists the children of earlier runs, and the current one once it is undone', () => {
+  const child = step({ name: 'reeve:child a', generation: 1, undoable: true });
+  expect(listUndoneChildKeys([child])).toEqual(['a']);
+  expect(listUndoneChildKeys([child, undo(child.name, 'succeeded')])).toEqual(['a', 'a (run 2)']);
+});

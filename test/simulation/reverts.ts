@@ -49,6 +49,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['change-mixed'],
     plan: 'mixed-code.plan',
   },
+  'drain-parks-held-task': {
+    bug: 'a worker that drains while it holds a task whose branch it lacks suspends that task for a year',
+    patches: [
+      {
+        find: 'this.#finish(this.#toDueSuspension());',
+        replace: "this.#finish({ kind: 'suspended', conditions: {} });",
+      },
+      { find: 'return canWake ? wake', replace: 'return true ? wake' },
+    ],
+    rules: ['progress'],
+    plan: 'mixed-code-drain.plan',
+  },
   'heartbeat-behind-replies': {
     bug: 'a client drops a connection that delivers data, because its ping is answered only after that data',
     patches: [

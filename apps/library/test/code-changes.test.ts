@@ -1,7 +1,8 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry } from '@reeve/sdk';
 import { rewindJournal, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
+import { VirtualTask } from '../src/testing/virtual-task.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
@@ -167,6 +168,8 @@ describe('a task that has taken the new branch', () => {
     (childKey: string): Flow =>
     async ({ submit }) =>
       (await submit('pack', childKey, { childKey })).result();
+  const slowChild: Flow = async ({ submit }) =>
+    (await submit('pack', null, { childKey: 'slow', delay: '9d' })).result();
   const children = { pack: () => 1 };
   const branch =
     (taken: Flow, old: Flow): Flow =>
@@ -196,6 +199,21 @@ describe('a task that has taken the new branch', () => {
       expect([outcome, effects]).toEqual(options.signal ? ['cancelled', ['undo new']] : ['succeeded', []]);
     },
   );
+
+  test.each<[string, Flow]>([
+    ['before a step', v1],
+    ['beside a wait for a child', (context) => Promise.all([v1(context), slowChild(context)])],
+  ])('is due at once if the worker drains while it holds the task %s', async (_, old) => {
+    const steps = await begin(async (context) => Promise.all([v2(context), slowChild(context)]));
+    const opened = jest.spyOn(VirtualTask.prototype, 'openJournal');
+    const draining: Flow = (context) => {
+      if (opened.mock.calls.length > 1) return v2(context);
+      opened.mock.lastCall?.[0].handOver();
+      return old(context);
+    };
+    const { outcome } = await run(draining, { steps, children, stopAfter: '2d' }).finally(() => opened.mockRestore());
+    expect([outcome, effects]).toEqual(['succeeded', []]);
+  });
 
   test('is not undone by code without the call', async () => {
     const failing = sequence(effect('reserve'), ask, fail);

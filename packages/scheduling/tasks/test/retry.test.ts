@@ -321,6 +321,14 @@ describe('completeAttempt() of a durable task', () => {
     expect(completion.kind === 'retry' && completion.record.keeps).toEqual(keeps);
   });
 
+  test.each([
+    [{}, { notBefore: 6_000, suspended: { until: 6_000 } }],
+    [{ signals: [], allOf: [] }, { notBefore: 6_000 }],
+    [{ signals: ['go'] }, { notBefore: 1_000 + 366 * 86_400_000 }],
+  ])('with the wake conditions %j is recorded as %j', (wake, record) => {
+    expect(completeAttempt(attemptOf(1), { ...results.suspension, wake }, now)).toMatchObject({ record });
+  });
+
   test('keeps its keys when its worker is lost', () => {
     expect(completeLostAttempt({ ...attemptOf(2, 1), keptKeys: keys }, 0)).toMatchObject({ record: { keeps: keys } });
   });

@@ -132,7 +132,9 @@ export class Replay {
     const onSuspend = (conditions: WakeConditions) => {
       if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
       this.openBlock.close();
-      this.#finish({ kind: 'suspended', conditions });
+      // A call that the gate holds has not begun its wait, so the conditions lack it.
+      if (this.#isHandingOver && this.gate?.isOpen === false) this.stop();
+      else this.#finish({ kind: 'suspended', conditions });
     };
     this.suspender = new Suspender({ journal, timeoutAt, onSuspend, runsUserCode: true, onIdle });
     this.orderLog = new OrderLog(entries, journal);
@@ -217,14 +219,14 @@ export class Replay {
   async run(handler: () => unknown): Promise<ReplayEnd> {
     const { attemptSignal } = this.#options;
     const { cancellation } = this.journal;
-    if (attemptSignal.aborted) return { kind: 'suspended', conditions: {} };
+    if (attemptSignal.aborted) return this.#toDueSuspension();
     if (cancellation.aborted || this.interruption.isRecorded || this.interruption.limit !== undefined) this.#cancel();
     const aborted = deferred<void>();
     const subscriptions = [
       onAbort(cancellation, () => this.#cancel()),
       onAbort(attemptSignal, () => {
         // The handler is abandoned, because its `catch` blocks would mistake a deployment for a failure.
-        this.#finish({ kind: 'suspended', conditions: {} });
+        this.stop();
         const error = { code: 'aborted', message: (attemptSignal.reason as Error).message };
         const stopped = Promise.all([...this.runningSteps].map(({ ended }) => ended));
         // A step that returned just before the abort sends its record first.
@@ -244,8 +246,7 @@ export class Replay {
     for (const unsubscribe of subscriptions) unsubscribe();
     if (this.#stuckStep !== undefined) this.#closed.abort();
     // The cancellation replaces the task's retry, so another pass has to give that step its own retries.
-    if (leavesProtectedStep && cancellation.aborted)
-      return { kind: 'suspended', conditions: { until: this.journal.now() } };
+    if (leavesProtectedStep && cancellation.aborted) return this.#toDueSuspension();
     return end;
   }
 
@@ -418,9 +419,13 @@ export class Replay {
     this.#finish({ kind: 'failed', error });
   }
 
-  /** Ends the pass, and leaves the handler where it is. */
+  /** Ends the pass, and leaves the handler where it is. Another pass may continue at once. */
   stop(): void {
-    this.#finish({ kind: 'suspended', conditions: {} });
+    this.#finish(this.#toDueSuspension());
+  }
+
+  #toDueSuspension(): ReplayEnd {
+    return { kind: 'suspended', conditions: { until: this.journal.now() } };
   }
 
   /** Ends the pass, because the task has taken the old branch of a change, and this code has deleted that branch. */
@@ -453,7 +458,7 @@ export class Replay {
   timeOut(error: TaskError): boolean {
     const isProgressing = this.runningSteps.size > 0 || (this.#openCalls > 0 && this.entries.hasChanged);
     if (!isProgressing) return false;
-    this.#finish({ kind: 'suspended', conditions: { until: this.journal.now() } });
+    this.stop();
     for (const step of this.runningSteps) step.stop(error, this.host.graceMs * CUT_OFF_GRACE_SHARE);
     this.abortHandler(error);
     return true;

@@ -38,6 +38,8 @@ const CLEAN_UP_RETRIES = 3;
 /** Older output of a task is no longer located, because every suspension rewrites the list. */
 const LOG_SEGMENTS_MAX = 50;
 
+const UNCONDITIONAL_SUSPENSION_MS = 5_000;
+
 // Half of each wait is random, so that tasks that failed together do not retry together.
 const RETRY_JITTER = 0.5;
 
@@ -186,8 +188,16 @@ function buildInterrupted(ended: Attempt, now: number): Completion {
   return buildFinal(ended, 'lost', { error: { code: 'worker_stopped', message }, now });
 }
 
+/** A suspension that nothing would end gets a timer, so that its task is delayed rather than lost. */
+function toWakeable(wake: WakeConditions, now: number): WakeConditions {
+  const { until, signals = [], anyOf = [], allOf = [] } = wake;
+  const canWake = until !== undefined || signals.length + anyOf.length + allOf.length > 0;
+  return canWake ? wake : { ...wake, until: now + UNCONDITIONAL_SUSPENSION_MS };
+}
+
 /** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
-function buildSuspension(ended: Attempt, suspended: WakeConditions, now: number): Completion {
+function buildSuspension(ended: Attempt, wake: WakeConditions, now: number): Completion {
+  const suspended = toWakeable(wake, now);
   const { history, startedAt, progress, logged = ended.resumed?.output?.logged } = ended;
   const notBefore = Math.max(0, Math.ceil(suspended.until ?? now + WAIT_MS_MAX));
   return buildRequeue(ended, 'suspension', {

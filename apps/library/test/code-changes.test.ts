@@ -224,13 +224,70 @@ describe('a task that has taken the new branch', () => {
     expect([(await run(failing, { steps })).outcome, effects]).toEqual(['failed', ['undo reserve']]);
   });
 
-  test('replays a child before the call, and runs a step that code with a literal call adds before it', async () => {
-    const flow = sequence(child('first'), ask, nap);
-    expect((await run(flow, { steps: await begin(flow), children })).outcome).toBe('succeeded');
-    const added = durableHandler({
-      run: async (_: null, context) => [await effect('audit')(context), await context.changed('pricing')],
+  test('is handed back by the same code if a flag skips the call', async () => {
+    let isOn = true;
+    const order = durableHandler({
+      run: async (_: null, context) => {
+        await effect(isOn && (await context.changed('pricing')) ? 'new' : 'old')(context);
+        isOn = false;
+        await nap(context);
+      },
     });
-    expect((await runHandler(added, null, { steps: await begin(sequence(ask, nap)) })).result).toEqual([1, true]);
+    effects.length = 0;
+    expect([await runHandler(order, null), effects]).toMatchObject([handedBack, ['new']]);
+  });
+
+  const loseRace: Flow = ({ sleep, waitForSignal }) => Promise.race([waitForSignal('never'), sleep('short', '1m')]);
+  const cancelChild: Flow = async ({ submit }) => (await submit('pack', null, { childKey: 'x', delay: '1d' })).cancel();
+
+  test.each<[string, Flow]>([
+    ['a child', sequence(child('first'), ask)],
+    ['parallel children', sequence((context) => Promise.all([child('a')(context), child('b')(context)]), ask)],
+    ['a cancelled child', sequence(cancelChild, ask)],
+    ['a lost race and a child', sequence(loseRace, child('first'), ask)],
+    [
+      'an open wait of another branch',
+      (context) => Promise.all([context.sleep('rest', '2h'), sequence(quote, ask)(context)]),
+    ],
+    [
+      'steps of another branch',
+      (context) => Promise.all([sequence(loseRace, effect('b'))(context), sequence(quote, ask)(context)]),
+    ],
+  ])('continues on code that makes the call behind %s, whatever crashes', async (_, head) => {
+    expect((await run(sequence(head, nap), { children, crashTest: true })).outcome).toBe('succeeded');
+  });
+
+  test('continues if the call is in a catch block that the retry does not enter', async () => {
+    const flow: Flow = async (context) => {
+      try {
+        if (context.attempt === 1) await fail();
+      } catch (error) {
+        await context.changed('pricing');
+        throw error;
+      }
+    };
+    expect((await run(flow, { retries: 1 })).outcome).toBe('succeeded');
+  });
+
+  test('repeats a caught failure before the call, if a manual retry gets no further without it', async () => {
+    const flow =
+      (isUp: boolean): Flow =>
+      async (context) => {
+        const price = await context.step('price', () => isUp || fail()).catch(() => false);
+        await sequence(ask, quote)(context);
+        if (!price) throw new Error('no price');
+      };
+    const { steps } = await run(flow(false));
+    const entries = listAllEntries(steps);
+    const inRecordedOrder = [...entries].sort((a, b) => Number(b.name === 'price') - Number(a.name === 'price'));
+    expect((await run(flow(true), { steps: toResumedJournal(inRecordedOrder) })).outcome).toBe('succeeded');
+  });
+
+  test('is handed back by code that adds a step before the call, unless that has a change of its own', async () => {
+    const steps = await begin(v2);
+    expect([await run(sequence(effect('audit'), v2), { steps }), effects]).toMatchObject([handedBack, []]);
+    const guarded: Flow = async (context) => (await context.changed('audit')) && effect('audit')(context);
+    expect([(await run(sequence(guarded, v2), { steps })).outcome, effects]).toEqual(['succeeded', []]);
   });
 
   test('lets a change retire in two releases, and hands back a task whose old branch is gone', async () => {

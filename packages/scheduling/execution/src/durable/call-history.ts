@@ -33,11 +33,15 @@ export interface PastCall {
   readonly startedAt: number;
   /** The last call whose failure the handler had received by then. */
   readonly lastFailure: PastCall | undefined;
-  /** Only steps and submits have one. */
+  /** Only steps, submits and `changed()` calls have one. */
   readonly trace: Error | undefined;
   endedAt?: number;
   /** The errors that its rejection stands for. */
   errors?: readonly unknown[];
+}
+
+interface CallSubject extends Partial<Pick<PastCall, 'step' | 'child' | 'wait' | 'work'>> {
+  readonly isChange?: boolean;
 }
 
 /** The stored failure of a call about children. */
@@ -169,10 +173,11 @@ export class CallHistory {
   }
 
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
-  begin({ step, child, wait, work }: Partial<Pick<PastCall, 'step' | 'child' | 'wait' | 'work'>> = {}): PastCall {
+  begin({ step, child, wait, work, isChange = false }: CallSubject = {}): PastCall {
     this.#time += 1;
     if (child !== undefined) this.#children.push(child);
-    const isTraced = step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
+    const isTraced =
+      isChange || step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
     const trace = isTraced ? captureTrace() : undefined;
     const call = { step, child, wait, work, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
     if (isWork(call)) this.#calls.add(call);

@@ -17,11 +17,15 @@ export class ChangeGate implements Gate {
   readonly #confirmed = deferred<void>();
   #isEntered = false;
 
-  /** Returns `inner` itself if the code is known to have all the calls. */
+  /**
+   * Returns `inner` itself if no call is required. Neither the text of the code nor its release shows that it makes a call, which
+   * may be commented out or behind a flag. Only a call in a `catch` or `finally` block is taken on trust from the code that made
+   * it, because a replay skips that block if the error does not recur.
+   */
   static wrap(replay: Replay, identity: CodeIdentity, inner: Gate | undefined): Gate | undefined {
     const toMissing = (entry: JournalEntry) => {
       const answer = readChange(entry);
-      const isMissing = answer?.kind === 'new' && !identity.hasCall(entry, answer.change);
+      const isMissing = answer?.kind === 'new' && !(answer.isInBlock && identity.hadCall(entry, answer.change));
       return isMissing ? [[answer.change, answer.submits] as const] : [];
     };
     const missing = replay.entries.all.flatMap(toMissing);

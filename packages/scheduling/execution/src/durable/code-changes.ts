@@ -12,6 +12,7 @@ import {
 } from '@reeve/tasks/journal';
 import { checkName, isRetired, RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
+import type { PastCall } from './call-history.ts';
 import type { ChildProgress } from './child-outcomes.ts';
 import type { CodeIdentity } from './code-identity.ts';
 import type { LoadedJournal } from './journal.ts';
@@ -28,6 +29,18 @@ export interface CodeChangesOptions {
   /** Returns undefined if the handler has made no call about children. */
   readonly findChildren: () => { readonly keys: Iterable<string>; readonly progress: ChildProgress } | undefined;
   readonly readActivity: (knownKeys: readonly string[]) => Promise<ChildActivity>;
+}
+
+interface ChangeRequest {
+  readonly name: string;
+  readonly options: unknown;
+  readonly past: PastCall;
+}
+
+interface Question {
+  readonly turn: Turn;
+  readonly retired: boolean;
+  readonly past: PastCall;
 }
 
 /** The last outcome that the handler has received among those of calls that earlier code had made. */
@@ -50,7 +63,7 @@ export class CodeChanges {
   }
 
   /** @throws MisuseError */
-  async answer(call: Call, name: string, options: unknown): Promise<boolean> {
+  async answer(call: Call, { name, options, past }: ChangeRequest): Promise<boolean> {
     const { replay } = this.#options;
     checkName(name, "changed('new-pricing')");
     replay.refuseInsideStep(`changed(${quoteValue(name)})`);
@@ -61,7 +74,7 @@ export class CodeChanges {
     const retired = isRetired(name, options);
     replay.gate?.confirm?.(name);
     const turn = replay.order.claim(UNNUMBERED, call.index);
-    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired });
+    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired, past });
     this.#answers.set(name, answering);
     // A replay would not see the error again, so the handler must not catch it.
     const answer = await answering.catch((error: unknown) => void replay.fail(error));
@@ -72,14 +85,16 @@ export class CodeChanges {
   }
 
   /** Returns undefined if the pass has ended first. */
-  async #findOrRecord(name: string, { turn, retired }: { turn: Turn; retired: boolean }): Promise<boolean | undefined> {
+  async #findOrRecord(name: string, { turn, retired, past }: Question): Promise<boolean | undefined> {
     const { replay, identity } = this.#options;
     const { entries, journal, suspender, over, history } = replay;
     const entry = { name: toChangeEntryName(name), kind: 'step', state: 'succeeded', ...identity.stamp } as const;
     const stored = entries.find(entry.name);
     const recorded = stored && readChange(stored);
     if (recorded !== undefined && recorded.kind !== 'reopened') return recorded.kind !== 'old';
-    const taken: ChangeAnswer = retired ? { kind: 'retired' } : { kind: 'new', submits: history.children.length };
+    const taken: ChangeAnswer = retired
+      ? { kind: 'retired' }
+      : { kind: 'new', submits: history.children.length, ...(history.isInBlock(past) && { isInBlock: true }) };
     // Parallel branches make their calls first, so that their records do not seem to lie ahead.
     await turn.reach();
     if (over.aborted) return undefined;

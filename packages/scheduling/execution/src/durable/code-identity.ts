@@ -37,11 +37,6 @@ export class CodeIdentity {
     this.#coversHelpers = (release ?? codeId) !== undefined;
   }
 
-  /** Whether this code is known to have the call `changed(name)`, whose answer has this stamp. */
-  hasCall(answer: CodeStamp, name: string): boolean {
-    return this.#changes.has(name) || this.hadCall(answer, name);
-  }
-
   /** Whether the code that made a record is known to have had the call `changed(name)`. */
   hadCall(record: CodeStamp | undefined, name: string): boolean {
     if (record === undefined || record.sourceHash !== this.stamp.sourceHash) return false;

@@ -407,7 +407,13 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       const past = history.begin();
       return replay.expose(openChildren().all(items, past), past);
     },
-    changed: (name, options) => replay.expose(replay.track('work', (call) => changes.answer(call, name, options))),
+    changed: (name, options) => {
+      const past = history.begin({ isChange: true });
+      return replay.expose(
+        replay.track('work', (call) => changes.answer(call, { name, options, past })),
+        past,
+      );
+    },
     sleep: (name, duration) =>
       replay.expose(sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration))),
     sleepUntil: (name, time) => {

@@ -24,7 +24,7 @@ export async function handBack(missingChange: string, { journal, entries, warn }
   const count = last !== undefined && now - last.startedAt < SERIES_MS ? Number(last.value) + 1 : 1;
   if (count === 1)
     warn(
-      `The code of this worker lacks the branch that the task has taken at changed(${quoteValue(missingChange)}). The task waits for a worker that has it.`,
+      `The code of this worker lacks the branch that the task has taken at changed(${quoteValue(missingChange)}), or adds a step, wait or child in front of that call. The task waits for other code.`,
     );
   await entries.record({ name: NAME, kind: 'step', state: 'succeeded', value: count, startedAt: now });
   // Otherwise the cancellation would end the backoff at once.

@@ -11,6 +11,7 @@ import {
   KEPT_MAX,
   RUN_END_ENTRY,
   type RunEnd,
+  reopenChanges,
   toReopened,
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
@@ -139,8 +140,12 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   const doubtful = calls.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
   const reopen = (entry: JournalEntry) =>
     isSignalTimeout(entry) ? toReopenedWait(entry) : { ...toReopened(entry, entry.generation), ...pickUndoable(entry) };
-  await Promise.all(doubtful.map((entry) => entries.record(reopen(entry))));
-  return doubtful.length > 0;
+  if (doubtful.length === 0) return false;
+  const { all } = entries;
+  // These calls have to run before the replay gets to a later `changed()`, which would hold them back.
+  const answers = reopenChanges(all, all.indexOf(doubtful[0] as JournalEntry)).filter((entry, at) => entry !== all[at]);
+  await Promise.all([...answers, ...doubtful.map(reopen)].map((entry) => entries.record(entry)));
+  return true;
 }
 
 /** Returns a warning if the handler's error may stem from a failure that no manual retry runs again. */

@@ -7,7 +7,12 @@ const CHANGE_PREFIX = `${ORDER_PREFIX}of change `;
 /** The value of an answer's entry. */
 export type ChangeAnswer =
   /** The task takes the new branch, and only code with the call may continue it. It had made `submits` submits before the call. */
-  | { readonly kind: 'new'; readonly submits: number }
+  | {
+      readonly kind: 'new';
+      readonly submits: number;
+      /** Marks a call in a `catch` or `finally` block. */
+      readonly isInBlock?: true;
+    }
   | { readonly kind: 'old' }
   /** The task takes the new branch, which is the only one that is left. */
   | { readonly kind: 'retired' }

@@ -23,3 +23,13 @@ test('renderSteps() shows undos, undone steps and hand-written clean-up steps', 
   const text = renderSteps(steps, { colors, width: 80 }, { now: 9, isFinished: true });
   expect(text).toMatch(/^reserve +step +undone.*\nstop +clean-up +succeeded.*\nundo reserve +undo +succeeded/m);
 });
+
+test('renderSteps() shows the release that began a wait, and each one that has run a step', () => {
+  const takenOver = { state: 'succeeded', startedAt: 0, release: 'v2', beganOn: 'v1', takenOver: true } as const;
+  const steps = [
+    { ...takenOver, name: 'nap', kind: 'sleep' },
+    { ...takenOver, name: 'charge', kind: 'step' },
+  ] as const;
+  const text = renderSteps(steps, { colors, width: 120 }, { now: 9, isFinished: true });
+  expect(text).toMatch(/^nap .* v1(?!,).*\ncharge .* v1, v2/m);
+});

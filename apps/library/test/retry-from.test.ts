@@ -128,8 +128,8 @@ test('retry({ from }) delivers the signals of discarded waits again, ahead of th
   expect(kept?.map(({ name }) => name)).toEqual(['message 0 of 2', 'message 1 of 2', 'message']);
   expect(await task.result()).toEqual([1, 2, 3]);
   const filter = { handler: 'inbox', state: 'succeeded' } as const;
-  expect(await reeve.tasks.retry(filter, { from: 'count' })).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
-  await reeve.tasks.retry(filter, { from: 'count', includeCleanedUp: true });
+  const warning = expect.stringContaining(`"message 0 of 3" of task ${task.taskId}`);
+  expect(await reeve.tasks.retry(filter, { from: 'count' })).toMatchObject({ done: 1, warning });
   expect(await task.result()).toEqual([1, 2, 3, 4]);
 });
 
@@ -269,6 +269,41 @@ async function deployShop(queue: string, release: string) {
       await act(order, context, `charge-${await call(order, context, 'rate')}`);
       requireFixed();
     }),
+    branching: define(async (order, context) => {
+      await context.waitForSignal('go');
+      if (release !== 'good' && (await context.changed?.('tax'))) {
+        requireFixed();
+        await act(order, context, 'tax');
+      }
+      await act(order, context, 'ship');
+    }),
+    napping: define(async (order, context) => {
+      await context.waitForSignal('go');
+      await Promise.all([context.sleep('cool', release === 'bad' ? '100d' : 1), context.waitForSignal('end')]);
+      await act(order, context, 'ship');
+    }),
+    hasty: define(async (order, context) => {
+      await context.waitForSignal('go');
+      if (!(await context.waitForSignal('end', { timeout: release === 'bad' ? 1 : '1h' })))
+        throw new DoNotRetry('late');
+      await act(order, context, 'ship');
+    }),
+    refunding: define(async (order, context) => {
+      await context.step('charge', () => {}, { undo: () => {} });
+      try {
+        await context.waitForSignal('go');
+        await context.step('check', requireFixed);
+      } catch (error) {
+        await act(order, context, 'refund');
+        throw error;
+      }
+    }),
+    billing: define(async (order, context) => {
+      await act(order, context, 'open');
+      await call(order, context, 'rate');
+      await context.step('check', requireFixed);
+    }),
+    asking: define(async (order, context) => void (await call(order, context, 'quote'))),
     stepless: define(async () => requireFixed()),
     chat: define(async (order, context) => {
       const message = await context.waitForSignal('message');
@@ -282,10 +317,74 @@ async function deployShop(queue: string, release: string) {
   return worker;
 }
 
-async function untilWaiting(taskId: string): Promise<void> {
+async function untilWaiting(taskId: string, wait = 'go'): Promise<void> {
   for await (const event of reeve.task(taskId).events({ waits: true }))
-    if (event.type === 'waits' && event.waits.length > 0) return;
+    if (event.type === 'waits' && event.waits.some(({ name }) => name === wait)) return;
 }
+
+/** Submits one task per handler, which waits for `go` on the release `good`. Then deploys the release `bad`. */
+async function beginOnGood<const Names extends readonly string[]>(queue: string, names: Names) {
+  const good = await deployShop(queue, 'good');
+  const tasks = await Promise.all(names.map((name, at) => reeve.submit(name, `${queue} ${at}`, { queue })));
+  await Promise.all(tasks.map(({ taskId }) => untilWaiting(taskId)));
+  await good.drain();
+  return { tasks: tasks as { [At in keyof Names]: (typeof tasks)[number] }, bad: await deployShop(queue, 'bad') };
+}
+
+test.each([
+  ['good', 'ship@good'],
+  ['fixed', 'tax@fixed ship@fixed'],
+])('fromRelease repeats the sleeps, timeouts and changed() calls of the release on %s code', async (next, branch) => {
+  const queue = `waits-${next}`;
+  const { tasks, bad } = await beginOnGood(queue, ['branching', 'hasty', 'napping']);
+  const [branching, hasty, napping] = tasks;
+  await Promise.all(tasks.map((task) => task.sendSignal('go')));
+  await Promise.all([branching.finished(), hasty.finished(), untilWaiting(napping.taskId, 'end')]);
+  await bad.drain();
+  await deployShop(queue, next);
+  await napping.cancel();
+  await napping.finished();
+  await napping.retry({ fromRelease: 'bad' });
+  expect(await reeve.tasks.retry({ queue }, { fromRelease: 'bad' })).toMatchObject({ done: 2 });
+  await Promise.all([hasty, napping].map((task) => task.sendSignal('end')));
+  await Promise.all(tasks.map((task) => task.result()));
+  expect(tasks.map((_, at) => listEffects(`${queue} ${at}`))).toEqual([branch, `ship@${next}`, `ship@${next}`]);
+  expect((await reeve.tasks.retry({ queue, state: 'succeeded' }, { fromRelease: 'bad' })).tasks).toBe(0);
+});
+
+test('fromRelease revives no cancelled task, and names the clean-ups that make it leave a task out', async () => {
+  const queue = 'cancelled';
+  const { tasks, bad } = await beginOnGood(queue, ['refunding', 'refunding']);
+  const [cancelled, refunded] = tasks;
+  const parent = await reeve.submit('asking', 'asking', { queue });
+  let childId: string | undefined;
+  while (childId === undefined) childId = (await reeve.tasks.list({ parent: parent.taskId })).tasks[0]?.taskId;
+  await Promise.all([cancelled.cancel(), refunded.sendSignal('go'), reeve.task(childId).cancel()]);
+  await Promise.all([...tasks, parent].map((task) => task.finished()));
+  await bad.drain();
+  expect(listEffects('cancelled 0')).toBe('refund@bad');
+  const options = { fromRelease: 'bad' };
+  await expect(cancelled.retry(options)).rejects.toThrow('no work of release "bad"');
+  await expect(reeve.tasks.retry({ queue, state: ['failed', 'cancelled'] }, options)).rejects.toThrow('by filter');
+  const { warning, ...result } = await reeve.tasks.retry({ queue }, options);
+  expect(result).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
+  expect(warning).toContain(`"refund" of task ${refunded.taskId}`);
+  expect(warning).toContain(`${parent.taskId} (child ${childId})`);
+  expect((await reeve.tasks.retry({ queue }, { ...options, includeCleanedUp: true, dryRun: true })).tasks).toBe(1);
+});
+
+test('fromRelease does not count the children that an earlier repair has replaced', async () => {
+  const queue = 'replaced';
+  const bad = await deployShop(queue, 'bad');
+  const task = await reeve.submit('billing', 'billing', { queue });
+  await task.finished();
+  await bad.drain();
+  await deployShop(queue, 'fixed');
+  const repair = () => reeve.tasks.retry({ queue, state: ['succeeded', 'failed'] }, { fromRelease: 'bad' });
+  expect(await repair()).toMatchObject({ done: 1, leftOut: { children: 1 } });
+  await task.result();
+  expect(await repair()).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
+});
 
 test('fromRelease repairs the descendants under their ids, and repeats only what followed their results', async () => {
   const queue = 'family';
@@ -303,10 +402,7 @@ test('fromRelease repairs the descendants under their ids, and repeats only what
   await bad.drain();
   await deployShop(queue, 'fixed');
   const repair = (filter: object) =>
-    reeve.tasks.retry(
-      { queue, state: ['succeeded', 'failed'], ...filter },
-      { fromRelease: 'bad', includeCleanedUp: true },
-    );
+    reeve.tasks.retry({ queue, state: ['succeeded', 'failed'], ...filter }, { fromRelease: 'bad' });
   expect(await repair({ handler: 'quote' })).toMatchObject({ tasks: 0, leftOut: { handled: 1, children: 0 } });
   expect(await repair({})).toMatchObject({ tasks: 2, done: 2, leftOut: { handled: 0, children: 3 } });
   await Promise.all([sale.result(), undoing.result()]);

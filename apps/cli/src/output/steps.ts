@@ -1,5 +1,5 @@
 import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
-import { listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
+import { listEntryReleases, listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { formatDuration } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
@@ -50,8 +50,8 @@ export function renderSteps(
         undone.has(entry.name) ? colors.dim : (paints[toState(entry, view) as keyof typeof paints] ?? colors.dim),
     },
     { head: 'TOOK', text: formatElapsed, align: 'right' },
-    ...(entries.some(({ release }) => release)
-      ? [{ head: 'RELEASE', text: ({ release = '' }: JournalEntry) => release }]
+    ...(entries.some((entry) => listEntryReleases(entry).length > 0)
+      ? [{ head: 'RELEASE', text: (entry: JournalEntry) => listEntryReleases(entry).join(', ') }]
       : []),
     { head: 'DETAILS', text: (entry) => formatDetails(entry, view) },
   ];

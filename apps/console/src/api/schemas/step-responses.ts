@@ -57,6 +57,7 @@ const step = z
     release: z.string().optional().describe('The release of the worker that recorded it.'),
     sourceHash: z.string().optional().describe('Identifies the text of a handler that calls changed().'),
     takenOver: z.literal(true).optional().describe('It began on other code than the one that recorded it last.'),
+    beganOn: z.string().optional().describe('The release that began it, if it was taken over or interrupted.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),
     closed: z.literal(true).optional().describe('Marks a wait that takes no signal, such as the loser of a race.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),

@@ -12,6 +12,8 @@ import { type Listener, SignalListeners, type Terms } from './signal-listeners.t
 import type { Suspender } from './suspender.ts';
 import type { Interest } from './wait-promise.ts';
 
+export { isInterrupted } from '@reeve/tasks/journal';
+
 /** The error of an entry that a cancellation interrupted. */
 export const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as const;
 
@@ -20,10 +22,6 @@ export const CANCELLATION_NOTICE_MS = 2_000;
 
 export function toInterrupted(entry: JournalEntry, finishedAt: number): JournalEntry {
   return { ...entry, state: 'failed', error: ABORTED, finishedAt };
-}
-
-export function isInterrupted({ state, error }: JournalEntry): boolean {
-  return state === 'failed' && error?.code === ABORTED.code;
 }
 
 /** A signal wait that is to begin again. It accepts no signals, and its times only keep its duration. */

@@ -5,6 +5,7 @@ import {
   CLEAN_UP_ENTRIES_MAX,
   type CodeStamp,
   INTERRUPTION_ENTRY,
+  isInterrupted,
   isStepEntry,
   JOURNAL_ENTRIES_MAX,
   REPLAY_BYTES_MAX,
@@ -124,7 +125,15 @@ export class JournalEntries {
     const { release: _, sourceHash: __, ...unstamped } = entry;
     const isOthers = previous?.release !== this.#stamp.release || previous?.sourceHash !== this.#stamp.sourceHash;
     const isTakenOver = previous?.state === 'pending' && (isOthers || previous.takenOver === true);
-    return { ...unstamped, ...this.#stamp, ...(isTakenOver && { takenOver: true }) };
+    const beganOn = isTakenOver || isInterrupted(entry) ? this.#findFirstRelease(entry, previous) : undefined;
+    return { ...unstamped, ...this.#stamp, ...(isTakenOver && { takenOver: true }), ...(beganOn && { beganOn }) };
+  }
+
+  #findFirstRelease({ kind, startedAt }: JournalEntry, previous: JournalEntry | undefined): string | undefined {
+    if (previous?.state !== 'pending') return previous?.beganOn;
+    // A manual retry has reopened the wait, and this code has given it a new end.
+    if (kind !== 'step' && startedAt !== previous.startedAt) return this.#stamp.release;
+    return previous.takenOver ? previous.beganOn : previous.release;
   }
 
   #checkTotal(name: string, bytes: number): void {

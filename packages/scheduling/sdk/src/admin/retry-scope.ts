@@ -18,6 +18,7 @@ import { shareScan } from '../families/family-session.ts';
 import { readReactions } from '../families/parent-reactions.ts';
 import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
 import { parseRetryStart, type StartOptions } from '../families/retry-start.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
 import { findRepairOwners, type RepairOwner } from './repair-owners.ts';
 import { RewindSearch } from './retry-steps.ts';
@@ -77,7 +78,13 @@ export class RetryScope {
   /** Selected tasks that have the handler name of a workflow. */
   readonly #workflows = new Set<TaskId>();
 
+  /** @throws ReeveError `invalid_argument` */
   constructor(session: ReeveSession, selection: Selection) {
+    // No filter tells the tasks that were cancelled for the repair from those that their users have cancelled.
+    if (selection.fromRelease !== undefined && selection.chosen.state?.includes('cancelled'))
+      throw invalidArgument('A retry from a release cannot select cancelled tasks by filter.', {
+        advice: 'It would also revive those that users have cancelled. Pass the ids of the tasks to repair.',
+      });
     this.#session = session;
     this.#selection = selection;
   }
@@ -103,19 +110,21 @@ export class RetryScope {
     const search = new RewindSearch(this.#session, start);
     const matched = await search.findMatched(taskIds, signal);
     await this.#readWithAncestors(
-      taskIds.filter((taskId) => !matched.has(taskId) || this.#children.has(taskId)),
+      taskIds.filter((taskId) => !matched.has(taskId) || this.#children.has(taskId) || search.revived.has(taskId)),
       signal,
     );
     const owners =
       'release' in start ? await this.#findOwners(matched, start.release, signal) : new Map<TaskId, never>();
-    const roots = taskIds.filter((taskId) => matched.has(taskId) && !owners.has(taskId));
-    const leftOut = new Map(await this.#findRelated(roots, signal));
+    const isRepairable = (taskId: TaskId) => matched.has(taskId) && !search.revived.has(taskId);
+    const roots = taskIds.filter((taskId) => isRepairable(taskId) && !owners.has(taskId));
+    const leftOut = new Map(await this.#findRelated(roots, signal, search));
     const findReason = (taskId: TaskId): LeftOutTask['reason'] | undefined => {
       const owner = owners.get(taskId);
-      if (owner === undefined) return matched.has(taskId) ? undefined : 'unmatched';
-      if (typeof owner === 'string') return 'children';
+      if (owner === undefined) return isRepairable(taskId) ? undefined : 'unmatched';
+      // An earlier retry has replaced the child, so its work is no part of any result.
+      if (typeof owner === 'string') return 'unmatched';
       // Repaired on its own, the child would leave its old result in the ancestor, or run once more in that task's repair.
-      return matched.has(owner.taskId) ? (leftOut.get(owner.taskId)?.reason ?? 'children') : 'handled';
+      return isRepairable(owner.taskId) ? (leftOut.get(owner.taskId)?.reason ?? 'children') : 'handled';
     };
     for (const taskId of taskIds) {
       const [reason, spec] = [findReason(taskId), this.#members.get(taskId)?.spec];
@@ -143,7 +152,11 @@ export class RetryScope {
     return owners;
   }
 
-  async #findRelated(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
+  async #findRelated(
+    selected: Iterable<TaskId>,
+    signal: AbortSignal,
+    search?: RewindSearch,
+  ): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const leftOut = new Map<TaskId, LeftOutTask>();
     await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
     await this.#readMarkers(selected, signal);
@@ -151,7 +164,7 @@ export class RetryScope {
     await this.#readOutdated(signal);
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
-    const cleanedUp = await this.#findCleanedUp(selected, signal);
+    const cleanedUp = await this.#findCleanedUp(selected, signal, search);
     await this.#readWithAncestors([...replaced, ...this.#onceAncestors, ...cleanedUp], signal);
     if (this.#members.size === 0) return leftOut;
     const retried = new Set<TaskId>();
@@ -253,10 +266,15 @@ export class RetryScope {
   }
 
   /** Returns the tasks whose retry would pass a hand-written clean-up or keep the approval of undone work, also a descendant's. */
-  async #findCleanedUp(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlySet<TaskId>> {
+  async #findCleanedUp(
+    selected: Iterable<TaskId>,
+    signal: AbortSignal,
+    search: RewindSearch | undefined,
+  ): Promise<ReadonlySet<TaskId>> {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
-    if (this.#selection.fresh || this.#selection.includeCleanedUp) return found;
+    const { fresh, includeCleanedUp } = this.#selection;
+    if (fresh || (includeCleanedUp && search === undefined)) return found;
     const [inspector, start] = [new RetryInspector(this.#session), parseRetryStart(this.#selection)];
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
@@ -264,7 +282,11 @@ export class RetryScope {
       const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
         const risks = await inspector.findRisks(taskId, { start, signal }).catch(ignoreChanged);
-        if (risks?.cleanUps.length || risks?.kept.some(({ kind }) => kind === 'signal')) found.add(taskId);
+        if (risks === undefined) return;
+        search?.addRisks(taskId, risks);
+        // A retry from a step or a release names its signals in the warning instead: nearly every paid order has one.
+        const keepsSignal = search === undefined && risks.kept.some(({ kind }) => kind === 'signal');
+        if (!includeCleanedUp && (risks.cleanUps.length > 0 || keepsSignal)) found.add(taskId);
       });
     }
     return found;

@@ -4,6 +4,7 @@ import { isDebounced, isHolding, RecordError, type TaskId } from '@reeve/tasks';
 import type { RetryStart } from '@reeve/tasks/journal';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
+import type { Inspection } from '../families/retry-inspector.ts';
 import { listStartNames, unknownStartError } from '../families/retry-start.ts';
 
 const TASKS_PER_READ = 1_000;
@@ -20,6 +21,8 @@ interface KeyedTask {
 
 /** Finds the selected tasks that a retry from a step or a release applies to, and what to warn about. */
 export class RewindSearch {
+  /** For a selected task, a descendant that somebody has cancelled, and that a retry from a release would revive. */
+  readonly revived = new Map<TaskId, TaskId>();
   readonly #session: ReeveSession;
   readonly #start: RetryStart;
   readonly #matched = new Set<TaskId>();
@@ -27,6 +30,10 @@ export class RewindSearch {
   readonly #awaitedAgain = new Map<TaskId, readonly string[]>();
   /** For a selected task, an unfinished descendant that would have to run again. */
   readonly #unfinished = new Map<TaskId, TaskId>();
+  /** For a selected task, the first signal in its family that the retry keeps or delivers again. */
+  readonly #signals = new Map<TaskId, string>();
+  /** For a selected task, the first clean-up step in its family. */
+  readonly #cleanUps = new Map<TaskId, string>();
   /** By the hash of their deduplication key. */
   readonly #keyed = new Map<string, KeyedTask[]>();
 
@@ -57,6 +64,12 @@ export class RewindSearch {
     return this.#matched;
   }
 
+  addRisks(taskId: TaskId, { cleanUps: [cleanUp], kept }: Pick<Inspection, 'cleanUps' | 'kept'>): void {
+    const signal = kept.find(({ kind }) => kind === 'signal');
+    if (signal !== undefined) this.#signals.set(taskId, toPlace(signal.name, signal.taskId));
+    if (cleanUp !== undefined) this.#cleanUps.set(taskId, toPlace(cleanUp.step, cleanUp.taskId));
+  }
+
   /** Names the tasks that will need an operator. */
   async findWarning(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<string | undefined> {
     const waits = [...this.#awaitedAgain].flatMap(([taskId, names]) => (isRetried(taskId) ? names : []));
@@ -64,7 +77,16 @@ export class RewindSearch {
       isRetried(taskId) ? `${child} of task ${taskId}` : [],
     );
     const rivals = await this.#listRivals(isRetried, signal);
+    const signals = [...this.#signals].flatMap(([taskId, place]) => (isRetried(taskId) ? place : []));
+    const cleanUps = [...new Set(this.#cleanUps.values())];
+    const revived = [...this.revived].map(([taskId, child]) => `${taskId} (child ${child})`);
     const sentences = [
+      cleanUps.length > 0 &&
+        `These clean-up steps have run, and may have reversed steps that the retry keeps: ${toList(cleanUps)}.`,
+      revived.length > 0 &&
+        `These tasks are left out, because their retry would revive a cancelled child: ${toList(revived)}. Pass an id to retry one anyway.`,
+      signals.length > 0 &&
+        `These signals count again, although the steps before them may get other results: ${toList(signals)}.`,
       waits.length > 0 &&
         `These waits lose their answers, which concerned the old results, and open again: ${toList(waits)}. If an answer still holds, send it again with "reeve tasks signal".`,
       blocked.length > 0 &&
@@ -79,9 +101,11 @@ export class RewindSearch {
     const { taskId, spec, znode } = rewind.task;
     this.#matched.add(taskId);
     const waits = listRewinds(rewind).flatMap(({ task, awaitedAgain }) =>
-      awaitedAgain.map(({ step }) => `${JSON.stringify(step.slice(0, 200))} of task ${task.taskId}`),
+      awaitedAgain.map(({ step }) => toPlace(step, task.taskId)),
     );
     if (waits.length > 0) this.#awaitedAgain.set(taskId, waits.slice(0, NAMED_MAX + 1));
+    const cancelled = listRewinds(rewind).find(({ cancelledChild }) => cancelledChild)?.cancelledChild;
+    if (cancelled !== undefined && 'release' in this.#start) this.revived.set(taskId, cancelled);
     const obstacle = findBlocked(rewind)?.obstacle;
     if (typeof obstacle === 'object') this.#unfinished.set(taskId, obstacle.unfinished);
     const hash = isDebounced(spec) ? undefined : spec.unique?.hash;
@@ -121,6 +145,10 @@ export class RewindSearch {
     });
     if (names.size > 0) throw unknownStartError(this.#start, names);
   }
+}
+
+function toPlace(step: string, taskId: TaskId): string {
+  return `${JSON.stringify(step.slice(0, 200))} of task ${taskId}`;
 }
 
 function toList(names: readonly string[]): string {

@@ -4,7 +4,9 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import {
   type JournalEntry,
   type KeptOutcome,
+  listEntryReleases,
   listKeptOutcomes,
+  listReleaseWork,
   listRetrySteps,
   type RetryStart,
   rewindJournal,
@@ -48,9 +50,9 @@ export async function listStartNames(
   request: RequestOptions,
 ): Promise<readonly string[]> {
   const { entries = [] } = (await readJournal(client, { layout, taskId }, request)) ?? {};
-  return listRetrySteps(entries).flatMap(({ name, kind, release }) =>
-    'step' in start ? toStepLabel(name) : ((kind === 'step' ? release : undefined) ?? []),
-  );
+  return 'step' in start
+    ? listRetrySteps(entries).map(({ name }) => toStepLabel(name))
+    : listReleaseWork(entries).flatMap(listEntryReleases);
 }
 
 /** Like `listKeptOutcomes`, without what runs again. @param family with the entries of the rewind */

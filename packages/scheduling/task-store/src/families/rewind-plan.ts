@@ -6,7 +6,9 @@ import {
   type DiscardedWaits,
   decideStop,
   type FamilyEntry,
+  findCanceller,
   findRetryStep,
+  INTERRUPTION_ENTRY,
   isSettledChild,
   listDiscardedWaits,
   listOwnTasks,
@@ -14,7 +16,7 @@ import {
   type RetryStart,
   type RewindPoint,
   type TaskId,
-  toStepLabel,
+  toRetryLabel,
 } from '@reeve/tasks';
 import { readJournalZnodes } from '../read-journal.ts';
 import type { AdoptionTarget } from './adoption.ts';
@@ -33,6 +35,8 @@ export interface Rewind extends RewindPoint {
   readonly children: readonly TaskId[];
   /** The earlier children with work of the release. They are retried under their ids, each from its own point. */
   readonly repairs: readonly Rewind[];
+  /** A child that an operator or an application has cancelled, and that the retry would run again. */
+  readonly cancelledChild: TaskId | undefined;
   /** Records both kinds of children in the task's record. */
   readonly entries: readonly FamilyEntry[];
   /** The discarded waits whose signals become pending again. */
@@ -53,7 +57,7 @@ interface RewindRequest {
 const NO_WAITS: DiscardedWaits = { returned: [], awaitedAgain: [] };
 
 /**
- * Returns undefined if the task has no such step, or no work of the release. A task is rewound to its first step of the
+ * Returns undefined if the task has no such step, or no work of the release. A task is rewound to its first work of the
  * release, or to the end of its first child with work of the release, because whatever came later may rest on that result.
  *
  * @throws RecordError
@@ -80,10 +84,13 @@ export async function planRewind(
     znodes.find(({ entry }) => entry === named || entry.name === pending)?.czxid ?? Number.POSITIVE_INFINITY;
   const family = await new FamilyStore(target).read(task, options);
   const linked = await readFamilyOutlines(target, listOwnTasks(family.record.entries), options);
-  const earlier =
-    release === undefined ? [] : splitAt(linked, ownZxid).before.filter((child) => !isRepairDue(family, child));
+  // Later children belong to the clean-up of a cancellation.
+  const interruptedZxid = znodes.find(({ entry }) => entry.name === INTERRUPTION_ENTRY)?.czxid ?? ownZxid;
+  const { before } = splitAt(linked, Math.min(ownZxid, interruptedZxid));
+  const earlier = release === undefined ? [] : before.filter((child) => !isRepairDue(family, child));
   const affected = await planRepairs(target, { ...request, children: earlier }, options);
-  if (named === undefined && affected.length === 0) return ordinary;
+  const cancelledChild = linked.find(isCancelledByOperator)?.taskId;
+  if (named === undefined && affected.length === 0) return ordinary && { ...ordinary, cancelledChild };
   const zxid = affected.reduce((least, { task: child }) => Math.min(least, child.finishedZxid ?? least), ownZxid);
   const first = znodes.find(({ czxid }) => czxid >= zxid)?.entry;
   const { after } = splitAt(linked, zxid);
@@ -94,9 +101,10 @@ export async function planRewind(
   return {
     ...toOrdinary(task, release, listDiscardedWaits(entries, point)),
     ...point,
-    label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toStepLabel(first.name),
+    label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toRetryLabel(first),
     children: after.map((child) => child.taskId),
     repairs,
+    cancelledChild,
     entries: toEntries(family, { after, repairs, firstRun: record.firstRun }),
     obstacle: findObstacle(task, family, [...after, ...repairs.map((repair) => repair.task)]),
   };
@@ -112,10 +120,16 @@ export function findBlocked(rewind: Rewind): Rewind | undefined {
   return listRewinds(rewind).find(({ task, obstacle }) => obstacle !== undefined && task.finishedZxid !== undefined);
 }
 
-/** Whether the release has produced the task's outcome, or is to produce it. */
+/** Whether the release has produced the task's outcome, or is to produce it. A cancellation is not its outcome. */
 function endsOnRelease({ kind, status, spec }: FamilyTask, release: string): boolean {
   if (kind === 'workflow' || spec.queue === NOTICE_QUEUE) return false;
-  return status?.release === release || spec.pinnedTo === release;
+  // A durable task is resumed only to clean up, whereas a plain one was running.
+  const isCleanUp = kind === 'durable' && status?.outcome === 'cancelled';
+  return (status?.release === release && !isCleanUp) || spec.pinnedTo === release;
+}
+
+function isCancelledByOperator({ spec, status }: FamilyTask): boolean {
+  return spec.attached === true && status !== undefined && findCanceller(status) === 'operator';
 }
 
 function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WAITS): Rewind {
@@ -125,6 +139,7 @@ function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WA
     label: undefined,
     children: [],
     repairs: [],
+    cancelledChild: undefined,
     entries: [],
     returned: waits.returned.map(({ name }) => name),
     awaitedAgain: waits.awaitedAgain.map(({ name, signal }) => ({ step: name, signals: [signal.name] })),

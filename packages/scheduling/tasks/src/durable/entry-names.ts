@@ -32,6 +32,11 @@ export function isStepEntry({ name }: { readonly name: string }): boolean {
   return !name.startsWith(ORDER_PREFIX);
 }
 
+/** Whether an entry stands for a step, a wait or a child with an `undo`, from which a retry can begin. */
+export function isRetryStep({ name }: { readonly name: string }): boolean {
+  return !name.startsWith('reeve:') || name.startsWith(CHILD_PREFIX);
+}
+
 /** Whether the value of the entry maps the outcomes of children to their numbers. */
 export function isOrderLog(name: string): boolean {
   return name.startsWith(ORDER_PREFIX) && /^\d+$/.test(name.slice(ORDER_PREFIX.length));

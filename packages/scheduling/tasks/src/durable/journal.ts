@@ -7,6 +7,7 @@ export * from './clean-up.ts';
 export * from './discarded-signals.ts';
 export * from './entry-names.ts';
 export * from './kept-outcomes.ts';
+export * from './release-work.ts';
 export * from './resumed-journal.ts';
 export * from './rewind.ts';
 export * from './standing-work.ts';

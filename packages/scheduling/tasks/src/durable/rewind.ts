@@ -1,18 +1,19 @@
 /** What a manual retry `from` a step does to a journal. */
 import type { JournalEntry } from '../records/task.ts';
-import { reopenChanges } from './change-answers.ts';
+import { readChange, reopenChanges } from './change-answers.ts';
 import { findRunEnd } from './clean-up.ts';
 import {
   EARLIER_RUNS_ENTRY,
+  isRetryStep,
   isStepEntry,
   ORDER_PREFIX,
   PAYLOAD_ENTRY,
-  parseChildEntryName,
   parseUndoName,
   RUN_END_ENTRY,
   toStepLabel,
   UNDOING_ENTRY,
 } from './entry-names.ts';
+import { listEntryReleases, listReleaseWork } from './release-work.ts';
 
 /** Its value is a `RewoundSteps`. */
 export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
@@ -43,14 +44,20 @@ const UNPLACED: ReadonlySet<string> = new Set([
 
 /** The steps, waits and children with an `undo` from which a retry can begin. */
 export function listRetrySteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
-  return entries.filter(({ name }) => !name.startsWith('reeve:') || parseChildEntryName(name) !== undefined);
+  return entries.filter(isRetryStep);
 }
 
-/** A wait runs no code of its release. */
+/** @param entries in the order in which they were first recorded */
 export function findRetryStep(entries: readonly JournalEntry[], start: RetryStart): JournalEntry | undefined {
-  return listRetrySteps(entries).find(({ name, kind, release }) =>
-    'step' in start ? [name, toStepLabel(name)].includes(start.step) : kind === 'step' && release === start.release,
-  );
+  return 'step' in start
+    ? listRetrySteps(entries).find(({ name }) => [name, toStepLabel(name)].includes(start.step))
+    : listReleaseWork(entries).find((entry) => listEntryReleases(entry).includes(start.release));
+}
+
+/** Names the entry at which a retry begins. */
+export function toRetryLabel(entry: JournalEntry): string {
+  const answer = readChange(entry);
+  return answer === undefined ? toStepLabel(entry.name) : `changed(${answer.change})`;
 }
 
 export function findRewoundSteps(entries: readonly JournalEntry[]): RewoundSteps | undefined {
@@ -77,7 +84,11 @@ export function rewindJournal(
   // A timer that was still running may have raced with the step, whose next run would lose to it at once.
   const isOvertaken = ({ kind, state, signal, order = 0, wakeAt = Number.POSITIVE_INFINITY }: JournalEntry) =>
     kind !== 'step' && signal === undefined && (state === 'succeeded' ? order > cut : wakeAt > from.startedAt);
-  const discarded = new Set([...later, ...entries.filter(isOvertaken)]);
+  // No step before these answers runs again. Without its answer, the task would seem to have passed the call on old code.
+  const firstCall = later.findIndex(isStepEntry);
+  const isReopened = (entry: JournalEntry, at: number) =>
+    (firstCall === -1 || at < firstCall) && readChange(entry)?.kind === 'new';
+  const discarded = new Set([...later.filter((entry, at) => !isReopened(entry, at)), ...entries.filter(isOvertaken)]);
   const kept = entries.filter((entry) => !discarded.has(entry) && entry.name !== REWIND_ENTRY);
   const steps = listRetrySteps(later).filter(({ kind }) => kind === 'step');
   const rewound = [...Object.entries(findRewoundSteps(entries) ?? {}), ...steps.map(({ name }) => [toHash(name), run])];

@@ -76,6 +76,8 @@ export interface JournalEntry extends CodeStamp {
   readonly generation?: number;
   /** Marks a wait or a step that other code began than the one that `release` and `sourceHash` name. */
   readonly takenOver?: true;
+  /** The release that began it, if other code has taken it over or a cancellation has interrupted it. */
+  readonly beganOn?: string;
   /** The signal names that a wait accepts. */
   readonly signals?: readonly string[];
   /** Marks a signal wait that its handler does not listen to, for example because it has lost a race. Its timeout keeps the mark. */

@@ -389,6 +389,7 @@ const step = z.object({
   generation: count.exactOptional(),
   ...codeStamp,
   takenOver: z.literal(true).exactOptional(),
+  beganOn: z.string().exactOptional(),
   signals: z.array(z.string()).exactOptional(),
   closed: z.literal(true).exactOptional(),
   signal: signal.exactOptional(),

@@ -113,7 +113,15 @@ export class TaskStore {
     const [task, status, retry, cancel, ...streamed] = await readAll(this.#client, [...paths, ...streamPaths], options);
     const spec = unwrapRecord(toSpecResult(task));
     if (spec === undefined) return undefined;
-    const record = unwrapRecord(toRecordResult('retry', retry, decodeRetry));
+    const first = unwrapRecord(toRecordResult('status', status, decodeStatus));
+    const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
+    // An attempt that has ended between the two reads has left a status, or a retry record such as that of a suspension.
+    const [lateStatus, lateRetry] =
+      (first ?? assignment) === undefined
+        ? await readAll(this.#client, [layout.status(taskId), layout.retry(taskId)], options)
+        : [status, retry];
+    const final = first ?? unwrapRecord(toRecordResult('status', lateStatus, decodeStatus));
+    const record = unwrapRecord(toRecordResult('retry', lateRetry?.ok ? lateRetry : retry, decodeRetry));
     const retried = task !== undefined && 'data' in task ? decodeRetried(task.data) : undefined;
     const known = {
       taskId,
@@ -122,10 +130,6 @@ export class TaskStore {
       ...(retried && { retried }),
       attempts: pastAttempts({ retry: record }),
     };
-    const first = unwrapRecord(toRecordResult('status', status, decodeStatus));
-    const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
-    // The task may have finished between the two reads.
-    const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
     const [head, state] = final === first ? streamed : await readAll(this.#client, streamPaths, options);
     const published = streams.toHead(head)?.head.submittedAt === spec.submittedAt && {
       hasStreams: true as const,
@@ -213,11 +217,6 @@ export class TaskStore {
       const found = toRecordResult('progress', result, decodeProgress);
       return found.kind === 'found' ? found.value : { tasks: {} };
     });
-  }
-
-  async #readStatus(taskId: TaskId, options?: RequestOptions): Promise<TaskStatus | undefined> {
-    const [found] = await this.readStatuses([taskId], options);
-    return unwrapRecord(found);
   }
 
   #checkFolders(refusals: readonly (Refusal | undefined)[]): void {

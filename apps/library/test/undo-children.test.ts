@@ -1,5 +1,6 @@
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
-import { durableHandler, type Reeve } from '@reeve/sdk';
+import { deferred } from '@reeve/base';
+import { durableHandler, type Reeve, type TaskId } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -55,6 +56,60 @@ const quote = durableHandler({
   },
 });
 
+interface Trip {
+  readonly child: string;
+  /** `seat` stands for the result of the step "reserve". */
+  readonly payload: unknown;
+  readonly hasUndo?: boolean;
+}
+
+let submitted = deferred<TaskId>();
+let begun = deferred();
+
+const trip = durableHandler({
+  async run({ child, payload, hasUndo }: Trip, { step, submit }) {
+    const reserve = () => (broken === 'reserve' ? Promise.reject(new Error('Sold out')) : `seat ${++seats}`);
+    const seat = await step('reserve', reserve, { undo: () => {} });
+    await step('insure', () => 'policy', { undo: () => {} });
+    const options = { childKey: 'leg', ...(hasUndo && { undo: () => {} }) };
+    const leg = await submit(child, payload === 'seat' ? seat : payload, options);
+    submitted.resolve(leg.taskId);
+    return leg.result();
+  },
+});
+
+const approve = durableHandler({
+  async run(_: null, { step, waitForSignal }) {
+    await waitForSignal('ok');
+    await step('mail', () => {});
+    await step('hold', () => {}, { undo: () => {} });
+    return step('print', () => ticket('any'));
+  },
+});
+
+const refund = durableHandler({
+  async run(_: null, { step }) {
+    await step('charge', () => {}, { undo: () => Promise.reject(new Error('no')) });
+    return step('print', () => ticket('any'));
+  },
+});
+
+/** Waits for the cancellation if it has the first seat. */
+async function hang(seat: string, { signal }: { signal: AbortSignal }): Promise<string> {
+  begun.resolve();
+  if (seat === 'seat 1') await new Promise((resolve) => signal.addEventListener('abort', resolve));
+  return seat;
+}
+
+/** Is cancelled in front of its step, or inside it. */
+const pause = (where: 'before' | 'before undo' | 'inside') =>
+  durableHandler({
+    async run(seat: string, context) {
+      if (where !== 'inside') await hang(seat, context);
+      return context.step('hold', (step) => hang(seat, step), where === 'before undo' ? { undo: () => {} } : {});
+    },
+  });
+
 function ticket(text: string): string {
   ran.push(`print ${text}`);
   if (broken === 'ticket') throw new Error('The printer is down');
@@ -62,13 +117,18 @@ function ticket(text: string): string {
 }
 
 beforeAll(async () => {
-  const cluster = await startReeve({ handlers: { book, deliver, quote, saga, ticket } });
+  const pauses = { before: pause('before'), 'before-undo': pause('before undo'), inside: pause('inside') };
+  const hangs = (seat: string, context: { signal: AbortSignal }) =>
+    hang(seat, context).then(() => context.signal.throwIfAborted());
+  const handlers = { approve, book, deliver, hangs, quote, refund, saga, ticket, trip, ...pauses };
+  const cluster = await startReeve({ handlers });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
 }, 60_000);
 
 beforeEach(() => {
   seats = 0;
+  [submitted, begun] = [deferred<TaskId>(), deferred()];
 });
 
 async function failOnce(plan: Plan, fault: typeof broken) {
@@ -170,4 +230,59 @@ test.each<[string, Plan, typeof broken]>([
   await task.retry({ from: 'reserve' });
   expect(await task.result()).toEqual(['seat 3', 'seat 3']);
   ran.length = 0;
+});
+
+const APPROVAL = {
+  steps: { ok: { signal: 'ok' }, print: { after: 'ok', task: { handler: 'ticket', payload: 'any' } } },
+};
+
+test.each<[string, Trip, string[]]>([
+  ['child', { child: 'approve', payload: null }, ['signal ok', 'step mail']],
+  ['child with an undo', { child: 'approve', payload: null, hasUndo: true }, ['signal ok', 'step mail']],
+  [
+    'workflow',
+    { child: 'workflow:leg', payload: { input: null, workflow: { version: 3, ...APPROVAL } }, hasUndo: true },
+    ['signal ok'],
+  ],
+])(
+  'a retry names what a failed %s keeps behind an undone step, and a bulk retry leaves the task out',
+  async (_, plan, names) => {
+    broken = 'ticket';
+    const task = await reeve.submit('trip', plan, { tags: { test: 'kept' } });
+    const taskId = await submitted.promise;
+    await reeve.task(taskId).sendSignal('ok');
+    // The second run does not get to the child.
+    for (const fault of ['reserve', undefined] as const) {
+      await task.finished();
+      expect(await reeve.tasks.retry({ tags: { test: 'kept' }, handler: 'trip' })).toMatchObject({
+        done: 0,
+        leftOut: { cleanedUp: 1 },
+      });
+      broken = fault;
+      const { kept = [], warning } = await task.retry();
+      expect(kept.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
+      expect([kept[0], warning]).toMatchObject([
+        { taskId, after: 'reserve' },
+        expect.stringContaining(`"ok" of task ${taskId}`),
+      ]);
+    }
+    await task.result();
+    ran.length = 0;
+  },
+);
+
+test.each<[string, string, string | undefined]>([
+  ['a plain child that was running', 'hangs', 'step_changed'],
+  ['a child inside a step', 'inside', 'step_changed'],
+  ['a child in front of a step', 'before', undefined],
+  ['a child in front of a step with an undo', 'before-undo', undefined],
+])('after the cancellation of %s (%s), a retry with another payload has the error %s', async (_, child, code) => {
+  const task = await reeve.submit('trip', { child, payload: 'seat', hasUndo: true });
+  await begun.promise;
+  await task.cancel();
+  await task.finished();
+  await task.retry();
+  const { error, result } = await task.finished();
+  const changed = { code, message: expect.stringContaining('--from "reserve"') };
+  expect(error ?? result).toEqual(code === undefined ? 'seat 2' : expect.objectContaining(changed));
 });

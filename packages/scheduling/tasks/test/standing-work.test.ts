@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { hasStandingWork, type JournalEntry, listUndoneChildKeys } from '../src/durable/journal.ts';
+import { hasStandingWork, type JournalEntry, listUndoneChildKeys, mayHaveHadEffect } from '../src/durable/journal.ts';
+import type { TaskStatus } from '../src/records/task.ts';
 
 const step = (fields: Partial<JournalEntry>): JournalEntry => ({
   name: 'a',
@@ -17,12 +18,24 @@ test.each<[string, boolean, JournalEntry[]]>([
   ['a failed undo', true, [step({ undoable: true }), undo('a', 'failed')]],
   ['a step that has thrown', false, [failed('step_failed')]],
   ['an interrupted step', true, [failed('aborted')]],
+  ['a step that was interrupted before it began', false, [{ ...failed('aborted'), wasIdle: true }]],
   ['a step that an earlier run has undone', false, [step({ state: 'pending', generation: 1 })]],
   ['such a step that has begun again', true, [step({ state: 'pending', generation: 1, undoable: true })]],
   ['a received signal', true, [step({ kind: 'signal', signal: { name: 'paid', payload: null } })]],
   ['a sleep', false, [step({ kind: 'sleep' })]],
 ])('hasStandingWork() of %s is %s', (_, expected, entries) => {
   expect(hasStandingWork(entries)).toBe(expected);
+});
+
+test.each<[string, number, number, boolean]>([
+  ['handler_failed', 1, 0, false],
+  ['cancelled', 0, 0, false],
+  ['cancelled', 0, 1, true],
+  ['cancelled', 1, 0, true],
+  ['timed_out', 1, 0, true],
+  ['result_invalid', 1, 0, true],
+])('mayHaveHadEffect() after %s with %d attempts in run %d is %s', (code, attempts, run, expected) => {
+  expect(mayHaveHadEffect({ status: { attempts, error: { code } } as TaskStatus, run })).toBe(expected);
 });
 
 test('listUndoneChildKeys() lists the children of earlier runs, and the current one once it is undone', () => {

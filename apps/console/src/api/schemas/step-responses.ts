@@ -44,6 +44,7 @@ const step = z
       .optional()
       .describe('The first and the latest failed tries of a step, oldest first.'),
     undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
+    wasIdle: z.literal(true).optional().describe('It was interrupted before its first try or between two.'),
     undoes: z.string().optional().describe('The step that this one undoes.'),
     cleanUp: z
       .literal(true)

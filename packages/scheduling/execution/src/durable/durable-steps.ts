@@ -32,7 +32,7 @@ export interface DurableStepsOptions {
   readonly retry: RetryPolicy;
   readonly attempt: {
     readonly streams: AttemptStreams | undefined;
-    readonly message: Pick<RunMessage, 'deferrals'>;
+    readonly message: Pick<RunMessage, 'attempt' | 'deferrals'>;
     warnIfEmptied(value: unknown, what: 'step result', root: string): void;
   };
 }
@@ -79,6 +79,8 @@ interface Thrown {
 export class DurableSteps {
   /** The requests of the steps and children with an `undo` that the handler has reached, by the name of their entry. */
   readonly #undoable = new Map<string, StepOptions>();
+  /** The steps with a try in this pass that has recorded no outcome. */
+  readonly #openTries = new Set<string>();
   readonly #replay: Replay;
   readonly #options: DurableStepsOptions;
 
@@ -108,6 +110,8 @@ export class DurableSteps {
     if (blockWrite) await blockWrite;
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
+    if (entry.state === 'pending' && this.#isIdle(entry))
+      return replay.interruption.hold(call, { ...entry, wasIdle: true });
     if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);
     await (turn?.wait() ?? this.#replayOutcome(entry));
     replay.repeatedCleanUps?.onStepOutcome(entry);
@@ -152,6 +156,12 @@ export class DurableSteps {
     const generation = isRedone ? undefined : replay.repeatedCleanUps?.findGeneration(recorded, past);
     if (generation !== undefined) return toReopened(fresh, generation);
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
+  }
+
+  /** Whether no try of an unfinished step was cut off. Without an `undo`, one that an earlier attempt began has left no record. */
+  #isIdle({ name, undoable }: JournalEntry): boolean {
+    if (undoable === true) return false;
+    return this.hasUndo(name) || (this.#options.attempt.message.attempt === 1 && !this.#openTries.has(name));
   }
 
   /** Resolves at the turn of a recorded outcome. If a deployment has given the step an `undo`, that is recorded first. */
@@ -230,6 +240,7 @@ export class DurableSteps {
     });
     const { attempt } = this.#options;
     attempt.streams?.beginStep(name);
+    this.#openTries.add(name);
     const end = await this.#execute(execution, { step, entry });
     // A recorded step never runs again, so its chunks are stored first.
     const failure = attempt.streams && (await attempt.streams.flush());
@@ -286,6 +297,7 @@ export class DurableSteps {
   }
 
   #recordFinal(final: JournalEntry): Promise<Tried> {
+    this.#openTries.delete(final.name);
     const turn = this.#replay.order.reserve();
     return this.#replay.entries.record({ order: turn.order, ...final }).then(
       (entry) => ({ entry, turn }),
@@ -328,6 +340,7 @@ export class DurableSteps {
         finishedAt: now,
       });
     }
+    this.#openTries.delete(entry.name);
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));

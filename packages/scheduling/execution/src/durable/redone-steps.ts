@@ -77,9 +77,18 @@ export class RedoneSteps {
     const spec = (report as { readonly spec: TaskSpec } | undefined)?.spec;
     // A restart has replaced the payload.
     if (spec?.work.kind !== 'handler' || spec.restarted !== undefined) return undefined;
-    if (hasPayload(toSubmittedWork(spec.work), json)) return undefined;
-    return redone.findLast(({ startedAt }) => startedAt > spec.submittedAt);
+    const work = toSubmittedWork(spec.work);
+    if (hasPayload(work, json)) return undefined;
+    const later = redone.filter(({ startedAt }) => startedAt > spec.submittedAt);
+    const old = new Set(listScalars(work.payload));
+    const added = new Set(listScalars(JSON.parse(json)).filter((scalar) => !old.has(scalar)));
+    // If the handler has transformed the result, the payload does not show which step it came from.
+    return later.findLast(({ value }) => listScalars(value).some((scalar) => added.has(scalar))) ?? later.at(-1);
   }
+}
+
+function listScalars(value: unknown): readonly unknown[] {
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listScalars) : [value];
 }
 
 /** A sharded child or a broadcast is stored as a workflow, whose input is the payload. */

@@ -13,6 +13,7 @@ import {
 import {
   encodeFamilyRequest,
   findPayloadBlob,
+  mayHaveHadEffect,
   RECORD_BYTES_MAX,
   type RecordPage,
   type ResumeRequest,
@@ -77,8 +78,9 @@ export async function resumeStep(session: FamilySession, resumption: StepResumpt
 }
 
 /**
- * Has the primary retry a failed child that the retry of a durable task has left to its worker. A durable child with another
- * payload starts over, if it has left nothing in place. Returns false if the child is not due, or cannot get the payload.
+ * Has the primary retry a failed child that the retry of a durable task has left to its worker. A child gets another
+ * payload only if it has left nothing in place, and a durable one starts over for that.
+ * Returns false if the child is not due, or cannot get the payload.
  *
  * @throws ReeveError `key_taken` or `task_not_resumable`
  */
@@ -101,7 +103,8 @@ export async function retryDueChild(session: FamilySession, retry: DueChildRetry
     const isInline = findPayloadBlob(spec.work) === undefined && measureJson(payload) <= PAYLOAD_BYTES_MAX;
     // A repair has to leave the child's release, which a fresh start does not.
     if (startsOver && isInline && fromRelease === undefined) return { payload, fresh: true as const };
-    return kind === 'plain' && isInline ? { payload, fromRelease } : undefined;
+    // A plain child keeps its id, which a provider may know as the idempotency key of a request with the old payload.
+    return kind === 'plain' && isInline && !mayHaveHadEffect(task) ? { payload, fromRelease } : undefined;
   };
   // The `redriven` of a durable task's attempt is the run that began its journal.
   const parent = { ...retry.parent, redriven: record.record.run };

@@ -29,12 +29,17 @@ import {
   CHANGED_CHILD_ENTRY,
   type ChangedChild,
   describeChangedChild,
+  findCleanUpEntries,
   findCleanUpSteps,
   findFirstUndone,
+  KEPT_MAX,
   type KeptOutcome,
   limitKept,
+  listAllKept,
   listKeptOutcomes,
+  listLaterUndoableChildren,
   type RetryStart,
+  toStepLabel,
 } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
@@ -84,6 +89,8 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
+  /** Those of them that are the undo of a durable task, and did not complete. */
+  readonly failedUndos?: readonly CleanUpStep[] | undefined;
   /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
   readonly awaitedAgain: readonly AwaitedSignal[];
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
@@ -98,8 +105,11 @@ interface Findings {
     readonly isUnrecorded?: boolean;
     /** For the task of a step: a step before it that runs again. */
     readonly after?: string | undefined;
+    /** For the child of a durable task: a step before its submit, or before that of an ancestor, that runs again. */
+    readonly behind?: string | undefined;
   })[];
   readonly cleanUps: readonly string[];
+  readonly failedUndos?: readonly string[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
   /** Those without a `taskId` are the task's own. */
   readonly kept?: readonly (KeptOutcome | KeptResult)[];
@@ -159,13 +169,14 @@ export class RetryInspector {
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
+    const failedUndos: CleanUpStep[] = [];
     let refusal: Error | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
-      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after }]) => {
+      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after, behind }]) => {
         const own = task === root ? changes : { rewind: rewinds.get(task.taskId) };
         found[at] = await this.#run(
-          (client, request) => this.#examine(client, { task, by, after, ...own }, request),
+          (client, request) => this.#examine(client, { task, by, after, behind, ...own }, request),
           options,
         );
       });
@@ -174,6 +185,7 @@ export class RetryInspector {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
+        failedUndos.push(...(findings.failedUndos ?? []).map((step) => ({ taskId: parent.taskId, step })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
         for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
           kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
@@ -186,7 +198,7 @@ export class RetryInspector {
           const keys = { keyHash: spec.unique?.hash, hasConcurrencyKeys: spec.keys !== undefined };
           resumed.set(taskId, { taskId, run, kind, ...keys, by: how });
           tree.add(taskId, { parent: parent.taskId, isUnrecorded: child.isUnrecorded === true });
-          if (kind !== 'plain') next.push({ task: child.task, by: how, after: child.after });
+          if (kind !== 'plain') next.push({ ...child, by: how });
         }
       }
       parents = next;
@@ -196,6 +208,7 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
+      failedUndos,
       awaitedAgain,
       kept: limitKept(
         [...kept.values()].filter(
@@ -208,7 +221,7 @@ export class RetryInspector {
 
   async #examine(
     client: Coordination,
-    { task, by, after, ...changes }: Findings['children'][number] & WorkflowChanges,
+    { task, by, after, behind, ...changes }: Findings['children'][number] & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -222,8 +235,8 @@ export class RetryInspector {
       ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
       : stored;
     const findings = await (parent.kind === 'workflow'
-      ? this.#examineWorkflow(client, { parent, family, after, ...changes }, request)
-      : this.#examineDurable(client, { parent, family, by, rewind: changes.rewind }, request));
+      ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, ...changes }, request)
+      : this.#examineDurable(client, { parent, family, by, behind, rewind: changes.rewind }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
       if (refusal !== undefined) return { ...findings, refusal };
@@ -237,8 +250,10 @@ export class RetryInspector {
       parent,
       family,
       by,
+      behind,
       rewind,
-    }: { readonly parent: FamilyTask; readonly family: Family; readonly by: ResumedTask['by'] } & WorkflowChanges,
+    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'by' | 'behind'> &
+      WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
     const families = new FamilyStore(this.toTarget(client));
@@ -249,14 +264,31 @@ export class RetryInspector {
       request,
     );
     const found = new Set(unrecorded);
-    const retried = new Set(children.flatMap(({ taskId }) => family.record.listLinksTo(taskId).map(({ key }) => key)));
-    const after = findFirstUndone(entries)?.name ?? rewind?.label;
+    const { record } = family;
+    const listKeys = ({ taskId }: FamilyTask) => record.listLinksTo(taskId).map(({ key }) => key);
+    const retried = new Set(children.flatMap(listKeys));
+    const after = findFirstUndone(entries)?.name ?? rewind?.label ?? behind;
+    const childKeys = [...record.keys].filter((key) => record.listTasks(key).length > 0);
     const kept = [
+      ...(behind === undefined || rewind ? [] : listAllKept(entries, { after: behind, childKeys })),
       ...(rewind ? listKeptBefore(rewind, { entries, family }) : listKeptOutcomes(entries)),
       ...(after === undefined ? [] : await this.#findKeptSignals(client, { parent, after }, request)),
     ];
+    const later = [...kept, ...listLaterUndoableChildren(entries)].filter(({ kind }) => kind === 'child');
+    const causes = new Map(later.map((child) => [child.name, child.after]));
+    // A full list may lack later children.
+    const otherwise = behind ?? (kept.length >= KEPT_MAX ? kept[0]?.after : undefined);
+    const findCause = (task: FamilyTask) => listKeys(task).flatMap((key) => causes.get(key) ?? [])[0] ?? otherwise;
     return {
-      children: children.map((task) => ({ task, by: 'primary', isUnrecorded: found.has(task.taskId) })),
+      children: children.map((task) => ({
+        task,
+        by: 'primary',
+        isUnrecorded: found.has(task.taskId),
+        behind: findCause(task),
+      })),
+      failedUndos: findCleanUpEntries(entries).flatMap(({ name, undoes }) =>
+        undoes === undefined ? [] : toStepLabel(name),
+      ),
       cleanUps: findCleanUpSteps(entries),
       awaitedAgain: (rewind?.awaitedAgain ?? []).map((wait) => ({ taskId: parent.taskId, ...wait })),
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
@@ -397,12 +429,28 @@ function toRefusal(error: unknown): Error {
 }
 
 /** Explains the clean-up steps that the retry of a task has passed. */
-export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[]): string {
-  const names = cleanUps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
-    const name = JSON.stringify(step.slice(0, 200));
-    return taskId === root ? name : `${name} of task ${taskId}`;
-  });
-  const list = `${names.join(', ')}${cleanUps.length > NAMED_MAX ? ' and more' : ''}`;
-  const subject = cleanUps.length === 1 ? `The clean-up step ${list} has` : `The clean-up steps ${list} have`;
-  return `${subject} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again. To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`;
+export function describeCleanUps(
+  root: TaskId,
+  cleanUps: readonly CleanUpStep[],
+  failedUndos: readonly CleanUpStep[] = [],
+): string {
+  const toList = (steps: readonly CleanUpStep[]) => {
+    const names = steps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
+      const name = JSON.stringify(step.slice(0, 200));
+      return taskId === root ? name : `${name} of task ${taskId}`;
+    });
+    return `${steps.length === 1 ? 'step' : 'steps'} ${names.join(', ')}${steps.length > NAMED_MAX ? ' and more' : ''}`;
+  };
+  const ran = cleanUps.filter(
+    (one) => !failedUndos.some(({ taskId, step }) => taskId === one.taskId && step === one.step),
+  );
+  return [
+    failedUndos.length > 0 &&
+      `The ${toList(failedUndos)} did not complete. This retry keeps the work that was to be undone, so check that it is still in place.`,
+    ran.length > 0 &&
+      `The clean-up ${toList(ran)} ${ran.length === 1 ? 'has' : 'have'} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
+    `To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`,
+  ]
+    .filter(Boolean)
+    .join(' ');
 }

@@ -12,6 +12,7 @@ import {
   listOwnTasks,
   listUndoableChildKeys,
   listUndoneChildKeys,
+  mayHaveHadEffect,
   RecordError,
   type Stop,
   type TaskId,
@@ -148,9 +149,8 @@ export class FamilyStore {
     ]);
     const others = [...own].filter((taskId) => !undone.has(taskId));
     const children = await readFamilyOutlines(this.#target, others, options);
-    const hasOnlyThrown = ({ kind, status }: FamilyTask) =>
-      kind === 'plain' && status?.error?.code === 'handler_failed';
-    return children.length === others.length && children.every(hasOnlyThrown);
+    const hasLeftNothing = (child: FamilyTask) => child.kind === 'plain' && !mayHaveHadEffect(child);
+    return children.length === others.length && children.every(hasLeftNothing);
   }
 
   /** Plans the cancellation of what a finished run has left running. The writes fail if the parent has changed since its read. */

@@ -1,8 +1,9 @@
 /** Names the successes that a manual retry keeps although they ended after an undone step, and so may rest on its old result. */
 import type { JournalEntry, TaskId } from '../records/task.ts';
 import { findEarlierRuns, findRunEnd, isHandlerStep, type KeptOutcome, listCleanUp } from './clean-up.ts';
-import { toChildEntryName, toStepLabel } from './entry-names.ts';
-import { listUndoneSteps } from './undo.ts';
+import { parseChildEntryName, toChildEntryName, toStepLabel } from './entry-names.ts';
+import { listUndoneChildKeys } from './standing-work.ts';
+import { listUndoneSteps, toRunKey } from './undo.ts';
 
 export const KEPT_MAX = 100;
 const NAMED_MAX = 10;
@@ -25,24 +26,68 @@ export function listKeptOutcomes(entries: readonly JournalEntry[]): readonly Kep
     ({ kind, name, after }) =>
       !stands(after) && (kind === 'child' ? !undone.has(toChildEntryName(name)) : kind !== 'step' || stands(name)),
   );
-  const all = [...inherited, ...listLaterOutcomes(entries, undone)];
+  const all = [...inherited, ...listLaterOutcomes(entries)];
   return limitKept([...new Map(all.map((outcome) => [`${outcome.kind} ${outcome.name}`, outcome])).values()]);
 }
 
-function listLaterOutcomes(entries: readonly JournalEntry[], undone: ReadonlySet<string>): readonly KeptOutcome[] {
+function listLaterOutcomes(entries: readonly JournalEntry[]): readonly KeptOutcome[] {
   const first = findFirstUndone(entries);
   if (first === undefined) return [];
-  const [after, since] = [toStepLabel(first.name), first.order ?? 0];
+  const after = toStepLabel(first.name);
+  const { laterChildren = [] } = findRunEnd(entries) ?? {};
+  return [
+    ...listSuccesses(entries, { after, since: first.order ?? 0 }),
+    ...laterChildren.map((name) => ({ kind: 'child', name, after }) as const),
+  ];
+}
+
+/**
+ * Lists all that a child keeps which resumes behind the undone step `after` of an ancestor.
+ *
+ * @param childKeys of its own children
+ */
+export function listAllKept(
+  entries: readonly JournalEntry[],
+  { after, childKeys }: { readonly after: string; readonly childKeys: readonly string[] },
+): readonly KeptOutcome[] {
+  const others = new Set([...listUndoneChildKeys(entries), ...(findRunEnd(entries)?.cleanUpChildren ?? [])]);
+  return [
+    ...listSuccesses(entries, { after, since: -1 }),
+    ...childKeys.filter((key) => !others.has(key)).map((name) => ({ kind: 'child', name, after }) as const),
+  ];
+}
+
+/** Lists the children with an `undo` that were submitted after a step that runs again, by the key of their task. */
+export function listLaterUndoableChildren(entries: readonly JournalEntry[]): readonly KeptOutcome[] {
+  const first = findFirstUndone(entries);
+  // The last run may have failed before it had repeated the step that an earlier one has undone.
+  const step = first ?? entries.find(({ generation = 0, state }) => generation > 0 && state !== 'succeeded');
+  if (step === undefined) return [];
+  const inherited = new Set(findEarlierRuns(entries)?.afterUndone);
+  return entries.flatMap((entry): KeptOutcome[] => {
+    const { name, order } = entry;
+    const key = parseChildEntryName(name);
+    const isLater = order === undefined || inherited.has(order) || (first !== undefined && order > (first.order ?? 0));
+    return key !== undefined && isLater
+      ? [{ kind: 'child', name: toRunKey(key, entry), after: toStepLabel(step.name) }]
+      : [];
+  });
+}
+
+/** The received signals and the steps that stand, of the outcomes with a number above `since`. */
+function listSuccesses(
+  entries: readonly JournalEntry[],
+  { after, since }: { readonly after: string; readonly since: number },
+): readonly KeptOutcome[] {
+  const undone = listUndoneSteps(entries);
   const { cleanUp, suspected } = listCleanUp(entries);
   const named = new Set([...cleanUp, ...suspected]);
-  const own = entries.flatMap((entry): KeptOutcome[] => {
+  return entries.flatMap((entry): KeptOutcome[] => {
     const { name, state, signal, order = 0 } = entry;
     if (state !== 'succeeded' || order <= since || undone.has(name) || named.has(order)) return [];
     if (signal !== undefined) return [{ kind: 'signal', name, after }];
     return isHandlerStep(entry) && !name.startsWith('reeve:') ? [{ kind: 'step', name, after }] : [];
   });
-  const { laterChildren = [] } = findRunEnd(entries) ?? {};
-  return [...own, ...laterChildren.map((name) => ({ kind: 'child', name, after }) as const)];
 }
 
 /** Signals come first, because a bulk retry depends on them. */

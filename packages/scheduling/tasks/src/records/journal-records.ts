@@ -68,6 +68,8 @@ export interface JournalEntry extends CodeStamp {
   readonly failedTries?: readonly FailedTry[];
   /** Marks a step that has an `undo`, and has had or may have had its effect. */
   readonly undoable?: true;
+  /** Marks a step that a cancellation or limit has interrupted before its first try or between two, so that none was cut off. */
+  readonly wasIdle?: true;
   /** The step that this one undoes. */
   readonly undoes?: string;
   /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */

@@ -384,6 +384,7 @@ const step = z.object({
   failures: count.exactOptional(),
   failedTries: z.array(failedTry).exactOptional(),
   undoable: z.literal(true).exactOptional(),
+  wasIdle: z.literal(true).exactOptional(),
   undoes: z.string().exactOptional(),
   cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),

@@ -286,3 +286,15 @@ test.each<[string, string, string | undefined]>([
   const changed = { code, message: expect.stringContaining('--from "reserve"') };
   expect(error ?? result).toEqual(code === undefined ? 'seat 2' : expect.objectContaining(changed));
 });
+
+test('a retry says that an undo in a child did not complete', async () => {
+  broken = 'ticket';
+  const task = await reeve.submit('trip', { child: 'refund', payload: null });
+  await task.finished();
+  broken = undefined;
+  const { warning } = await task.retry();
+  expect(warning).toMatch(/^The step "undo charge" of task \S+ did not complete/);
+  expect(warning).not.toContain('reversed');
+  await task.result();
+  ran.length = 0;
+});

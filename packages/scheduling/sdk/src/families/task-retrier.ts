@@ -49,7 +49,7 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
-interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain'> {
+interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'failedUndos' | 'kept' | 'awaitedAgain'> {
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
   /** Names the steps that start over without their undo. */
@@ -81,7 +81,7 @@ export class TaskRetrier {
       ? { ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};
     const { rewind } = changes;
-    const { resumed, found, cleanUps, kept, awaitedAgain } =
+    const { resumed, found, cleanUps, failedUndos, kept, awaitedAgain } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
@@ -120,7 +120,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, kept, awaitedAgain, reusedWarning: warning, leftoverWarning: leftovers?.warning };
+    return { cleanUps, failedUndos, kept, awaitedAgain, reusedWarning: warning, leftoverWarning: leftovers?.warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */

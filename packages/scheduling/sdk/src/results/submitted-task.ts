@@ -204,15 +204,18 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, reusedWarning, leftoverWarning } = await retrier.retry(this.taskId, {
-        ...options,
-        retried,
-        start,
-        change,
-        isById: true,
-      });
+      const { cleanUps, failedUndos, kept, awaitedAgain, reusedWarning, leftoverWarning } = await retrier.retry(
+        this.taskId,
+        {
+          ...options,
+          retried,
+          start,
+          change,
+          isById: true,
+        },
+      );
       const warning = [
-        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
+        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps, failedUndos),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
         leftoverWarning,

@@ -63,6 +63,12 @@ beforeAll(async () => {
         }
       },
     }),
+    saga: durableHandler({
+      run: async (_: unknown, { step }) => {
+        await step('charge', () => perform({ name: 'charge' }), { undo: () => void perform({ name: 'refund' }) });
+        await step('ship', () => perform({ name: 'ship' }));
+      },
+    }),
     trip: durableHandler({
       run: async (_: unknown, { submit }) => (await submit('book', null, { childKey: 'book' })).result(),
     }),
@@ -191,6 +197,68 @@ describe('a retry that starts succeeded steps over', () => {
     await finish();
     expect((await reeve.workflows.retry(run.taskId, { from: 'reserve' })).warning).toBeUndefined();
     expect((await run.finished()).error?.undoFailed).toBeUndefined();
+  });
+});
+
+describe('a failed undo inside a step', () => {
+  const { reserve, release, ship } = order;
+  const pay = { task: { handler: 'saga' } };
+  const nested = nest({ steps: { charge: { task: act('charge') }, refund: order.refund, ship } });
+  const afterReserve = { reserve, release, pay: { ...pay, after: 'reserve' } };
+  const blocked = { undoFailed: true, message: expect.stringContaining('--from pay') };
+
+  async function fail(steps: WorkflowDefinition['steps']) {
+    const started = await start({ version: 3, steps }, 'ship', 'refund');
+    await started.finish();
+    return { ...started, readError: async () => (await started.run.finished()).error };
+  }
+
+  test.each([
+    ['a durable step', pay],
+    ['a nested workflow', nested],
+  ])('refuses a definition that changes or drops %s', async (_, step) => {
+    const { retry } = await fail({ pay: step });
+    const workflow = { version: 3, steps: { pay: { task: { ...step.task, timeout: '1h' } } } };
+    await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument', message: blocked.message });
+    await expect(retry({ workflow: { version: 3, steps: { reserve } } })).rejects.toThrow('--fresh');
+    expect(await retry({ workflow, from: 'pay' })).toEqual(['succeeded', 'charge', 'ship']);
+  });
+
+  test('is named by a run that fails before the step, until the step has resumed', async () => {
+    const { retry, readError } = await fail(afterReserve);
+    await retry({}, 'reserve');
+    expect(await readError()).toMatchObject({ undoFailed: true, message: expect.stringContaining('in step pay') });
+    expect(await retry({}, 'ship')).toEqual(['failed', 'reserve', 'ship', 'refund', 'release(reserve3)']);
+    expect((await readError())?.undoFailed).toBeUndefined();
+  });
+
+  test('keeps a fallback above it from running', async () => {
+    const { retry } = await fail({
+      card: nest({ steps: afterReserve }),
+      bank: { fallbackFor: 'card', task: act('bank') },
+    });
+    expect(await retry({}, 'reserve')).toEqual(['failed', 'reserve', 'release(null)']);
+  });
+
+  const task = { ...pay.task, payload: { $from: 'reserve' } };
+  const when = { value: { $from: 'reserve' }, equals: 'reserve1' };
+  test.each([
+    ['another payload', { reserve, release, pay: { task } }, ['reserve', 'release(reserve2)']],
+    ['its own undo step', { pay, back: undo('back', 'pay') }, []],
+    ['another branch', { reserve, release, pay: { ...pay, when } }, ['reserve', 'release(reserve2)']],
+  ])('is not abandoned for %s', async (_, steps, calls) => {
+    const { tags, retry, readError } = await fail(steps);
+    expect(await reeve.tasks.retry({ tags }, { dryRun: true })).toMatchObject({ tasks: 0 });
+    expect(await retry()).toEqual(['failed', ...calls]);
+    expect(await readError()).toMatchObject(blocked);
+    expect((await retry({ from: 'pay' }))[0]).toBe('succeeded');
+  });
+
+  test('is not given up by --from with an earlier step', async () => {
+    const { retry, readError } = await fail({ reserve, pay: afterReserve.pay });
+    expect(await retry({ from: 'reserve' })).toEqual(['failed', 'reserve']);
+    expect(await readError()).toMatchObject(blocked);
+    expect(await retry({ from: 'pay' })).toEqual(['succeeded', 'charge', 'ship']);
   });
 });
 

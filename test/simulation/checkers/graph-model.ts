@@ -250,16 +250,30 @@ export class GraphModel {
     if (present.some((run) => endOf(run) > frame.position)) return [{ is: 'running' }];
     // A step fails without a task if its key is taken, or its undo cannot be completed.
     const undos = listItems(node).flatMap((item) => this.listRuns(frame, toUndoName(node.name), item));
-    const mayBeRefused = node.option === 'refused' || undos.some(({ status }) => status?.outcome !== 'succeeded');
+    const mayBeRefused =
+      node.option === 'refused' ||
+      this.owesUndo(frame, node) ||
+      undos.some(({ status }) => status?.outcome !== 'succeeded');
     if (present.length === 0) return mayBeRefused ? [{ is: 'stopped' }, { is: 'failed' }] : [{ is: 'stopped' }];
     const outcomes = runs.map((run) => run?.status?.outcome);
     const failure = { is: 'failed', hasBegun: present.some(hasBegun) } as const;
     if (outcomes.includes(undefined) || outcomes.includes('cancelled')) return [failure];
     if (present.some((run) => this.#hasFailedUndo(`${frame.path}/${node.name}/`, run))) return [failure];
+    // A resumed workflow that fails before the step with the failed undo still has it.
+    if (this.owesUndo(frame, node) && present.some(({ status }) => status?.error?.undoFailed)) return [failure];
     if (outcomes.filter((outcome) => outcome !== 'succeeded').length > (node.failuresMax ?? 0))
       return [mayFail(frame.graph, node) ? { ...failure, is: 'allowed' } : failure];
     const results = present.map(({ status }) => status?.result ?? null);
     return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }];
+  }
+
+  /** Whether an earlier run has left a failed undo inside the step, which may then only resume. */
+  owesUndo(frame: Frame, node: GraphNode): boolean {
+    const start = this.#findOwnerStart(frame);
+    return listItems(node).some((item) => {
+      const run = this.listRuns(frame, node.name, item).findLast((one) => startOf(one) < start);
+      return run?.status?.error?.undoFailed === true;
+    });
   }
 
   /** Whether an undo step has failed during this run of a nested workflow, at any depth. */

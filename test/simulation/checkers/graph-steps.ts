@@ -75,7 +75,10 @@ function readEnd(run: Run, frame: Frame, model: GraphModel): string | undefined 
   const isStopped = frame.graph.nodes
     .flatMap((node) => listItems(node).flatMap((item) => model.listRuns(frame, toUndoName(node.name), item)))
     .some((undo) => undo.isRetry && startOf(undo) > startOf(run) && undo.status?.outcome !== 'succeeded');
-  return isStopped && run.status?.outcome === 'failed' ? 'cancelled' : run.status?.outcome;
+  const isBlocked =
+    frame.graph.nodes.some((node) => model.owesUndo(frame, node)) &&
+    run.status?.error?.message.includes('retry with --from');
+  return (isStopped || isBlocked) && run.status?.outcome === 'failed' ? 'cancelled' : run.status?.outcome;
 }
 
 function canEnd({ graph }: Frame, world: World, outcome: string | undefined): boolean {

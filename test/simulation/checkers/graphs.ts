@@ -194,7 +194,14 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
   if (isForcedOrLost(run, subject)) return;
   const started = units.flatMap(({ runs }) => runs.filter(isDuring));
   if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
-  if (outcome === 'failed' && number > FAILING_RUNS_MAX && !started.some(({ status }) => status?.outcome === 'lost'))
+  // A step with a failed undo inside that cannot resume fails every run until `--from` names it.
+  const hasFailedUndo = [...stepRuns].some(
+    ([path, runs]) =>
+      path.includes('/') && runs.findLast(({ start }) => start.position < from)?.status?.error?.undoFailed,
+  );
+  const isBlocked = hasFailedUndo && error?.undoFailed && error.message.includes('retry with --from');
+  const hasCause = isBlocked || started.some(({ status }) => status?.outcome === 'lost');
+  if (outcome === 'failed' && number > FAILING_RUNS_MAX && !hasCause)
     yield `run ${number} failed without a cause: ${error?.message}`;
   for (const unit of units) {
     const { node } = unit.steps.at(-1) as Place;

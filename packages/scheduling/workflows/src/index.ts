@@ -2,6 +2,7 @@ export { applyCorrection } from './changed-steps.ts';
 export * from './check.ts';
 export * from './condition.ts';
 export * from './dependencies.ts';
+export { hasFailedUndo, listUndoSuspects } from './failed-undos.ts';
 export * from './fan-out-run.ts';
 export * from './handled-steps.ts';
 export { listHints } from './hints.ts';

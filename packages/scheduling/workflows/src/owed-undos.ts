@@ -44,11 +44,18 @@ export interface CorrectionCheck {
   readonly from: StepName | undefined;
   /** Returns undefined for a task that has not begun, or is deleted. */
   readonly readUndo: (taskId: TaskId) => 'succeeded' | 'incomplete' | undefined;
+  /** The steps whose task has a failed undo inside. */
+  readonly failedInside?: readonly StepName[];
 }
 
 /** Returns why a corrected definition cannot be used: it would lose track of what has been undone, or has yet to be. */
 export function findUndoConflict(check: CorrectionCheck): string | undefined {
-  const { stored, corrected, record, resetSteps, from } = check;
+  const { stored, corrected, record, resetSteps, from, failedInside = [] } = check;
+  for (const name of failedInside) {
+    const isDropped = !Object.hasOwn(corrected.steps, name);
+    if (name !== from && (isDropped || resetSteps.includes(name)))
+      return `An undo in the step ${name} has failed, and the corrected definition would abandon it. Keep that step unchanged. To give up the undo, add ${isDropped ? '--fresh' : `--from ${name}`}.`;
+  }
   const has = ({ steps }: Workflow, { name, undoneName }: UndoPair) => steps[name]?.undoes === undoneName;
   for (const pair of listUndoPairs(stored)) {
     const { name, undoneName } = pair;

@@ -3,6 +3,7 @@
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import { isConditionMet } from './condition.ts';
 import { findDependencies, sortTopologically, withDefaultPayload } from './dependencies.ts';
+import { hasFailedUndo } from './failed-undos.ts';
 import type { Item } from './items.ts';
 import type { Scope } from './reference.ts';
 import { type StepOutcome, toDiagnostics, toStepResult } from './step-outcome.ts';
@@ -73,7 +74,7 @@ export function findUndoState({ tasks, undos }: UndoHistory): UndoState {
   // An operator may have retried the latest task by its id since it was undone.
   const current = tasks.filter(({ submittedIn, run }, at) => (at === 0 ? run : submittedIn) > undoneIn);
   // A step whose tasks are deleted starts over, whatever became of its undo.
-  const isIncomplete = tasks.length > 0 && current.length === 0 && undo?.status?.outcome !== 'succeeded';
+  const isIncomplete = tasks.length > 0 && current.length === 0 && hasFailedUndo('undo', undo?.status);
   return {
     sinceRun: Math.min(undoneIn + 1, ...current.map(({ submittedIn }) => submittedIn)),
     standing: current.find(mayHaveBegun),

@@ -14,7 +14,7 @@ import {
   toHaltReason,
   toStopReason,
 } from '@reeve/tasks';
-import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
+import { hasFailedUndo, type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
@@ -52,6 +52,8 @@ export interface FinishedTask {
   readonly run: number;
   /** Whether it is the task of another submitter, or of another step, with the same deduplication key. */
   readonly isJoined: boolean;
+  /** Set if the outcome is that of an earlier run, because the task can neither resume nor start over. */
+  readonly isBlocked?: true;
 }
 
 interface PendingTask {
@@ -192,7 +194,9 @@ export class StepTasks {
     const isCancelled = pending.mode === 'cancel' || this.#mustStop(pending);
     if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && isCancelled) return finished;
     const next = status.outcome === 'succeeded' ? undefined : await this.#retryInPlace({ link, task }, request);
-    return next === undefined ? this.#submit(request, pending) : this.#awaitLink(next, pending);
+    if (next !== undefined) return this.#awaitLink(next, pending);
+    if (link.joined || !hasFailedUndo('work', status)) return this.#submit(request, pending);
+    return toBlocked(finished, this.#isFanOut ? 'and the step that contains it' : readKeyStep(link.key));
   }
 
   /**
@@ -344,6 +348,17 @@ function cancelPending(pending: PendingTask): void {
   if (pending.mode !== 'run') return;
   pending.mode = 'cancel';
   pending.cancelled.resolve(undefined);
+}
+
+/** A new task would repeat the work that the failed undo has left in place. */
+function toBlocked(task: FinishedTask, from: string): FinishedTask {
+  const { status } = task;
+  const message = `It cannot start over with another payload, because an undo in it has failed. Reverse that work yourself, and retry with --from ${from}.`;
+  return {
+    ...task,
+    isBlocked: true,
+    status: { ...status, ...(status.error && { error: { ...status.error, message } }) },
+  };
 }
 
 /** The work of a joined task is done, although its owner has deleted it. @throws ReeveError `task_unknown` */

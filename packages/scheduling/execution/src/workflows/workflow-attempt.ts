@@ -11,6 +11,7 @@ import {
   findUsage,
   formatLeftovers,
   hasBranching,
+  hasFailedUndo,
   hasPassed,
   type Item,
   isCleanupStep,
@@ -19,6 +20,7 @@ import {
   lacksResult,
   listLeftovers,
   type ReadyStep,
+  readKeyStep,
   resolveParallel,
   resolveResult,
   resolveWaitMs,
@@ -47,6 +49,7 @@ import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { IdleTasks } from './idle-tasks.ts';
+import { InnerUndos } from './inner-undos.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { failedToStart, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
@@ -96,6 +99,7 @@ export class WorkflowAttempt {
   readonly #tagNames: TagNames;
   readonly #runs: StepRuns;
   readonly #undos: UndoSteps;
+  readonly #innerUndos: InnerUndos;
   /** When the tasks or the wait of each step began and ended. A replay cannot measure that. */
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
@@ -108,7 +112,7 @@ export class WorkflowAttempt {
   /** Set when the workflow around this one has failed. */
   #isStoppedByParent = false;
   #firstFailure: TaskFailure | undefined;
-  /** Whether an undo of an earlier run, or one inside a step, has not completed. */
+  /** Whether an undo of an earlier run has stopped this one. */
   #hasFailedUndo = false;
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
@@ -131,6 +135,7 @@ export class WorkflowAttempt {
     this.#waits = new StepWaits({ journal, suspender, requester, record });
     const { halt } = record;
     const { history } = this.#tasks;
+    this.#innerUndos = new InnerUndos({ workflow, record, history, runs: this.#runs });
     this.#idleTasks = new IdleTasks({ requester, history, journal, suspender, isReplay: halt !== undefined });
     if (halt === undefined) return;
     this.#cancelCause = halt.cause;
@@ -146,6 +151,7 @@ export class WorkflowAttempt {
   async run(): Promise<AttemptResult> {
     await this.#undos.completeEarlier();
     for (const { undoneName } of this.#undos.pairs) this.#stopFor(this.#undos.findIncomplete(undoneName));
+    if (this.#runLog.record.hasEarlierRuns) this.#stopFor(await this.#innerUndos.recall());
     await this.#advance();
     const result = this.#conclude();
     const [undoFailure] = result.kind === 'succeeded' ? [] : await this.#undo();
@@ -154,13 +160,18 @@ export class WorkflowAttempt {
     // A cancellation may have arrived meanwhile.
     const error = this.#cancelCause ?? result.error;
     const leftovers = listLeftovers(this.#options.run.workflow, this.#runLog.record);
+    const named =
+      error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
+    const inner = this.#innerUndos.steps.filter((name) => name !== named);
     const remarks = [
+      ...(inner.length > 0 ? [`(an undo has failed in ${formatLeftovers(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
       ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
     ];
     const message = [error.message, ...remarks].join(' ');
     const steps = toStepRecords(this.#state.outcomes, this.#errors, (name) => this.#runs.stands(name));
-    const undoFailed = (remarks.length > 0 || this.#hasFailedUndo) && { undoFailed: true as const };
+    const isIncomplete = remarks.length > 0 || this.#hasFailedUndo || this.#innerUndos.steps.length > 0;
+    const undoFailed = isIncomplete && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
   }
 
@@ -254,7 +265,7 @@ export class WorkflowAttempt {
     for (const ready of this.#state.takeReady()) {
       const { name, step } = ready;
       this.#runs.begin(name);
-      this.#stopFor(this.#undos.findAbandoned(name, ready.skip));
+      this.#stopFor(this.#undos.findAbandoned(name, ready.skip) ?? this.#innerUndos.findSkipped(name, ready.skip));
       const skip = ready.skip ?? (this.#isStopped(step) ? 'stopped' : undefined);
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
@@ -356,6 +367,8 @@ export class WorkflowAttempt {
     if (recorded !== undefined) return this.#failStep(name, [recorded]);
     if (error !== undefined) return this.#failToStart(name, error);
     if (isWaitStep(step)) return this.#runWait(name, step);
+    const blocked = this.#innerUndos.has(name) ? await this.#innerUndos.findRestarted(name) : undefined;
+    if (blocked !== undefined) return this.#failStep(name, [this.#runLog.saveFailure(blocked)]);
     if (step.each !== undefined) return this.#runFanOut(name, step);
     const outcome = await this.#runTask(name, step);
     return outcome.kind === 'succeeded' ? outcome : this.#failStep(name, [outcome]);
@@ -481,13 +494,13 @@ export class WorkflowAttempt {
       if (toleratedIn !== undefined) return failure;
       return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
-    const { taskId, status, run, isJoined } = task;
+    const { taskId, status, run, isJoined, isBlocked } = task;
     this.#extendSpan(name, status);
     this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     // The work of a joined task belongs to its submitter.
-    const undoFailed = !isJoined && status.error?.undoFailed;
-    if (undoFailed) this.#hasFailedUndo = true;
+    const undoFailed = !isJoined && hasFailedUndo('work', status);
+    this.#innerUndos.note(key, isJoined ? undefined : status);
     const failure = (message: string): TaskFailure => {
       const failed: TaskFailure = {
         kind: 'failed',
@@ -499,7 +512,7 @@ export class WorkflowAttempt {
         isStopped: !isJoined && findCanceller(status) === 'parent',
         ...(undoFailed && { undoFailed }),
       };
-      return isJoined && run > (toleratedIn ?? ANY_RUN) ? this.#runLog.saveFailure(failed) : failed;
+      return isBlocked || (isJoined && run > (toleratedIn ?? ANY_RUN)) ? this.#runLog.saveFailure(failed) : failed;
     };
     if (status.outcome !== 'succeeded') return failure(status.error?.message ?? status.outcome);
     try {

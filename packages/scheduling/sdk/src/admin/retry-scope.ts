@@ -286,7 +286,7 @@ export class RetryScope {
         search?.addRisks(taskId, risks);
         // A retry from a step or a release names its signals in the warning instead: nearly every paid order has one.
         const keepsSignal = search === undefined && risks.kept.some(({ kind }) => kind === 'signal');
-        if (!includeCleanedUp && (risks.cleanUps.length > 0 || keepsSignal)) found.add(taskId);
+        if (!includeCleanedUp && (risks.cleanUps.length > 0 || risks.mayBeBlocked || keepsSignal)) found.add(taskId);
       });
     }
     return found;

@@ -95,6 +95,8 @@ export interface Inspection {
   readonly awaitedAgain: readonly AwaitedSignal[];
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
+  /** Whether a step has a failed undo inside, and is not certain to resume. The retry fails if that step would start over. */
+  readonly mayBeBlocked: boolean;
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
 }
@@ -113,6 +115,7 @@ interface Findings {
   readonly awaitedAgain?: readonly AwaitedSignal[];
   /** Those without a `taskId` are the task's own. */
   readonly kept?: readonly (KeptOutcome | KeptResult)[];
+  readonly mayBeBlocked?: boolean;
   readonly refusal?: Error | undefined;
 }
 
@@ -152,9 +155,9 @@ export class RetryInspector {
   async findRisks(
     taskId: TaskId,
     { start, ...options }: CallOptions & { readonly start?: RetryStart | undefined },
-  ): Promise<Pick<Inspection, 'cleanUps' | 'kept'>> {
+  ): Promise<Pick<Inspection, 'cleanUps' | 'kept' | 'mayBeBlocked'>> {
     const root = await this.readRoot(taskId, options);
-    if (root === undefined) return { cleanUps: [], kept: [] };
+    if (root === undefined) return { cleanUps: [], kept: [], mayBeBlocked: false };
     return this.inspect(root, { rewind: start && (await this.planRewind(root, start, options)) }, options);
   }
 
@@ -171,6 +174,7 @@ export class RetryInspector {
     const awaitedAgain: AwaitedSignal[] = [];
     const failedUndos: CleanUpStep[] = [];
     let refusal: Error | undefined;
+    let mayBeBlocked = false;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after, behind }]) => {
@@ -184,6 +188,7 @@ export class RetryInspector {
       for (const [at, { task: parent, by }] of parents.entries()) {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
+        mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
         failedUndos.push(...(findings.failedUndos ?? []).map((step) => ({ taskId: parent.taskId, step })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
@@ -215,6 +220,7 @@ export class RetryInspector {
           (one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name),
         ),
       ),
+      mayBeBlocked,
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
   }
@@ -321,9 +327,8 @@ export class RetryInspector {
     }: { readonly parent: FamilyTask; readonly family: Family; readonly after: string | undefined } & WorkflowChanges,
     request: RequestOptions,
   ): Promise<Findings> {
-    const { findKeptSteps, findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = await import(
-      '@reeve/workflows'
-    );
+    const library = await import('@reeve/workflows');
+    const { findKeptSteps, findPassedCleanUps, findStepStates, findUndoConflict, readStoredRun } = library;
     const stored = readStoredRun(parent.spec.work)?.workflow;
     if (stored === undefined) return NOTHING;
     const record = family.record.toRetried(resetSteps);
@@ -351,14 +356,21 @@ export class RetryInspector {
     const readUndo = (taskId: TaskId) => {
       const task = tasks.get(taskId);
       if (!hasBegun(task)) return undefined;
-      return task?.status?.outcome === 'succeeded' ? 'succeeded' : 'incomplete';
+      return library.hasFailedUndo('undo', task?.status) ? 'incomplete' : 'succeeded';
     };
+    const failedUndos = library
+      .listUndoSuspects(stored, family.record.toRetried())
+      .filter(({ taskId }) => library.hasFailedUndo('work', tasks.get(taskId)?.status));
+    const failedInside = failedUndos.map(({ key }) => library.readKeyStep(key));
+    const resumed = new Set(children.flatMap(({ task, by }) => (by === 'workflow' ? task.taskId : [])));
     const conflict =
-      corrected && findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo });
+      corrected &&
+      findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo, failedInside });
     const signals = new RetrySignals(this.toTarget(client), request);
     const retried = { parent, family, workflow: corrected ?? stored, states, tasks };
     return {
       children,
+      mayBeBlocked: failedUndos.some(({ taskId }) => !resumed.has(taskId)),
       awaitedAgain: await signals.listAwaited(retried),
       kept: await signals.listKept(retried, keptSteps),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),

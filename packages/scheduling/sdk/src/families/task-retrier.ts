@@ -56,7 +56,14 @@ interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'failedUndos' | 'k
   readonly leftoverWarning: string | undefined;
 }
 
-const NOTHING_FOUND: Inspection = { resumed: [], cleanUps: [], kept: [], awaitedAgain: [], refusal: undefined };
+const NOTHING_FOUND: Inspection = {
+  resumed: [],
+  cleanUps: [],
+  kept: [],
+  awaitedAgain: [],
+  mayBeBlocked: false,
+  refusal: undefined,
+};
 
 /**
  * Retries finished tasks. It checks what it can in advance, and then changes only the task itself, in one conditional write.

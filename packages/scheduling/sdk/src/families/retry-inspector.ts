@@ -70,7 +70,7 @@ export interface WorkflowChanges {
 }
 
 /** A task that a retry resumes under its own id. */
-export interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
+interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
   /** The hash of its deduplication key. */
   readonly keyHash: string | undefined;
   readonly hasConcurrencyKeys: boolean;

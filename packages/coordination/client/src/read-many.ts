@@ -184,7 +184,11 @@ class BulkRead {
     const keptEnd = readEnd === end ? end : this.#findGroupStart(readEnd, start);
     for (let at = start; at < keptEnd; at += 1) this.#results.push(results[at - start] as ReadResult);
     this.#bytes += bytes - expectedBytes;
-    if (keptEnd === end) return;
+    if (keptEnd === end) {
+      // Otherwise one large znode would leave thousands of small ones behind it with a round trip per request.
+      this.#requestsMax = Math.min(REQUESTS_IN_FLIGHT, this.#requestsMax + 1);
+      return;
+    }
     // The later requests were answered before the skipped znodes are read, so keeping them would break the order.
     for (const request of this.#sent) this.#bytes -= request.expectedBytes;
     this.#sent = [];

@@ -110,6 +110,16 @@ test('readMany() bounds the bytes in flight when znodes are a thousand times as 
   expect(server.totalBytes).toBeLessThan(1.05 * 4 * 500 * LARGE);
 });
 
+test('readMany() sends concurrent requests again after large znodes have cut a reply short', async () => {
+  const server = new Server('reeve', (path) => {
+    const at = Number(path.split('/').at(-1));
+    if (at === 3_000) server.peakBytes = 0;
+    return at === 100 || at === 101 ? LARGE : 100;
+  });
+  expect(await readMany(server, partsIn('/a', 5_000))).toHaveLength(5_000);
+  expect(server.peakBytes).toBe(9 * 60 * 100);
+});
+
 test('a short readMany() takes turns with a long one', async () => {
   const server = new Server('reeve', (path) => (path.startsWith('/large') ? LARGE : 100));
   const long = readMany(server, partsIn('/large', 500));

@@ -21,7 +21,7 @@ interface KeyedTask {
 
 /** Finds the selected tasks that a retry from a step or a release applies to, and what to warn about. */
 export class RewindSearch {
-  /** For a selected task, a descendant that somebody has cancelled, and that a retry from a release would revive. */
+  /** By selected task: a descendant that a client has cancelled, and that a retry from a release would run again. */
   readonly revived = new Map<TaskId, TaskId>();
   readonly #session: ReeveSession;
   readonly #start: RetryStart;

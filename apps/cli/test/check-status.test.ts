@@ -2,7 +2,13 @@ import { describe, expect, test } from '@jest/globals';
 import { CodedError } from '@reeve/base';
 import { ensembleView, type MemberView, memberView } from '@reeve/console/ensemble';
 import type { Overview } from '@reeve/sdk';
-import { type CheckResult, checkFailure, checkOverview, monitorLine } from '../src/commands/cluster/check-status.ts';
+import {
+  type CheckResult,
+  checkFailure,
+  checkOverview,
+  monitorLine,
+  withinCheckTime,
+} from '../src/commands/cluster/check-status.ts';
 
 const primary = { masterId: 'm1', host: 'box', pid: 1, since: 0, epoch: 3 };
 const healthy: Overview = {
@@ -103,6 +109,11 @@ describe('status --check', () => {
     ['auth_failed', 'unknown'],
   ])('maps error %s to %s', (code, status) => {
     expect(checkFailure(new CodedError({ code }, 'because')).status).toBe(status);
+  });
+
+  test('reports an unknown health once its time is up while the cluster still answers', async () => {
+    const failure = await withinCheckTime(new Promise(() => {}), 0).catch((error) => error);
+    expect(checkFailure(failure)).toEqual({ status: 'unknown', problems: [expect.stringContaining('took over 9 s')] });
   });
 
   test('prints one line with a single "|" before the performance data', () => {

@@ -1,4 +1,5 @@
 import { codeOf, messageOf } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { type EnsembleView, hasStoppedOverData, queryEnsemble } from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
 import type { HistoryState } from '@reeve/task-store';
@@ -21,9 +22,11 @@ export interface CheckResult {
   readonly problems: readonly string[];
 }
 
-/** Monitoring systems time out after ten seconds, so connecting and querying together take less. */
+/** Monitoring systems time out after ten seconds, which include the start and the exit of the process. */
+const CHECK_MS_MAX = 9_000;
+/** A cluster that takes longer to open a session, or to answer one request, counts as down. */
 const CONNECT_MS_MAX = 4_000;
-const QUERY_MS_MAX = 3_000;
+const REQUEST_MS_MAX = 3_000;
 
 /** Waiting reasons that need an operator to resolve them. */
 const STUCK: ReadonlySet<string> = new Set([
@@ -63,17 +66,30 @@ interface NamespaceState {
 async function overviewOrFailure(
   context: Context,
 ): Promise<(NamespaceState & { readonly overview: Overview }) | { readonly failure: unknown }> {
-  const ask = { signal: context.signal, timeoutMs: QUERY_MS_MAX };
+  const deadline = performance.now() + CHECK_MS_MAX;
+  const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
   const { readHistoryState } = await import('./read-history-state.ts');
   const { readOutdatedRights } = await import('./read-outdated-rights.ts');
   const read = (reeve: Reeve) =>
-    Promise.all([reeve.status(ask), readHistoryState(reeve, ask), readOutdatedRights(reeve, ask)]);
+    withinCheckTime(
+      Promise.all([reeve.status(ask), readHistoryState(reeve, ask), readOutdatedRights(reeve, ask)]),
+      deadline - performance.now(),
+    );
   try {
     const [overview, history, hasOutdatedRights] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
     return { overview, history, hasOutdatedRights };
   } catch (failure) {
     return { failure };
   }
+}
+
+/** A cluster that answers every request, but too slowly for all of them, is not down: the error leaves its health unknown. */
+export async function withinCheckTime<T>(reads: Promise<T>, msLeft: number): Promise<T> {
+  const result = await withTimeout(reads, msLeft);
+  if (result !== TIMED_OUT) return result;
+  throw new Error(
+    `the cluster answers, but reading its status took over ${CHECK_MS_MAX / 1_000} s; run "reeve status", which waits longer`,
+  );
 }
 
 /** Invalid TLS files fail the overview too, which reports them. */

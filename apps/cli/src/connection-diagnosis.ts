@@ -1,4 +1,4 @@
-import { type MemberView, parseAddresses, queryMember } from '@reeve/console/ensemble';
+import { hasStoppedOverData, type MemberView, parseAddresses, queryMember } from '@reeve/console/ensemble';
 import { clientTls } from './input/tls-files.ts';
 import type { Settings } from './settings.ts';
 
@@ -20,7 +20,7 @@ type Target = Pick<Settings, 'connect' | 'tls'>;
 
 /** The state of each coordinator, and the connection error. */
 export interface Findings {
-  readonly members: readonly Pick<MemberView, 'state' | 'role'>[];
+  readonly members: readonly Pick<MemberView, 'state' | 'role' | 'obstacle'>[];
   readonly reason: string;
 }
 
@@ -45,6 +45,13 @@ export function diagnose(connect: string, { members, reason }: Findings): Diagno
       cause: 'too_busy',
       message: `The coordinator at ${connect} did not open a session in time: ${reason}`,
       advice,
+    };
+  }
+  if (reachable.every(hasStoppedOverData)) {
+    return {
+      cause: 'no_quorum',
+      message: `The coordinator at ${connect} has stopped serving, because its data differs from that of other members`,
+      advice: 'List all members in --connect, and check them with "reeve coordinator status".',
     };
   }
   const advice = 'A majority of the coordinators must be running and connected. Check with "reeve coordinator status".';

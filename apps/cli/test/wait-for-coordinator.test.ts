@@ -20,6 +20,7 @@ describe('diagnose()', () => {
     [[GONE], 'read ECONNRESET', 'nobody_answers', /maxClientCnxns/],
     [[GONE], 'write EPIPE', 'nobody_answers', /maxClientCnxns/],
     [[LOOKING, GONE, GONE], REFUSED, 'no_quorum', /^A majority/],
+    [[{ ...LOOKING, obstacle: { code: 'diverged', message: '' } }], REFUSED, 'no_quorum', /^List all members/],
     [[GONE, READ_ONLY], REFUSED, 'no_writes', /disk is full/],
     [[LOOKING, SERVING], 'the server closed the connection', 'too_busy', /^Try again.*maxClientCnxns/],
   ])('explains %j and "%s" as %s', (members, reason, cause, advice) => {

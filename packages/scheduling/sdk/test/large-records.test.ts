@@ -136,6 +136,31 @@ test('HistoryClient.getOutlines() requests large runs in parts of at most 8 MiB,
   expect(JSON.stringify([...runs.values()]).length).toBeLessThan(LARGE.length);
 });
 
+test('status() reads a bounded part of large tasks, and every small one', async () => {
+  const stage = await Stage.open();
+  const reeve = await stage.reeve();
+  await reeve.submitAll(Array.from({ length: 200 }, () => ({ handler: 'resize', payload: LARGE, queue: 'large' })));
+  await reeve.submitAll(Array.from({ length: 20 }, (_, at) => ({ handler: 'resize', queue: `small-${at}` })));
+  const sumBytes = countReadBytes();
+  const { queues, reasons, counts } = await reeve.status();
+  // Without a primary, the counts and the reasons each take a sample.
+  expect(await sumBytes()).toBeLessThan(2 * 10 * MIB);
+  expect(counts).toBe('estimated');
+  expect(queues.map(({ waiting }) => waiting)).toEqual([200, ...Array(20).fill(1)]);
+  expect(reasons).toEqual([expect.objectContaining({ code: 'no_primary', tasks: 220 })]);
+});
+
+test('a search for failed tasks does not read the payloads of the others', async () => {
+  const { stage, taskIds } = await submitLarge();
+  await stage.finish(taskIds.slice(0, 2), { outcome: 'failed' });
+  await stage.finish(taskIds.slice(2));
+  const reeve = await stage.reeve();
+  const sumBytes = countReadBytes();
+  expect((await reeve.list({ state: 'failed' })).tasks.map(({ taskId }) => taskId)).toEqual([idOf(2), idOf(1)]);
+  expect(await reeve.tasks.count({ state: 'failed' })).toBe(2);
+  expect(await sumBytes()).toBeLessThan(MIB);
+});
+
 test('status() reads a backlog with fewer requests than there are buckets, so that a distant caller gets it in time', async () => {
   const stage = await Stage.open();
   const reeve = await stage.reeve();

@@ -32,7 +32,7 @@ export { OnceStore } from './once-store.ts';
 export { readOpenWaits } from './open-waits.ts';
 export * from './primary-store.ts';
 export { readJournal, readJournalZnodes } from './read-journal.ts';
-export { readOutlines, readPages } from './read-pages.ts';
+export { readOutlines, readPages, sampleOutlines } from './read-pages.ts';
 export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
 export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
 export { RerunStore } from './rerun-store.ts';

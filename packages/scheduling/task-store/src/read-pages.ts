@@ -1,11 +1,14 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { dropValues } from '@reeve/tasks';
-import { readAll } from './read-records.ts';
+import { readAll, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** About the most bytes of records that a scan holds in memory. Thousands of small records are one page. */
 export const PAGE_BYTES = 4 * 1024 * 1024;
 /** A record up to this size is its own outline. */
 const WHOLE_BYTES_MAX = 2_048;
+/** A sample takes records of any size until it has read this many bytes, and then only small ones. */
+const SAMPLE_BYTES = 2 * PAGE_BYTES;
 
 /** Consecutive results of a read. */
 export interface Page {
@@ -40,6 +43,43 @@ export async function readOutlines(
   for await (const { results } of readPages(client, paths, options))
     for (const outline of results.some(isLarge) ? results.map(toOutline) : results) outlines.push(outline);
   return outlines;
+}
+
+/** A record of a sample. */
+export interface SampledOutline {
+  /** Its index among the paths. */
+  readonly at: number;
+  readonly result: ReadResult;
+  /** The number of records that it stands for. */
+  readonly weight: number;
+}
+
+/**
+ * Like `readOutlines`, for statistics. An outline costs the download of its whole record, so of many large records only the
+ * first are read, and stand for the others. Every small record is read. Pass the paths in random order.
+ */
+export async function sampleOutlines(
+  client: Coordination,
+  paths: readonly string[],
+  options?: RequestOptions,
+): Promise<readonly SampledOutline[]> {
+  const first = await readAll(client, paths, { ...options, bytesMax: SAMPLE_BYTES });
+  const rest = paths.map((path, at) => ({ path, at })).slice(first.length);
+  const small: typeof rest = [];
+  for (const some of chunk(rest, SMALL_READS_PER_REQUEST)) {
+    const stats = await Promise.all(some.map(({ path }) => client.exists(path, options)));
+    small.push(...some.filter((_, index) => (stats[index]?.dataLength ?? 0) <= WHOLE_BYTES_MAX));
+  }
+  const largeWeight = 1 + (rest.length - small.length) / first.filter(isLarge).length;
+  const later = await readOutlines(
+    client,
+    small.map(({ path }) => path),
+    options,
+  );
+  return [
+    ...first.map((result, at) => ({ at, result: toOutline(result), weight: isLarge(result) ? largeWeight : 1 })),
+    ...small.map(({ at }, index) => ({ at, result: later[index] as ReadResult, weight: 1 })),
+  ];
 }
 
 function isLarge(result: ReadResult): boolean {

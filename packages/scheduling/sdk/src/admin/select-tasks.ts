@@ -45,11 +45,10 @@ export async function selectTasks(
       : undefined;
   // A retry also depends on descendants, whatever their state.
   const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };
-  for await (const index of new MatchingTasks(session, scanned).all(signal)) {
+  for await (const index of new MatchingTasks(session, scanned).all(signal, onScanned)) {
     counted.add(index.rows);
     scope?.add(index);
     for (const taskId of index.ids(chosen)) taskIds.add(taskId);
-    onScanned?.(index.size);
   }
   const partial =
     choice.do === 'delete'

@@ -1,7 +1,8 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type IndexFilter, TaskIndex } from '@reeve/task-index';
-import { bucketOf, buckets, type TaskId, taskIdTime } from '@reeve/tasks';
+import { TaskStore } from '@reeve/task-store';
+import { bucketOf, buckets, findValue, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { findLateTasks } from './late-tasks.ts';
 import { MembershipReader } from './membership-reader.ts';
@@ -51,14 +52,21 @@ export class MatchingTasks {
     };
   }
 
-  /** Yields all candidates in batches. */
-  async *all(signal: AbortSignal): AsyncGenerator<TaskIndex> {
+  /** Yields all candidates in batches. `onScanned` gets the size of each batch, including the tasks that it has dropped. */
+  async *all(signal: AbortSignal, onScanned?: (tasks: number) => void): AsyncGenerator<TaskIndex> {
     for (const names of BUCKET_GROUPS) {
       const { taskIds, open } = await this.#session.connection.run(
         (client, request) => this.preselect(client, names, request),
         { signal },
       );
-      for (const batch of chunk(taskIds, READ_MAX)) yield this.read(batch, signal, open);
+      for (const batch of chunk(taskIds, READ_MAX)) {
+        const candidates = await this.#session.connection.run(
+          (client, request) => this.dropOtherOutcomes(client, batch, request),
+          { signal },
+        );
+        yield this.read(candidates, signal, open);
+        onScanned?.(batch.length);
+      }
     }
   }
 
@@ -82,6 +90,24 @@ export class MatchingTasks {
       },
       { signal },
     );
+  }
+
+  /**
+   * Drops the tasks whose outcome the filter excludes, so that a search for a few failures does not download the payloads of
+   * all tasks. Most tasks succeed, so a filter that includes those would gain nothing from this read.
+   */
+  async dropOtherOutcomes(
+    client: Coordination,
+    taskIds: readonly TaskId[],
+    request: RequestOptions,
+  ): Promise<readonly TaskId[]> {
+    const { state } = this.#filter;
+    if (!this.#wants.ended || state === undefined || state.includes('succeeded')) return taskIds;
+    const statuses = await new TaskStore(client, this.#session.layout).readStatusOutlines(taskIds, request);
+    return taskIds.filter((_, at) => {
+      const outcome = findValue(statuses[at])?.outcome;
+      return outcome === undefined || state.includes(outcome);
+    });
   }
 
   /** Like `read`, within a running operation, and only for the first tasks, whose whole records it returns too. */

@@ -14,9 +14,9 @@ import {
 } from './overview.ts';
 import { explainStranded } from './releases.ts';
 import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
-import { readSpecs } from './task-records.ts';
+import { sampleSpecs } from './task-records.ts';
 import { listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
-import { REASONS_MAX, type Waiting, waitingReasons } from './waiting-reasons.ts';
+import { REASONS_MAX, type SampledWaiting, waitingReasons } from './waiting-reasons.ts';
 
 /** Builds the cluster overview. It works without a master. */
 export class OverviewReader {
@@ -38,18 +38,15 @@ export class OverviewReader {
       readBucketSizes(this.#client, this.#scan),
     ]);
     const sample = sampleBuckets(sizes, UNFINISHED);
-    const { factor } = sample;
-    const [counted, waiting] = await Promise.all([
+    const [counted, { oldest, waiting }] = await Promise.all([
       countQueues(this.#client, this.#scan, primary),
       this.#readWaiting(sample, running),
     ]);
-    const [oldest] = waiting;
-    const [sampled, lost, namespaces] = await Promise.all([
+    const [reasons, lost, namespaces] = await Promise.all([
       waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
     ]);
-    const reasons = sampled.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) }));
     return {
       ...(primary === undefined ? {} : { primary }),
       masters: masters.length,
@@ -58,7 +55,7 @@ export class OverviewReader {
       tasks: toTaskCounts(counted, sizes),
       counts: counted.counts,
       queues: toQueueSummaries(counted),
-      ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest.taskId) }),
+      ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest) }),
       reasons: withExactStranded(reasons, counted, workers),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
@@ -80,14 +77,19 @@ export class OverviewReader {
   }
 
   /** Reads the waiting tasks of the sample, oldest first. */
-  async #readWaiting({ names }: BucketSample, running: Running): Promise<readonly Waiting[]> {
+  async #readWaiting(
+    { names, factor }: BucketSample,
+    running: Running,
+  ): Promise<{ readonly oldest: TaskId | undefined; readonly waiting: readonly SampledWaiting[] }> {
     const taskIds: TaskId[] = [];
     for await (const { asked, finished } of scanBuckets(this.#client, this.#scan, [...names])) {
       for (const taskId of asked) if (!finished.has(taskId) && !running.has(taskId)) taskIds.push(taskId);
     }
     // One read for all buckets: a read per bucket would take hundreds of round trips.
-    const specs = await readSpecs(this.#client, this.#scan, taskIds.sort());
-    return Array.from(specs, ([taskId, spec]) => ({ taskId, spec }));
+    const waiting = (await sampleSpecs(this.#client, this.#scan, taskIds)).flatMap(
+      ({ taskId, record: spec, weight }) => (spec === undefined ? [] : [{ taskId, spec, weight: weight * factor }]),
+    );
+    return { oldest: taskIds.toSorted()[0], waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
   }
 }
 

@@ -1,8 +1,8 @@
 import type { Coordination } from '@reeve/client';
-import { TaskStore } from '@reeve/task-store';
 import type { TaskId, TaskSpec } from '@reeve/tasks';
 import { sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
+import { sampleSpecs } from './task-records.ts';
 import { type Running, type ScanOptions, scanBuckets } from './task-scan.ts';
 
 /** The maximum number of waiting tasks to inspect for their parents. */
@@ -34,6 +34,5 @@ export async function readPossibleChildren(
     }
   }
   const first = found.toSorted().slice(0, INSPECTED_MAX);
-  const specs = await new TaskStore(client, scan.layout).readSpecOutlines(first, scan.request);
-  return specs.flatMap((spec) => (spec.kind === 'found' ? [spec.value] : []));
+  return (await sampleSpecs(client, scan, first)).flatMap(({ record }) => record ?? []);
 }

@@ -18,6 +18,7 @@ import {
 import { FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import type { PrimarySummary } from './membership-reader.ts';
+import { readRetries, sampleSpecs, sampleStatuses } from './task-records.ts';
 import { type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 
 /** How long to wait for the primary to catch up, unless that is more than a third of the operation's time. */
@@ -91,13 +92,18 @@ async function countSample(client: Coordination, scan: ScanOptions): Promise<Cou
     }
   }
   const [specs, retries, statuses] = await Promise.all([
-    store.readSpecOutlines([...waiting, ...finished], request).then((all) => all.map(findValue)),
-    store.readRetries(waiting, request),
-    store.readStatusOutlines(finished, request),
+    sampleSpecs(client, scan, waiting),
+    readRetries(client, scan, waiting),
+    sampleStatuses(client, scan, finished),
   ]);
-  for (const [at, retry] of retries.map(findValue).entries())
-    add(specs[at], classifyWaiting({ spec: specs[at], retry }, Date.now()).state, open.factor);
-  for (const [at, status] of statuses.map(findValue).entries())
-    if (status !== undefined) add(specs[waiting.length + at], status.outcome, ended.factor);
-  return { queues, counts: open.factor === 1 && ended.factor === 1 ? 'exact' : 'estimated' };
+  for (const { taskId, record: spec, weight } of specs)
+    add(spec, classifyWaiting({ spec, retry: retries.get(taskId) }, Date.now()).state, weight * open.factor);
+  const statusById = new Map(statuses.map((status) => [status.taskId, status]));
+  const endedSpecs = await sampleSpecs(client, scan, [...statusById.keys()]);
+  for (const { taskId, record: spec, weight } of endedSpecs) {
+    const status = statusById.get(taskId);
+    if (status?.record !== undefined) add(spec, status.record.outcome, weight * status.weight * ended.factor);
+  }
+  const hasReadAll = specs.length === waiting.length && endedSpecs.length === finished.length;
+  return { queues, counts: hasReadAll && open.factor === 1 && ended.factor === 1 ? 'exact' : 'estimated' };
 }

@@ -1,3 +1,4 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { IndexFilter, TaskIndex } from '@reeve/task-index';
 import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
@@ -82,19 +83,26 @@ export class TaskLister {
     const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
     const taskIds = await this.#newestIds(client, request);
     const tasks: TaskSummary[] = [];
-    for (let start = 0; start < taskIds.length; ) {
-      const { index, records } = await this.#matching.readFirst(
-        client,
-        taskIds.slice(start, start + READ_BATCH),
-        request,
-      );
-      start += records.size;
-      for (const task of this.#listMatches(index, records)) {
-        if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
-        tasks.push(task);
-      }
+    for await (const task of this.#readMatches(client, taskIds, request)) {
+      if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
+      tasks.push(task);
     }
     return { tasks, ...(taskIds.length === SCANNED_MAX ? nextAfter(taskIds.at(-1)) : {}) };
+  }
+
+  async *#readMatches(
+    client: Coordination,
+    taskIds: readonly TaskId[],
+    request: RequestOptions,
+  ): AsyncGenerator<TaskSummary> {
+    for (const batch of chunk(taskIds, READ_BATCH)) {
+      let unread = await this.#matching.dropOtherOutcomes(client, batch, request);
+      while (unread.length > 0) {
+        const { index, records } = await this.#matching.readFirst(client, unread, request);
+        unread = unread.slice(records.size);
+        yield* this.#listMatches(index, records);
+      }
+    }
   }
 
   /** Finds the newest candidate ids without reading any task. */

@@ -1,6 +1,15 @@
 import type { Coordination } from '@reeve/client';
-import { TaskStore } from '@reeve/task-store';
-import { buckets, type RecordResult, type RetryRecord, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { sampleOutlines, TaskStore, toRecordResult, toSpecResult } from '@reeve/task-store';
+import {
+  buckets,
+  decodeStatus,
+  findValue,
+  type RecordResult,
+  type RetryRecord,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
 import { listFolders, type ScanOptions } from './task-scan.ts';
 
 /** Reads the retry records of those of the tasks that have a readable one. */
@@ -19,6 +28,42 @@ export async function readSpecs(
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, TaskSpec>> {
   return toFoundById(taskIds, await new TaskStore(client, layout).readSpecOutlines(taskIds, request));
+}
+
+/** A task of a sample. Its record is undefined if it is missing or unreadable. */
+export interface Sampled<T> {
+  readonly taskId: TaskId;
+  readonly record: T | undefined;
+  /** The number of tasks that it stands for. */
+  readonly weight: number;
+}
+
+/** Reads all small specs and a sample of the large ones. The order of buckets is random enough for `taskIds`. */
+export async function sampleSpecs(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  taskIds: readonly TaskId[],
+): Promise<readonly Sampled<TaskSpec>[]> {
+  const paths = taskIds.map((taskId) => layout.task(taskId));
+  return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => ({
+    taskId: taskIds[at] as TaskId,
+    record: findValue(toSpecResult(result)),
+    weight,
+  }));
+}
+
+/** Like `sampleSpecs`, for final statuses. */
+export async function sampleStatuses(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  taskIds: readonly TaskId[],
+): Promise<readonly Sampled<TaskStatus>[]> {
+  const paths = taskIds.map((taskId) => layout.status(taskId));
+  return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => ({
+    taskId: taskIds[at] as TaskId,
+    record: findValue(toRecordResult('status', result, decodeStatus)),
+    weight,
+  }));
 }
 
 function toFoundById<T>(taskIds: readonly TaskId[], results: readonly RecordResult<T>[]): ReadonlyMap<TaskId, T> {

@@ -22,6 +22,12 @@ export interface Waiting {
   readonly spec: TaskSpec;
 }
 
+/** A waiting task of a sample. */
+export interface SampledWaiting extends Waiting {
+  /** The number of tasks that it stands for. */
+  readonly weight: number;
+}
+
 /** The cluster state that waiting reasons depend on. */
 export interface ClusterView {
   readonly workers: readonly WorkerSummary[];
@@ -41,12 +47,12 @@ interface Group extends ReasonSummary {
 export async function waitingReasons(
   client: Coordination,
   scan: ScanOptions,
-  { waiting, workers, running, primary }: ClusterView & { readonly waiting: readonly Waiting[] },
+  { waiting, workers, running, primary }: ClusterView & { readonly waiting: readonly SampledWaiting[] },
 ): Promise<readonly ReasonSummary[]> {
   if (waiting.length === 0) return [];
-  if (primary === undefined) return [{ ...NO_PRIMARY, tasks: waiting.length }];
   const groups = new Map<string, Group>();
-  for (const reason of await reasonOfEach(client, scan, { waiting, workers, running, primary })) addTo(groups, reason);
+  const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
+  for (const [at, reason] of reasons.entries()) addTo(groups, reason, (waiting[at] as SampledWaiting).weight);
   return [...groups.values()]
     .sort((a, b) => b.tasks - a.tasks)
     .slice(0, REASONS_MAX)
@@ -87,14 +93,14 @@ export async function reasonOfEach(
 }
 
 /** Tasks that are not due or suspended share one group per code, although each has its own message. */
-function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>): void {
+function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>, tasks: number): void {
   const key = reason.code in GROUP_PREFIXES ? reason.code : reason.message;
   const known = groups.get(key);
   const first = known === undefined || reason.dueAt < known.dueAt ? reason : known;
-  groups.set(key, { ...first, tasks: (known?.tasks ?? 0) + 1 });
+  groups.set(key, { ...first, tasks: (known?.tasks ?? 0) + tasks });
 }
 
 function toSummary({ code, message, tasks }: Group): ReasonSummary {
   const prefix = tasks > 1 ? GROUP_PREFIXES[code] : undefined;
-  return { code, message: prefix === undefined ? message : `${prefix}: ${message}`, tasks };
+  return { code, message: prefix === undefined ? message : `${prefix}: ${message}`, tasks: Math.round(tasks) };
 }

@@ -1,0 +1,49 @@
+import * as z from 'zod';
+import { RIGHTS } from '../../auth/rights.ts';
+import { count, time } from './response-fields.ts';
+
+// Response schemas of the routes for sessions, API keys and the audit log.
+
+const right = z.enum(RIGHTS).meta({ id: 'Right' });
+const allowedQueues = z.array(z.string()).optional().describe('Present when access is restricted to these queues.');
+
+export const session = z
+  .object({ name: z.string(), may: z.array(right), queues: allowedQueues, expiresAt: time.optional() })
+  .meta({ id: 'Session' });
+export type Session = z.infer<typeof session>;
+
+const token = z
+  .object({
+    name: z.string(),
+    may: z.array(right),
+    queues: allowedQueues,
+    createdAt: time,
+    createdBy: z.string().optional(),
+    expiresAt: time.optional(),
+    usedAt: time.optional().describe('Time of last use, accurate to 15 minutes.'),
+  })
+  .meta({ id: 'Token' });
+export type TokenSummary = z.infer<typeof token>;
+export const tokens = z.object({ tokens: z.array(token) }).meta({ id: 'TokenList' });
+export const newToken = token
+  .extend({ key: z.string().describe('The secret. It is not stored.') })
+  .meta({ id: 'CreatedToken' });
+export type CreatedToken = z.infer<typeof newToken>;
+export const revoked = z.object({ name: z.string(), done: z.literal('revoked') }).meta({ id: 'RevokedToken' });
+
+export const audit = z
+  .object({
+    entries: z.array(
+      z.object({
+        by: z.string(),
+        call: z.string().describe('Method and route, or the command or SDK method that sent a signal.'),
+        about: z.record(z.string(), z.unknown()).describe('Details such as names and the filter.'),
+        firstAt: time,
+        lastAt: time,
+        times: count.describe('Number of consecutive identical requests.'),
+        unverified: z.literal(true).optional().describe('Present if the sender of a signal chose `by` itself.'),
+      }),
+    ),
+  })
+  .meta({ id: 'AuditLog' });
+export type AuditLog = z.infer<typeof audit>;

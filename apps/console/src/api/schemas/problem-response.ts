@@ -1,0 +1,13 @@
+import * as z from 'zod';
+
+export const problemDetails = z
+  .looseObject({
+    type: z.string().describe('Path of the console page that explains the code.'),
+    title: z.string(),
+    status: z.int(),
+    detail: z.string(),
+    code: z.string().describe('Stable error code for programs.'),
+    advice: z.string().optional().describe('Suggested fix.'),
+  })
+  .meta({ id: 'Problem', description: 'An error in the format of RFC 9457.' });
+export type ProblemDetails = z.infer<typeof problemDetails>;

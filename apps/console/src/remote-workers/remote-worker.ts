@@ -83,7 +83,7 @@ export class RemoteWorker {
       taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
       graceMs: GRACE_MS,
       onEnd: (spec, end) => this.#session.ended(spec, end),
-      announceStart: (spec) => this.#session.announceStart(spec),
+      announceStart: (spec) => this.#session.requests.announceStart(spec),
       onChange: () => this.#notify(),
     });
     const { slots, queues, fleet, labels, memoryMb: memoryMaxMb, host, pid } = record;
@@ -248,7 +248,7 @@ export class RemoteWorker {
   #finishDelivered(reported: ReportedFinished, given: DeliveredTask, result: AttemptResult): void {
     const { spec } = given;
     if (reported.log !== undefined)
-      this.#session.onOutput(spec, [{ at: Date.now(), stream: 'log', text: reported.log }]);
+      this.#session.requests.onOutput(spec, [{ at: Date.now(), stream: 'log', text: reported.log }]);
     if (reported.returned === true && spec.repeat === 'once') this.#pool.takeBack(given);
     else this.#pool.end(given, result);
   }
@@ -275,7 +275,7 @@ export class RemoteWorker {
     const { progress: fraction, note = '' } = reported;
     if (fraction !== undefined && this.#progress.get(reported.taskId) !== `${fraction} ${note}`) {
       this.#progress.set(reported.taskId, `${fraction} ${note}`);
-      this.#session.reportProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
+      this.#session.requests.reportProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
     }
     // First, because the worker does not resend its writes if only its checkpoint was not stored.
     const failure = await this.#storeStreams(reported, given);
@@ -287,8 +287,8 @@ export class RemoteWorker {
   async #storeStreams(reported: ReportedRunning, { spec, at }: DeliveredTask): Promise<AttemptResult | undefined> {
     if (!reported.writes?.length && spec.hasStreams !== true) return undefined;
     const writes = parseReportedWrites(reported);
-    if (Array.isArray(writes)) for (const write of writes) this.#session.writeStream(spec, write);
-    const failure = Array.isArray(writes) ? await this.#session.flushStreams(spec) : writes;
+    if (Array.isArray(writes)) for (const write of writes) this.#session.requests.writeStream(spec, write);
+    const failure = Array.isArray(writes) ? await this.#session.requests.flushStreams(spec) : writes;
     if (this.#isClosed) throw interrupted();
     return failure && { ...toStreamFailure(failure), startedAt: at };
   }
@@ -297,7 +297,11 @@ export class RemoteWorker {
     // Workers repeat the state in each poll, so an unchanged one is skipped.
     if (!('save' in reported) || isDeepStrictEqual(reported.save, spec.checkpoint?.state)) return;
     try {
-      await this.#session.save(spec, reported.save, await this.#session.values.toCheckpoint(spec, reported.save));
+      await this.#session.requests.save(
+        spec,
+        reported.save,
+        await this.#session.values.toCheckpoint(spec, reported.save),
+      );
     } catch (cause) {
       if (!isFinalBlobError(cause)) throw cause;
       // The worker cannot know the cluster's limit, and rejecting the poll would stop its other tasks.

@@ -1,6 +1,5 @@
 import { hostname } from 'node:os';
-import { CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
-import { retry } from '@reeve/base/async';
+import { CodedError, type Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import {
@@ -8,13 +7,11 @@ import {
   type AttemptIdentity,
   BlobClient,
   type CompletionResult,
-  isFinalBlobError,
   type WorkerStore,
 } from '@reeve/task-store';
 import {
   type Assignment,
   type AttemptResult,
-  type CheckpointRecord,
   type Completion,
   completeAttempt,
   hasSerialKey,
@@ -22,9 +19,6 @@ import {
   NOT_STARTED,
   type RecordResult,
   type RetryRecord,
-  STREAM_TAKEN,
-  type StreamFailure,
-  type StreamWrite,
   type TaskError,
   type TaskId,
   toWorkerOrigin,
@@ -33,12 +27,8 @@ import {
 } from '@reeve/tasks';
 import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
-import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
-import type { StartAnswer } from '../pool/start-gate.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
-import { retryBackoff } from '../retry-backoff.ts';
 import { StreamWriter } from '../streams/stream-writer.ts';
 import { AttemptValues } from '../values/attempt-values.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
@@ -51,13 +41,13 @@ import {
   validateAssignment,
 } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';
+import { AttemptRequests } from './attempt-requests.ts';
 import { CompletionWriter } from './completion-writer.ts';
 import { DurableAssignments, type DurableAssignmentsOptions } from './durable-assignments.ts';
 import { Lateness } from './lateness.ts';
 import { computeLease, type Lease } from './lease.ts';
 import { LiveSettings } from './live-settings.ts';
 import { logCompletion } from './log-completion.ts';
-import { OutputRecorder } from './output-recorder.ts';
 import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { tryRecordStop } from './record-stop.ts';
@@ -108,6 +98,7 @@ class WorkerSessionError extends CodedError<{ readonly code: 'session_lost' }> {
 export class WorkerSession {
   readonly workerId: string;
   readonly values: AttemptValues;
+  readonly requests: AttemptRequests;
   readonly #origin: WorkerOrigin;
   readonly #options: WorkerSessionOptions;
   readonly #registration: WorkerRegistration;
@@ -120,7 +111,6 @@ export class WorkerSession {
   readonly #streams: StreamWriter;
   readonly #assignments = new Map<TaskId, ActiveAssignment>();
   readonly #lateArrivals = new Lateness();
-  readonly #lateAnnouncements = new Lateness();
   #phase: 'accepting' | 'draining' | 'over' = 'accepting';
   #isRegistered = false;
   #lease: Lease;
@@ -164,17 +154,19 @@ export class WorkerSession {
       discardsResult: (active) => this.#durable.discardsResult(active),
       onSlots: () => this.slotsChanged(),
     });
+    const clock = { now: () => this.#registration.clock.now() };
     this.#durable = new DurableAssignments({
       client,
       layout,
       blobs,
       workerId: this.workerId,
       pool: options.pool,
-      clock: { now: () => this.#registration.clock.now() },
+      clock,
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#finish(active, result),
     });
+    this.requests = this.#createRequests(clock);
     const report = options.remote === undefined ? 'on' : 'off';
     this.#live = new LiveSettings({
       handlerQueues: () => options.pool.handlers?.queues ?? [],
@@ -183,6 +175,22 @@ export class WorkerSession {
       logger,
       onChange: () => this.#onSettings(),
       report,
+    });
+  }
+
+  #createRequests(clock: { now(): number }): AttemptRequests {
+    const { store, logger } = this.#options;
+    return new AttemptRequests({
+      assignments: this.#assignments,
+      isOver: () => this.#phase === 'over',
+      store,
+      values: this.values,
+      transfers: this.#transfers,
+      durable: this.#durable,
+      streams: this.#streams,
+      progress: this.#progress,
+      clock,
+      logger,
     });
   }
 
@@ -223,119 +231,14 @@ export class WorkerSession {
     );
   }
 
-  /** Records the start of an attempt, with retries. An attempt of an earlier session is withheld. */
-  announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
-    const { store, logger } = this.#options;
-    const since = this.#registration.clock.now();
-    const isActive = () => {
-      const active = this.#assignments.get(taskId);
-      return active?.phase === 'open' && active.attemptSpec?.fence === fence;
-    };
-    const announce = async (): Promise<StartAnswer> => {
-      if (this.#phase === 'over' || workerId !== this.workerId) return 'withheld';
-      // The submitter of a child does not know that its handler has the default `once`.
-      const parent = this.#assignments.get(taskId)?.parent;
-      if (parent !== undefined) await store.markOnceAncestors(parent);
-      const answer = await store.announceStart({ taskId, fence, isActive });
-      return this.#isLate(this.#lateAnnouncements, this.#assignments.get(taskId), since) ? 'withheld' : answer;
-    };
-    return retry<StartAnswer>(announce, {
-      backoff: retryBackoff,
-      onError: (error, { waitMs }) => {
-        const facts = { workerId, taskId, code: codeOf(error), reason: messageOf(error), waitMs };
-        logger.warn({ event: 'start_not_announced', ...facts }, 'cannot announce the start of a task; retrying');
-      },
-    });
-  }
-
-  /**
-   * Saves a checkpoint, with retries. Returns `taken` if the attempt no longer owns the task.
-   *
-   * @param stored the result of `values.toCheckpoint`, if the caller has it
-   */
-  async save(spec: AttemptSpec, state: unknown, stored?: CheckpointRecord): Promise<SaveAnswer> {
-    const { taskId, checkpoint } = spec;
-    const active = this.#assignments.get(taskId);
-    const isActive = () => active?.phase === 'open' && this.#assignments.get(taskId) === active;
-    const { store, logger } = this.#options;
-    let record = stored;
-    const write = async (): Promise<SaveAnswer> => {
-      if (active === undefined || !isActive()) return 'taken';
-      try {
-        const encoded = record ?? this.values.toCheckpoint(spec, state);
-        record = encoded instanceof Promise ? await encoded : encoded;
-      } catch (error) {
-        if (isFinalBlobError(error)) return { refused: error.message };
-        throw error;
-      }
-      return store.save({ taskId, batch: active.batch, isActive }, record);
-    };
-    const answer = await retry<SaveAnswer>(write, {
-      backoff: retryBackoff,
-      onError: (error, { waitMs }) => {
-        const facts = { workerId: this.workerId, taskId, code: codeOf(error), reason: messageOf(error), waitMs };
-        logger.warn({ event: 'state_not_saved', ...facts }, 'cannot save the state of a task; retrying');
-      },
-    });
-    if (answer === 'saved' && checkpoint !== undefined) Object.assign(checkpoint, { state, stateBlob: undefined });
-    return answer;
-  }
-
-  /** Serves a journal request of a running attempt. Never rejects. */
-  journal(spec: AttemptSpec, request: DurableRequest): Promise<DurableAnswer> {
-    const active = this.#findOpen(spec);
-    return active === undefined ? Promise.resolve({ kind: 'taken' }) : this.#durable.answer(active, request);
-  }
-
   /** Ends the session if this process was paused beyond its lease, without waiting for the next tick. */
   checkLease(): void {
     if (monotonicMs() >= this.#lease.endMs) this.#tick();
   }
 
-  writeStream(spec: AttemptSpec, write: StreamWrite): void {
-    const active = this.#findOpen(spec);
-    if (active !== undefined) this.#streams.write(active, write);
-  }
-
-  /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
-  flushStreams(spec: AttemptSpec): Promise<StreamFailure | undefined> {
-    const active = this.#findOpen(spec);
-    return active === undefined ? Promise.resolve(STREAM_TAKEN) : this.#streams.flush(active);
-  }
-
-  /** The run from which the ids of the attempt's children derive. */
-  findChildRun(spec: AttemptSpec): number {
-    const active = this.#findOpen(spec);
-    return (active && this.#durable.findFirstRun(active)) ?? spec.redriven;
-  }
-
-  #findOpen(spec: AttemptSpec): ActiveAssignment | undefined {
-    const active = this.#assignments.get(spec.taskId);
-    return active?.attemptSpec === spec && active.phase === 'open' && this.#transfers.find(active) === undefined
-      ? active
-      : undefined;
-  }
-
-  reportProgress(
-    { taskId }: AttemptSpec,
-    { fraction, note }: { readonly fraction: number; readonly note: string },
-  ): void {
-    if (this.#assignments.get(taskId)?.phase !== 'open') return;
-    this.#progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#registration.clock.now() });
-  }
-
-  /** Keeps the tail of a handler's output for the task's record. Returns the pieces that the log does not have yet. */
-  onOutput({ taskId, work }: AttemptSpec, pieces: readonly OutputPiece[]): readonly OutputPiece[] {
-    const active = this.#assignments.get(taskId);
-    // A command's output is part of its result.
-    if (active?.phase !== 'open' || work.kind === 'command') return pieces;
-    active.output ??= new OutputRecorder(active.resumed?.output);
-    return active.output.record(pieces);
-  }
-
   /** Records the result of an attempt. Ignores attempts of earlier sessions. */
   ended(attemptSpec: AttemptSpec, result: AttemptResult): void {
-    const active = this.#findOpen(attemptSpec);
+    const active = this.requests.findOpen(attemptSpec);
     const end = active && this.#durable.ended(active, result);
     if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
@@ -432,7 +335,7 @@ export class WorkerSession {
     this.#assignments.set(taskId, active);
     if (this.#pace === 'idle') this.#tick();
     if (this.#phase !== 'accepting' || this.#assignments.size > ASSIGNMENTS_MAX) return this.#handBackOne(active);
-    if (this.#isLate(this.#lateArrivals, active, assignment.ctime)) return this.#handBackOne(active);
+    if (this.#isLate(active, assignment.ctime)) return this.#handBackOne(active);
     if (isPinnedElsewhere(task, receiver.release)) return this.#handBackOne(active);
     const { settings, pool } = this.#options;
     const error =
@@ -524,9 +427,11 @@ export class WorkerSession {
   }
 
   /** Whether a rate-limited task arrived too late for the tokens taken at its assignment. */
-  #isLate(lateness: Lateness, active: ActiveAssignment | undefined, since: number): boolean {
-    const allowedMs = active?.assignment.startWithinMs;
-    return allowedMs !== undefined && lateness.isLate({ since, now: this.#registration.clock.now() }, allowedMs);
+  #isLate(active: ActiveAssignment, since: number): boolean {
+    const allowedMs = active.assignment.startWithinMs;
+    return (
+      allowedMs !== undefined && this.#lateArrivals.isLate({ since, now: this.#registration.clock.now() }, allowedMs)
+    );
   }
 
   #cancelUnstarted(active: ActiveAssignment): void {

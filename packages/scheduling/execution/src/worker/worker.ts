@@ -67,22 +67,24 @@ class Worker implements RunningWorker {
       },
       requests: {
         child: (spec, request) =>
-          this.#children?.answer(spec, request, this.#session?.findChildRun(spec)) ?? Promise.resolve(SESSION_LOST),
+          this.#children?.answer(spec, request, this.#session?.requests.findChildRun(spec)) ??
+          Promise.resolve(SESSION_LOST),
         checkLease: () => this.#session?.checkLease(),
-        journal: (spec, request) => this.#session?.journal(spec, request) ?? Promise.resolve({ kind: 'taken' }),
-        save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
-        stream: (spec, write) => this.#session?.writeStream(spec, write),
+        journal: (spec, request) =>
+          this.#session?.requests.journal(spec, request) ?? Promise.resolve({ kind: 'taken' }),
+        save: async (spec, state) => (await this.#session?.requests.save(spec, state)) ?? 'taken',
+        stream: (spec, write) => this.#session?.requests.writeStream(spec, write),
         // The self-check runs before the first session, and has no task to store streams with.
         flush: async (spec) =>
-          this.#workerId === '' ? undefined : (this.#session?.flushStreams(spec) ?? STREAM_TAKEN),
+          this.#workerId === '' ? undefined : (this.#session?.requests.flushStreams(spec) ?? STREAM_TAKEN),
         output: (spec, pieces) => {
-          const added = this.#session?.onOutput(spec, pieces) ?? pieces;
+          const added = this.#session?.requests.onOutput(spec, pieces) ?? pieces;
           if (added.length > 0) settings.taskLogs?.logs.write(spec, added);
         },
-        progress: (spec, progress) => this.#session?.reportProgress(spec, progress),
+        progress: (spec, progress) => this.#session?.requests.reportProgress(spec, progress),
       },
       onSlots: () => this.#session?.slotsChanged(),
-      announceStart: async (spec) => (await this.#session?.announceStart(spec)) ?? 'withheld',
+      announceStart: async (spec) => (await this.#session?.requests.announceStart(spec)) ?? 'withheld',
     });
   }
 

@@ -1,0 +1,153 @@
+import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
+import { isFinalBlobError, type WorkerStore } from '@reeve/task-store';
+import { type CheckpointRecord, STREAM_TAKEN, type StreamFailure, type StreamWrite, type TaskId } from '@reeve/tasks';
+import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
+import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
+import type { StartAnswer } from '../pool/start-gate.ts';
+import { retryBackoff } from '../retry-backoff.ts';
+import type { StreamWriter } from '../streams/stream-writer.ts';
+import type { AttemptValues } from '../values/attempt-values.ts';
+import type { ActiveAssignment } from './active-assignment.ts';
+import type { DurableAssignments } from './durable-assignments.ts';
+import { Lateness } from './lateness.ts';
+import { OutputRecorder } from './output-recorder.ts';
+import type { ProgressWriter } from './progress-writer.ts';
+import type { ValueTransfers } from './value-transfers.ts';
+
+interface AttemptRequestsOptions {
+  /** The session's live assignments. */
+  readonly assignments: ReadonlyMap<TaskId, ActiveAssignment>;
+  readonly isOver: () => boolean;
+  readonly store: WorkerStore;
+  readonly values: AttemptValues;
+  readonly transfers: ValueTransfers;
+  readonly durable: DurableAssignments;
+  readonly streams: StreamWriter;
+  readonly progress: ProgressWriter;
+  /** The coordinators' clock. */
+  readonly clock: { now(): number };
+  readonly logger: Logger;
+}
+
+/** Serves the requests that a session's attempts make while they run, as long as they own their tasks. */
+export class AttemptRequests {
+  readonly #options: AttemptRequestsOptions;
+  readonly #assignments: AttemptRequestsOptions['assignments'];
+  /** Detects the start of a rate-limited task that was recorded too late for the tokens taken at its assignment. */
+  readonly #lateness = new Lateness();
+
+  constructor(options: AttemptRequestsOptions) {
+    this.#options = options;
+    this.#assignments = options.assignments;
+  }
+
+  /** Records the start of an attempt, with retries. An attempt of an earlier session is withheld. */
+  announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
+    const { store, clock, logger } = this.#options;
+    const since = clock.now();
+    const isActive = () => {
+      const active = this.#assignments.get(taskId);
+      return active?.phase === 'open' && active.attemptSpec?.fence === fence;
+    };
+    const announce = async (): Promise<StartAnswer> => {
+      if (this.#options.isOver() || workerId !== store.workerId) return 'withheld';
+      // The submitter of a child does not know that its handler has the default `once`.
+      const parent = this.#assignments.get(taskId)?.parent;
+      if (parent !== undefined) await store.markOnceAncestors(parent);
+      const answer = await store.announceStart({ taskId, fence, isActive });
+      const allowedMs = this.#assignments.get(taskId)?.assignment.startWithinMs;
+      const isLate = allowedMs !== undefined && this.#lateness.isLate({ since, now: clock.now() }, allowedMs);
+      return isLate ? 'withheld' : answer;
+    };
+    return retry<StartAnswer>(announce, {
+      backoff: retryBackoff,
+      onError: (error, { waitMs }) => {
+        const facts = { workerId, taskId, code: codeOf(error), reason: messageOf(error), waitMs };
+        logger.warn({ event: 'start_not_announced', ...facts }, 'cannot announce the start of a task; retrying');
+      },
+    });
+  }
+
+  /**
+   * Saves a checkpoint, with retries. Returns `taken` if the attempt no longer owns the task.
+   *
+   * @param stored the result of `values.toCheckpoint`, if the caller has it
+   */
+  async save(spec: AttemptSpec, state: unknown, stored?: CheckpointRecord): Promise<SaveAnswer> {
+    const { taskId, checkpoint } = spec;
+    const active = this.#assignments.get(taskId);
+    const isActive = () => active?.phase === 'open' && this.#assignments.get(taskId) === active;
+    const { store, values, logger } = this.#options;
+    let record = stored;
+    const write = async (): Promise<SaveAnswer> => {
+      if (active === undefined || !isActive()) return 'taken';
+      try {
+        const encoded = record ?? values.toCheckpoint(spec, state);
+        record = encoded instanceof Promise ? await encoded : encoded;
+      } catch (error) {
+        if (isFinalBlobError(error)) return { refused: error.message };
+        throw error;
+      }
+      return store.save({ taskId, batch: active.batch, isActive }, record);
+    };
+    const answer = await retry<SaveAnswer>(write, {
+      backoff: retryBackoff,
+      onError: (error, { waitMs }) => {
+        const facts = { workerId: store.workerId, taskId, code: codeOf(error), reason: messageOf(error), waitMs };
+        logger.warn({ event: 'state_not_saved', ...facts }, 'cannot save the state of a task; retrying');
+      },
+    });
+    if (answer === 'saved' && checkpoint !== undefined) Object.assign(checkpoint, { state, stateBlob: undefined });
+    return answer;
+  }
+
+  /** Serves a journal request of a running attempt. Never rejects. */
+  journal(spec: AttemptSpec, request: DurableRequest): Promise<DurableAnswer> {
+    const active = this.findOpen(spec);
+    return active === undefined ? Promise.resolve({ kind: 'taken' }) : this.#options.durable.answer(active, request);
+  }
+
+  writeStream(spec: AttemptSpec, write: StreamWrite): void {
+    const active = this.findOpen(spec);
+    if (active !== undefined) this.#options.streams.write(active, write);
+  }
+
+  /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
+  flushStreams(spec: AttemptSpec): Promise<StreamFailure | undefined> {
+    const active = this.findOpen(spec);
+    return active === undefined ? Promise.resolve(STREAM_TAKEN) : this.#options.streams.flush(active);
+  }
+
+  /** The run from which the ids of the attempt's children derive. */
+  findChildRun(spec: AttemptSpec): number {
+    const active = this.findOpen(spec);
+    return (active && this.#options.durable.findFirstRun(active)) ?? spec.redriven;
+  }
+
+  /** The attempt's assignment, unless the attempt has ended or lost its task. */
+  findOpen(spec: AttemptSpec): ActiveAssignment | undefined {
+    const active = this.#assignments.get(spec.taskId);
+    return active?.attemptSpec === spec && active.phase === 'open' && this.#options.transfers.find(active) === undefined
+      ? active
+      : undefined;
+  }
+
+  reportProgress(
+    { taskId }: AttemptSpec,
+    { fraction, note }: { readonly fraction: number; readonly note: string },
+  ): void {
+    if (this.#assignments.get(taskId)?.phase !== 'open') return;
+    this.#options.progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#options.clock.now() });
+  }
+
+  /** Keeps the tail of a handler's output for the task's record. Returns the pieces that the log does not have yet. */
+  onOutput({ taskId, work }: AttemptSpec, pieces: readonly OutputPiece[]): readonly OutputPiece[] {
+    const active = this.#assignments.get(taskId);
+    // A command's output is part of its result.
+    if (active?.phase !== 'open' || work.kind === 'command') return pieces;
+    active.output ??= new OutputRecorder(active.resumed?.output);
+    return active.output.record(pieces);
+  }
+}

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { Client } from '@reeve/client';
 import { initialise, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import { type HandlerCall, Layout, NOTICE_QUEUE, type Notice, type TaskId, type UniqueKey } from '@reeve/tasks';
 import {
@@ -36,6 +37,13 @@ function submit(unique: UniqueOptions, options: SubmitOptions = {}): ReturnType<
   return reeve.submit('sync', null, { ...options, unique });
 }
 
+async function listNotices(url: string): Promise<readonly unknown[]> {
+  const { tasks } = await reeve.list({ queue: NOTICE_QUEUE });
+  const specs = await Promise.all(tasks.map(async ({ taskId }) => (await reeve.task(taskId).describe()).spec));
+  const notices = specs.map(({ work }) => (work as HandlerCall).payload as Notice);
+  return notices.filter(({ to }) => to === url).map(({ event }) => event.data);
+}
+
 describe('a submit with an id that has joined another task', () => {
   async function join(options: SubmitOptions = {}) {
     const [key, id] = [freshKey(), newTaskId()];
@@ -44,13 +52,6 @@ describe('a submit with an id that has joined another task', () => {
     expect(await repeat()).toMatchObject({ taskId: holder.taskId, joined: true });
     await stage.finish([holder.taskId], { result: 7 });
     return { key, id, holder, repeat };
-  }
-
-  async function listNotices(url: string): Promise<readonly unknown[]> {
-    const { tasks } = await reeve.list({ queue: NOTICE_QUEUE });
-    const specs = await Promise.all(tasks.map(async ({ taskId }) => (await reeve.task(taskId).describe()).spec));
-    const notices = specs.map(({ work }) => (work as HandlerCall).payload as Notice);
-    return notices.filter(({ to }) => to === url).map(({ event }) => event.data);
   }
 
   test('gets that task again when the key is free, and when another task has it', async () => {
@@ -76,7 +77,7 @@ describe('a submit with an id that has joined another task', () => {
     await stage.finish([holder.taskId]);
     expect((await submit({ key }, { id })).taskId).toBe(id);
     const receipt = outcome?.kind === 'taken' ? outcome.receipt : undefined;
-    expect(await store.join([{ holder: holder.taskId, receipt }])).toEqual([false]);
+    expect(await store.join([{ holder: holder.taskId, receipt }])).toEqual(['conflict']);
   });
 
   test('is remembered although another submit has joined with the same webhook', async () => {
@@ -95,6 +96,54 @@ describe('a submit with an id that has joined another task', () => {
     const store = new TaskChangesStore(stage.client, stage.layout);
     await (change === 'remove' ? store.remove([holder.taskId]) : store.redrive(holder.taskId));
     expect(await listNotices(notify)).toMatchObject([{ taskId: holder.taskId, outcome: 'succeeded', result: 7 }]);
+  });
+});
+
+describe('a submit with a webhook, if the holder of its key is deleted', () => {
+  const notify = 'https://example.com/deleted';
+
+  async function remove(taskId: TaskId): Promise<void> {
+    await stage.finish([taskId], { finishedAt: Date.now() });
+    await new TaskChangesStore(stage.client, stage.layout).remove([taskId]);
+  }
+
+  test('just before the join, starts a task of its own', async () => {
+    const key = freshKey();
+    const holder = await submit({ key });
+    const join = jest.spyOn(UniqueStore.prototype, 'join');
+    join.mockImplementationOnce(async function (this: UniqueStore, ...args) {
+      join.mockRestore();
+      await remove(holder.taskId);
+      return this.join(...args);
+    });
+    const task = await submit({ key }, { notify });
+    expect([task.joined, (await task.describe()).spec.notify]).toEqual([false, notify]);
+  });
+
+  test('right after it has received the signal of that submit, gets the webhook', async () => {
+    const key = freshKey();
+    const { taskId } = await submit({ key });
+    const send = (url: string) => reeve.submit('sync', null, { unique: key, notify: url, signal: { name: 'stop' } });
+    await send(`${notify}/twice`);
+    await send(`${notify}/twice`);
+    const prototype = Object.getPrototypeOf(stage.client) as Client;
+    const { multi } = prototype;
+    const spy = jest.spyOn(prototype, 'multi').mockImplementation(async function (this: Client, parts, options) {
+      const results = await multi.call(this, parts, options);
+      if (!parts.some(({ path }) => path.startsWith(`${stage.layout.signalsOf(taskId)}/stop`))) return results;
+      spy.mockRestore();
+      await remove(taskId);
+      return results;
+    });
+    await send(`${notify}/last`);
+    for (const url of [`${notify}/twice`, `${notify}/last`]) expect(await listNotices(url)).toMatchObject([{ taskId }]);
+  });
+
+  test('during its throttle, starts none', async () => {
+    const unique = { key: freshKey(), forMs: 3_600_000 };
+    const { taskId } = await submit(unique);
+    await remove(taskId);
+    expect(await submit(unique, { notify })).toMatchObject({ taskId, joined: true });
   });
 });
 

@@ -57,6 +57,9 @@ export interface KeyJoin {
   readonly subscription?: Subscription | undefined;
 }
 
+/** `conflict`: another submit has written the receipt meanwhile. `deleted`: the holder is gone, so nothing was stored. */
+type JoinOutcome = 'stored' | 'conflict' | 'deleted';
+
 /** A claim with its index among the submitted tasks, and its encoded spec. */
 interface EncodedClaim extends Claim, Pick<LinkedTask, 'page'> {
   readonly at: number;
@@ -126,26 +129,22 @@ export class UniqueStore {
     });
   }
 
-  /**
-   * Stores the receipt and the webhook of each join in one transaction. Returns false for a join whose receipt another
-   * submit has written meanwhile: call `submit` again. A holder that is deleted gets neither.
-   */
-  async join(joins: readonly KeyJoin[], options?: RequestOptions): Promise<readonly boolean[]> {
+  /** Stores the receipt and the webhook of each join in one transaction. After a conflict, call `submit` again. */
+  async join(joins: readonly KeyJoin[], options?: RequestOptions): Promise<readonly JoinOutcome[]> {
     const layout = this.#layout;
     const toParts = ({ holder, receipt, subscription }: KeyJoin): readonly TransactionPart[] => [
       { op: 'check', path: layout.task(holder) },
       ...toReceiptParts(receipt, holder),
       ...(subscription ? [subscriptionMark(layout, holder, subscription)] : []),
     ];
-    const lost = new Set<KeyJoin>();
+    const refused = new Map<KeyJoin, JoinOutcome>();
     const write = async (items: readonly KeyJoin[], parts: typeof toParts) => {
       const refusals = await writeMulti(this.#client, { items, toParts: parts }, options);
       return items.filter((join, at) => {
-        const { part = 0, code } = refusals[at] ?? {};
-        const isOfReceipt = part === 1 && join.receipt !== undefined;
-        if (isOfReceipt) lost.add(join);
-        else if (part > 0 && code === 'no_node')
-          throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
+        const { part, code } = refusals[at] ?? {};
+        if (part === 0) refused.set(join, 'deleted');
+        else if (part === 1 && join.receipt !== undefined) refused.set(join, 'conflict');
+        else if (code === 'no_node') throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
         return part === 2;
       });
     };
@@ -155,7 +154,7 @@ export class UniqueStore {
       toParts,
     );
     await write(subscribed, (join) => toParts({ ...join, subscription: undefined }));
-    return joins.map((join) => !lost.has(join));
+    return joins.map((join) => refused.get(join) ?? 'stored');
   }
 
   /** Reads the keys of these tasks. The throttle of a task that one of them repeats counts as ended. */

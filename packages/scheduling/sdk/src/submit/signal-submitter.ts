@@ -1,11 +1,5 @@
 import { type Backoff, backoffMs, measureJson } from '@reeve/base';
-import {
-  OldProcesses,
-  type SignalledSubmit,
-  type SignalSender,
-  submitWithSignal,
-  UniqueStore,
-} from '@reeve/task-store';
+import { OldProcesses, type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
 import { isWorkflow, type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -79,7 +73,7 @@ export async function submitSignalled(
   options: CallOptions,
 ): Promise<Placed> {
   // Declared outside the retried work, so that a repetition knows where the signal may be.
-  const submit = { ...task, tried: new Set() } as SignalledSubmit;
+  const submit = { ...task, subscription: toSubscription(task.spec.notify), tried: new Set() } as SignalledSubmit;
   const overtakeAt = performance.now() + FORWARD_WAIT_MS;
   const outcome = await connection.run(async (client, request, call) => {
     if (await new OldProcesses('signal_starts').hasMaster(client, layout, request))
@@ -103,11 +97,5 @@ export async function submitSignalled(
   if (outcome.kind !== 'sent') throw toRefusal(outcome.kind, { taskId, name: task.signal.name, wait: undefined });
   if (taskId === task.taskId)
     return { taskId, how: outcome.submittedAt === task.spec.submittedAt ? 'submitted' : 'found' };
-  const subscription = toSubscription(task.spec.notify);
-  if (subscription !== undefined)
-    await connection.run(
-      (client, request) => new UniqueStore(client, layout).join([{ holder: taskId, subscription }], request),
-      options,
-    );
   return { taskId, how: 'joined' };
 }

@@ -47,6 +47,7 @@ export async function submitUnique(
   // Declared outside the retried work, so that decided outcomes survive a lost connection.
   const placed = new Map<TaskId, Placed>();
   const looped = new Set<UniqueTask>();
+  const deleted = new Set<TaskId>();
   await connection.run(async (client, _request, call) => {
     if (options.earlier !== undefined) await options.earlier;
     const store = new UniqueStore(client, layout);
@@ -77,9 +78,12 @@ export async function submitUnique(
           });
         else placed.set(taskId, { taskId: outcome.by, how: 'joined' });
       }
-      const isStored = await store.join(joins, call.request);
-      for (const { taskId, holder } of joins.filter((_, i) => isStored[i]))
+      const stored = await store.join(joins, call.request);
+      // The holder may have finished and been deleted since its key was read, which frees the key for the next round. If
+      // that round finds the same holder, its throttle has outlasted it.
+      for (const { taskId, holder } of joins.filter((join, i) => stored[i] === 'stored' || deleted.has(join.holder)))
         placed.set(taskId, { taskId: holder, how: 'joined' });
+      for (const { holder } of joins.filter((_, i) => stored[i] === 'deleted')) deleted.add(holder);
       failedRounds = placed.size === before ? failedRounds + 1 : 0;
       if (failedRounds > 0) await call.pause(backoffMs(contention, failedRounds, Math.random));
     }

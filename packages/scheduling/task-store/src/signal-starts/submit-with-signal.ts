@@ -9,6 +9,8 @@ import {
   SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNALS_PENDING_MAX,
   type SignalAuditInbox,
+  type Subscription,
+  subscriptionMark,
   type TaskId,
 } from '@reeve/tasks';
 import type { Target } from '../families/family-task.ts';
@@ -35,6 +37,8 @@ const PREDECESSORS_MAX = 10;
 /** One call. Pass the same object to each of its tries. */
 export interface SignalledSubmit extends SignalledTask {
   readonly sender: SignalSender;
+  /** The submit's webhook, in case it joins the holder. */
+  readonly subscription?: Subscription | undefined;
   /** Whether the caller has chosen an id, so that an earlier call may have sent the signal. */
   readonly isRepeatable: boolean;
   /** The tasks to which a try may have written the signal. */
@@ -74,7 +78,7 @@ export async function submitWithSignal(
   if (pending.length >= SIGNALS_PENDING_MAX) return { kind: 'full', taskId: recipient.taskId };
   if (recipient.version === undefined) await addBucket(client, layout.signals, recipient.taskId);
   const parts = isJoining
-    ? planSend(target, submit, { found, holder })
+    ? [...planSend(target, submit, { found, holder }), ...(await planWebhook(target, submit, { holder, options }))]
     : [...planUnchanged(target, holder), ...planStart(layout, submit, { found, mailbox: own })];
   submit.tried.add(recipient.taskId);
   const kind = await writeAudited(target, submit, { parts, taskId: recipient.taskId, options });
@@ -114,6 +118,18 @@ function planSend(
     version === undefined ? { op: 'create', path, data: null } : { op: 'setData', path, data: null, version },
     ...planJoin(layout, submit, { holder, position: 0 }),
   ];
+}
+
+/** Written with the signal, which may make the holder finish at once, and retention may then delete it. */
+async function planWebhook(
+  { client, layout }: Target,
+  { taskId, subscription }: SignalledSubmit,
+  { holder, options }: { readonly holder: Mailbox; readonly options: RequestOptions },
+): Promise<readonly TransactionPart[]> {
+  if (subscription === undefined || holder.taskId === taskId) return [];
+  const mark = subscriptionMark(layout, holder.taskId, subscription);
+  // Another submit may have joined with the same URL, and one webhook serves both.
+  return [(await client.exists(mark.path, options)) ? { op: 'check', path: mark.path } : mark];
 }
 
 /** The last holder may get a signal after it was read, and that may be this one, from a try whose reply was lost. */

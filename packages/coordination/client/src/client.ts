@@ -167,7 +167,8 @@ export class Client implements Coordination {
       const fault = validateArguments(path);
       if (fault !== undefined) return rejectInvalid(`multiRead ${op}`, path, fault);
     }
-    const body = parts.map((part) => wireRead(part, this.#chroot));
+    const chroot = options.ignoreChroot === true ? new Chroot('') : this.#chroot;
+    const body = parts.map((part) => wireRead(part, chroot));
     const trailer = options.truncateAfterBytes;
     return this.#request({ op: 'multiRead', body, trailer, path: parts[0]?.path, finish: toReadResults }, options);
   }

@@ -72,6 +72,8 @@ export interface MultiReadOptions extends RequestOptions {
    * `runtime_inconsistency`. Other servers ignore it.
    */
   readonly truncateAfterBytes?: number;
+  /** Resolves the paths from the server's root, as for the znodes below `/zookeeper` that describe the server. */
+  readonly ignoreChroot?: boolean;
 }
 
 /** The result of one operation of a `multiRead`. Operations fail independently. */

@@ -1,8 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
-import { ClientError } from '@reeve/client';
+import { ClientError, connect as openClient } from '@reeve/client';
 import { encodeFullQueues, type TaskId } from '@reeve/tasks';
-import { eventuallyPasses } from '@reeve/testkit';
+import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import { ChildTasks } from '../src/children/child-tasks.ts';
+import { FamilySizes } from '../src/children/family-sizes.ts';
 import { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
 import { ReeveError } from '../src/reeve-error.ts';
 import { TaskWriter } from '../src/submit/task-writer.ts';
@@ -98,6 +99,20 @@ test.each(['payloads', 'results'])(
     write.mockRestore();
   },
 );
+
+test('a parent behind a chroot stops waiting for room too', async () => {
+  const stage = await Stage.open({ memoryLimitBytes: 4 * 1024 * 1024 });
+  await stage.client.create('/app', null);
+  const connect = `127.0.0.1:${stage.port}/app`;
+  const client = await openClient({ servers: connect });
+  atTestEnd(() => client.close());
+  const sizes = new FamilySizes(
+    new ReconnectingClient({ client, open: async () => client, connect, timeoutMs: 30_000 }),
+  );
+  const { signal } = new AbortController();
+  sizes.add(signal, 'x'.repeat(220_000));
+  await expect(sizes.requireFit(signal)).rejects.toMatchObject({ code: 'coordinator_full' });
+});
 
 test('a full queue accepts the repeated submit of a task that it holds', async () => {
   const stage = await Stage.open();

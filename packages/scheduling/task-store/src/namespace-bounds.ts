@@ -1,5 +1,5 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination, MultiReadOptions, RequestOptions } from '@reeve/client';
 import { decodeHistoryRecord, decodeNamespace, Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -19,8 +19,8 @@ export async function readBounds(
   return data === null ? {} : (decodeNamespace(data).bounds ?? {});
 }
 
-/** Returns how many bytes of znodes the coordinators accept. Unknown on ZooKeeper and behind a chroot. */
-export async function readCapacityBytes(client: Coordination, options?: RequestOptions): Promise<number | undefined> {
+/** Returns how many bytes of znodes the coordinators accept. Unknown on ZooKeeper, and behind a chroot without `ignoreChroot`. */
+export async function readCapacityBytes(client: Coordination, options?: MultiReadOptions): Promise<number | undefined> {
   const [found] = await client.multiRead([{ op: 'getData', path: CAPACITY_PATH }], options);
   return (found !== undefined && 'data' in found && Number(String(found.data))) || undefined;
 }

@@ -39,7 +39,10 @@ export class FamilySizes {
 
   /** @throws ReeveError `coordinator_full`, without `retryAfterMs`, if the attempt has waited long enough for its size */
   async requireFit(attempt: AbortSignal): Promise<void> {
-    const capacityBytes = await this.#connection.run(readCapacityBytes, { signal: attempt });
+    const capacityBytes = await this.#connection.run(
+      (client, request) => readCapacityBytes(client, { ...request, ignoreChroot: true }),
+      { signal: attempt },
+    );
     const bytes = this.#bytes.get(attempt) ?? 0;
     if (capacityBytes === undefined) return;
     const stall = this.#stalls.get(attempt) ?? { since: performance.now(), jitter: 1 + Math.random() };

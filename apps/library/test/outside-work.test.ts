@@ -1,12 +1,16 @@
 import { randomBytes } from 'node:crypto';
+import { gzip, gzipSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
 import { OutsideWork } from '../src/testing/outside-work.ts';
 
-test('OutsideWork waits for an asynchronous crypto call, and not for a synchronous one', async () => {
+test.each<[string, () => unknown, (done: () => void) => unknown]>([
+  ['crypto call', () => randomBytes(16), (done) => randomBytes(16, done)],
+  ['compression', () => gzipSync('text'), (done) => gzip('text', done)],
+])('OutsideWork waits for an asynchronous %s, and not for a synchronous one', async (_, callSync, callAsync) => {
   const work = new OutsideWork(() => {});
-  work.run(() => randomBytes(16));
+  work.run(callSync);
   const afterSync = work.isBusy;
-  const done = new Promise((resolve) => work.run(() => randomBytes(16, resolve)));
+  const done = new Promise<void>((resolve) => work.run(() => callAsync(resolve)));
   const afterAsync = work.isBusy;
   await done;
   work.close();

@@ -7,6 +7,9 @@ interface Resource {
   readonly hasRef?: () => boolean;
   /** The callback of a job of `node:crypto`. */
   readonly ondone?: unknown;
+  /** A handle of `node:zlib` has this method. It has a `buffer` while it processes one in the background. */
+  readonly writeSync?: unknown;
+  readonly buffer?: unknown;
 }
 
 const scope = new AsyncLocalStorage<OutsideWork | undefined>();
@@ -21,9 +24,10 @@ const hook = createHook({
   destroy: (id) => owners.get(id)?.remove(id),
 });
 
-/** A synchronous call such as `randomBytes(16)` creates a job too, which has no callback and lasts until it is collected. */
+/** A synchronous call such as `randomBytes(16)` or `gzipSync()` creates a resource too, which lasts until it is collected. */
 function willCallBack(resource: Resource): boolean {
   if (resource.constructor?.name.endsWith('Job')) return resource.ondone !== undefined;
+  if (resource.writeSync !== undefined) return Boolean(resource.buffer);
   return resource.hasRef?.() !== false;
 }
 

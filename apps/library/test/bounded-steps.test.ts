@@ -84,6 +84,26 @@ describe('a cancellation', () => {
     expect(states(await run(flow, { cancelAfter: '1h' })).slice(2)).toEqual(['undo succeeded', 'tell succeeded']);
   });
 
+  test.each<[string, Flow]>([
+    ['an error outside steps', fail],
+    ['the failure of a child', async ({ submit }) => (await submit('broken', null, { childKey: 'broken' })).result()],
+  ])('lets a branch finish its clean-up, with retries, although that of another ends with %s', async (_, cleanUp) => {
+    const release = ({ attempt }: StepContext) => (attempt === 1 ? fail() : undefined);
+    const flow: Flow = (context) => {
+      const { step, sleep } = context;
+      return Promise.all([
+        sleep('a', '1d').finally(() => cleanUp(context)),
+        sleep('b', '1d').finally(async () => {
+          await step('release', release, { retries: 1, backoff: '1h' });
+          await step('tell', noop);
+        }),
+      ]);
+    };
+    const ended = await run(flow, { cancelAfter: '1h', children: { broken: fail } });
+    expect(states(ended).slice(2)).toEqual(['release succeeded', 'tell succeeded']);
+    expect(ended.error?.message).toMatch(/^The task was cancelled \(its handler threw: .*no\)$/);
+  });
+
   test('reaches the next step of a branch that awaits I/O, not only a wait that has lost a race', async () => {
     const ship = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('closed')).mockResolvedValue();
     const undo = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter('1s')).mockResolvedValue();

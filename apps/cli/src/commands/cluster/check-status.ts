@@ -1,4 +1,4 @@
-import { codeOf, messageOf } from '@reeve/base';
+import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { type EnsembleView, hasStoppedOverData, queryEnsemble } from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
@@ -87,7 +87,8 @@ async function overviewOrFailure(
 export async function withinCheckTime<T>(reads: Promise<T>, msLeft: number): Promise<T> {
   const result = await withTimeout(reads, msLeft);
   if (result !== TIMED_OUT) return result;
-  throw new Error(
+  throw new CodedError(
+    { code: 'too_slow' },
     `the cluster answers, but reading its status took over ${CHECK_MS_MAX / 1_000} s; run "reeve status", which waits longer`,
   );
 }

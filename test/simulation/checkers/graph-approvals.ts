@@ -17,6 +17,8 @@ export function* checkApprovals(graph: Graph, subject: Subject): Generator<strin
       const previous = answers[at - 1];
       if (previous === undefined) continue;
       const owner = findLatest(root.runs, startOf(previous));
+      // A step is shown as waiting until its worker has taken the answer, so the client may repeat that under the same id.
+      if (owner === findLatest(root.runs, startOf(answer))) continue;
       const isBetween = startsWithin(startOf(previous), answer.end?.position ?? startOf(answer));
       // A later step shows that the run has received the earlier answer.
       const isReceived = owner !== undefined && later.some(startsWithin(startOf(previous), endOf(owner)));

@@ -76,7 +76,12 @@ export function findStepStates(
     const isSeen = (link: ChildLink) => link.run <= (last?.run ?? 0) && !isRetried(link);
     // A fallback that one run has undone, and the next has not needed, stays skipped.
     const isUndone = kept.length < latest.length && (last?.state === 'succeeded' || last?.state === 'failed');
-    const isKept = isLasting && isReached && last.run >= sinceRun && !isUndone && kept.every(isSeen);
+    // A skip rests on the outcomes before it. A fallback is needed once its step, which had succeeded, has failed.
+    const isOutdated = (other: StepName) =>
+      record.list('end', other).findLast(({ run }) => run <= (last?.run ?? 0))?.state !== states.get(other)?.end?.state;
+    const isStaleSkip =
+      last?.state !== 'succeeded' && last?.state !== 'failed' && (dependencies.get(name) ?? []).some(isOutdated);
+    const isKept = isLasting && isReached && last.run >= sinceRun && !isUndone && !isStaleSkip && kept.every(isSeen);
     const end = isCurrent || isKept ? last : undefined;
     if (end === undefined) runs.begin(name);
     else runs.recall(end);

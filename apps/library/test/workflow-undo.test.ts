@@ -69,6 +69,23 @@ beforeAll(async () => {
         await step('ship', () => perform({ name: 'ship' }));
       },
     }),
+    stuck: durableHandler({
+      run: async (_: unknown, { step, waitForSignal }) => {
+        await step('charge', () => perform({ name: 'charge' }), { undo: () => void perform({ name: 'refund' }) });
+        hanging.resolve(undefined);
+        if (broken.has('stuck')) await waitForSignal('never');
+      },
+    }),
+    payer: durableHandler({
+      run: async (_: unknown, { step, submit }) => {
+        await step('seat', () => perform({ name: 'seat' }), { undo: () => {} });
+        await (await submit('saga', null, { childKey: 'pay' })).result();
+      },
+    }),
+    careful: durableHandler({
+      run: async (_: unknown, { submit }) =>
+        (await (await submit('stuck', null, { childKey: 'pay' })).finished()).error?.undoFailed,
+    }),
     trip: durableHandler({
       run: async (_: unknown, { submit }) => (await submit('book', null, { childKey: 'book' })).result(),
     }),
@@ -259,6 +276,109 @@ describe('a failed undo inside a step', () => {
     expect(await retry({ from: 'reserve' })).toEqual(['failed', 'reserve']);
     expect(await readError()).toMatchObject(blocked);
     expect(await retry({ from: 'pay' })).toEqual(['succeeded', 'charge', 'ship']);
+  });
+});
+
+describe('an undo that a forced cancellation has skipped', () => {
+  const charge = { task: act('charge') };
+  const hangs = { charge, refund: order.refund, wait: { after: 'charge', task: { handler: 'hang' } } };
+  const bank = { fallbackFor: 'card', task: act('bank') };
+  const findCard = async ({ taskId }: { readonly taskId: string }) =>
+    reeve.task((await reeve.workflows.get(taskId)).steps.find(({ name }) => name === 'card')?.taskId ?? '');
+
+  test.each([
+    ['a durable step', { task: { handler: 'stuck' } }],
+    ['a nested workflow', nest({ steps: hangs })],
+  ])('in %s stops the fallback, and is passed only on request', async (_, card) => {
+    const { run, tags, finish, retry, hanging } = await start({ version: 3, steps: { card, bank } }, 'stuck');
+    await hanging;
+    const step = await findCard(run);
+    await step.cancel({ force: true });
+    expect(await finish()).toEqual(['failed', 'charge']);
+    expect((await run.finished()).error).toMatchObject({ undoFailed: true });
+    const workflow = { version: 3, steps: { card: charge } };
+    await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument' });
+    const count = async (options: object) => (await reeve.tasks.retry({ tags }, { ...options, dryRun: true })).tasks;
+    expect([await count({ fresh: true }), await count({ fresh: true, includeCleanedUp: true })]).toEqual([0, 1]);
+    const { notUndone } = await reeve.workflows.retry(run.taskId, { workflow, from: 'card' });
+    expect([notUndone, await finish()]).toEqual([[{ taskId: step.taskId, step: 'charge' }], ['succeeded', 'charge']]);
+  });
+
+  test('is visible to a durable parent', async () => {
+    const { run, hanging } = await start({ steps: { card: { task: { handler: 'careful' } } } }, 'stuck');
+    await hanging;
+    const card = await findCard(run);
+    const { tags } = (await card.describe()).spec;
+    await reeve.tasks.cancel({ handler: 'stuck', tags }, { force: true });
+    expect(await card.result()).toBe(true);
+    await run.finished();
+  });
+
+  test('is named by the retry that gives the interrupted step a new task', async () => {
+    const { run, tags, hanging } = await start({
+      steps: { charge: { task: { handler: 'hang' } }, refund: order.refund },
+    });
+    await hanging;
+    await run.cancel({ force: true });
+    await run.finished();
+    const filter = { tags, handler: 'workflow:order', state: ['cancelled'] } as const;
+    expect(await reeve.tasks.retry(filter, { dryRun: true })).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
+    expect((await run.retry()).notUndone).toEqual([{ taskId: run.taskId, step: 'charge' }]);
+    await run.cancel({ force: true });
+    await run.finished();
+  });
+});
+
+test.each([
+  ['fresh', { fresh: true }],
+  ['from an earlier step', { from: 'seat' }],
+])('the retry of a durable task names the failed undo in a child that it starts over: %s', async (_, options) => {
+  broken.add('ship').add('refund');
+  const task = await reeve.submit('payer', null);
+  await task.finished();
+  const { notUndone, cleanUps, warning } = await task.retry(options);
+  expect([notUndone, cleanUps]).toMatchObject([[{ step: 'charge' }], []]);
+  expect(warning).toContain('reverse it yourself');
+  await task.finished();
+});
+
+test('a durable task that fails before it reaches its child again still reports the failed undo there', async () => {
+  const { run, finish, retry } = await start({ steps: { pay: { task: { handler: 'payer' } } } }, 'ship', 'refund');
+  await finish();
+  expect(await retry({}, 'seat')).toEqual(['failed', 'seat']);
+  const [pay] = (await reeve.workflows.get(run.taskId)).steps;
+  expect((await reeve.task(pay?.taskId ?? '').finished()).error?.undoFailed).toBe(true);
+});
+
+describe('a failed undo step', () => {
+  const steps = { charge: { task: act('charge') }, ship: order.ship, refund: order.refund };
+  const correct = (when: object) => ({ workflow: { steps: { ...steps, refund: { ...order.refund, when } } } });
+
+  test('is called off by a corrected condition only if its step has no result', async () => {
+    const failed = await start({ steps }, 'charge', 'refund');
+    expect(await failed.finish()).toEqual(['failed', 'charge', 'refund(null)']);
+    const exists = { value: { $from: 'charge' }, exists: true };
+    expect(await failed.retry(correct(exists), 'refund')).toEqual(['succeeded', 'charge', 'ship']);
+    const paid = await start({ steps }, 'ship', 'refund');
+    await paid.finish();
+    expect(await paid.retry(correct({ ...exists, exists: false }), 'refund')).toEqual(['failed', 'refund(charge1)']);
+  });
+
+  test.each([
+    ['the task that it undoes', 'charge', [['succeeded', 'refund(null)', 'charge', 'ship']]],
+    [
+      'its own task',
+      'refund',
+      [
+        ['failed', 'refund(null)'],
+        ['succeeded', 'charge', 'ship'],
+      ],
+    ],
+  ])('is completed after the deletion of %s', async (_, step, runs) => {
+    const { tags, finish, retry } = await start({ steps }, 'charge', 'refund');
+    await finish();
+    expect(await reeve.tasks.delete({ tags: { ...tags, step } })).toMatchObject({ done: 1 });
+    for (const expected of runs) expect(await retry()).toEqual(expected);
   });
 });
 

@@ -67,7 +67,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await page.getByRole('button', { name: 'Retry all…' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Retry 0 tasks?').waitFor();
-    await dialog.getByLabel('Tasks whose clean-up has run (2)').selectOption('resume');
+    await dialog.getByLabel('Tasks with a clean-up or an incomplete undo (2)').selectOption('resume');
     await dialog.getByText('Retry 1 task?').waitFor();
     await dialog.getByText('--include-cleaned-up').waitFor();
     await page.context().close();

@@ -16,7 +16,8 @@ interface Props extends WarningProps {
 
 /** Asks whether a task whose clean-up has run starts over or resumes. */
 export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
-  const [fresh, setFresh] = useState(true);
+  // Starting over would repeat the work that an undo has left in place.
+  const [fresh, setFresh] = useState(cleanUps.notUndone === undefined);
   return (
     <FormDialog
       title="Retry after a clean-up?"
@@ -38,13 +39,16 @@ export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
   );
 }
 
-export function CleanUpWarning({ taskId, cleanUps: { cleanUps, kept = [] } }: WarningProps) {
+export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
+  const { kept = [], repeated = [] } = cleanUps;
   return (
     <>
+      <UndoWarning taskId={taskId} cleanUps={cleanUps} />
+      <NamedList taskId={taskId} intro="Resuming may run these steps again too:" items={repeated.map(toItem)} />
       <NamedList
         taskId={taskId}
         intro="These clean-up steps have run, and may have reversed steps that succeeded:"
-        items={cleanUps.map((one) => ({ taskId: one.taskId, name: one.step }))}
+        items={cleanUps.cleanUps.filter(({ incomplete }) => !incomplete).map(toItem)}
       />
       <NamedList
         taskId={taskId}
@@ -53,6 +57,20 @@ export function CleanUpWarning({ taskId, cleanUps: { cleanUps, kept = [] } }: Wa
       />
     </>
   );
+}
+
+export function UndoWarning({ taskId, cleanUps: { notUndone = [] } }: WarningProps) {
+  return (
+    <NamedList
+      taskId={taskId}
+      intro="The undo of these steps did not complete. Starting them over repeats their work, so reverse it first:"
+      items={notUndone.map(toItem)}
+    />
+  );
+}
+
+function toItem({ taskId, step }: { readonly taskId: string; readonly step: string }) {
+  return { taskId, name: step };
 }
 
 interface ListProps {

@@ -1,5 +1,5 @@
 import type { TaskReport } from '@reeve/sdk';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
@@ -8,7 +8,7 @@ import { post, type RequestError } from '../data/api.ts';
 import { type CleanUps, needsConfirmation, readCleanUps } from '../data/clean-ups.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
-import { CleanUpDialog } from './clean-up-dialog.tsx';
+import { CleanUpDialog, UndoWarning } from './clean-up-dialog.tsx';
 import { RerunDialog } from './rerun-dialog.tsx';
 import { RetryFromDialog } from './retry-from-dialog.tsx';
 import { SignalDialog } from './signal-dialog.tsx';
@@ -162,12 +162,15 @@ interface FreshProps {
   readonly onClose: () => void;
 }
 
-function FreshDialog({ task: { taskId, archived }, ...handlers }: FreshProps) {
+function FreshDialog({ task: { taskId, archived, status }, ...handlers }: FreshProps) {
+  const [cleanUps, setCleanUps] = useState<CleanUps | Error | undefined>(archived ? { cleanUps: [] } : undefined);
+  useEffect(() => void (archived || readCleanUps(taskId).then(setCleanUps, setCleanUps)), [taskId, archived]);
   return (
     <FormDialog
       title="Retry from start?"
       verb="Retry from start"
       command={`reeve tasks retry ${taskId} --fresh`}
+      isReady={cleanUps !== undefined}
       {...handlers}
     >
       <p>
@@ -175,6 +178,12 @@ function FreshDialog({ task: { taskId, archived }, ...handlers }: FreshProps) {
           ? 'This task is archived, so it runs as a new task. All its work is repeated, including any steps that succeeded.'
           : 'This discards the recorded results. Every step runs again, including those that succeeded.'}
       </p>
+      {archived && status?.error?.undoFailed && <p>An undo did not complete, so reverse that work first.</p>}
+      {cleanUps instanceof Error ? (
+        <p class="error-text">{cleanUps.message}</p>
+      ) : (
+        cleanUps && <UndoWarning taskId={taskId} cleanUps={cleanUps} />
+      )}
     </FormDialog>
   );
 }

@@ -83,6 +83,7 @@ export type {
   TaskHandle,
   TaskReport,
   TaskSteps,
+  UnreversedStep,
 } from './results/task-handle.ts';
 export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules/schedule-apply.ts';
 export type { ScheduleReport } from './schedules/schedule-report.ts';

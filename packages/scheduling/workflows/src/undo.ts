@@ -1,11 +1,11 @@
 /* Decides what a failed workflow undoes, and what its retry runs again. */
 
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import { isConditionMet } from './condition.ts';
-import { findDependencies, sortTopologically, withDefaultPayload } from './dependencies.ts';
+import { isConditionMet, listOperands } from './condition.ts';
+import { findDependencies, listPaths, sortTopologically, withDefaultPayload } from './dependencies.ts';
 import { hasFailedUndo } from './failed-undos.ts';
 import type { Item } from './items.ts';
-import type { Scope } from './reference.ts';
+import { pathRoot, type Scope } from './reference.ts';
 import { type StepOutcome, toDiagnostics, toStepResult } from './step-outcome.ts';
 import { resolveParallel } from './step-settings.ts';
 import { type Step, StepError, type StepName, type Workflow } from './workflow.ts';
@@ -33,6 +33,8 @@ export interface PastTask {
 export interface UndoHistory {
   readonly tasks: readonly PastTask[];
   readonly undos: readonly PastTask[];
+  /** With it, a corrected condition can call off an undo that has failed. */
+  readonly pair?: UndoPair;
 }
 
 export interface UndoState {
@@ -68,18 +70,36 @@ export function resolveUndoParallel({ step, undone }: UndoPair, scope: Scope): n
   }
 }
 
-export function findUndoState({ tasks, undos }: UndoHistory): UndoState {
+export function findUndoState({ tasks, undos, pair }: UndoHistory): UndoState {
   const undo = undos.find(mayHaveBegun);
   const undoneIn = undo?.submittedIn ?? Number.NEGATIVE_INFINITY;
   // An operator may have retried the latest task by its id since it was undone.
   const current = tasks.filter(({ submittedIn, run }, at) => (at === 0 ? run : submittedIn) > undoneIn);
-  // A step whose tasks are deleted starts over, whatever became of its undo.
-  const isIncomplete = tasks.length > 0 && current.length === 0 && hasFailedUndo('undo', undo?.status);
+  const isCalledOff = pair !== undefined && undo?.status !== undefined && needsNoUndo(pair, tasks.find(mayHaveBegun));
+  const isIncomplete = current.length === 0 && hasFailedUndo('undo', undo?.status) && !isCalledOff;
   return {
     sinceRun: Math.min(undoneIn + 1, ...current.map(({ submittedIn }) => submittedIn)),
     standing: current.find(mayHaveBegun),
     incomplete: isIncomplete ? undo : undefined,
   };
+}
+
+/**
+ * Whether a task has no result, and the condition of its undo step excludes it. A retry asks before any step has run, so the
+ * condition may read only that task. The undo of a result is never called off, because its step runs again.
+ */
+function needsNoUndo(pair: UndoPair, task: PastTask | undefined): boolean {
+  const { step, undoneName } = pair;
+  if (step.when === undefined || task?.status === undefined || task.status.outcome === 'succeeded') return false;
+  const isOwn = (path: string) => pathRoot(path) === undoneName || path.startsWith(`steps.${undoneName}.`);
+  if (!listPaths(listOperands(step.when)).every(isOwn)) return false;
+  try {
+    const undone = { taskId: task.taskId, status: task.status, item: undefined };
+    return buildUndoScope(pair, undone, { steps: new Map() }) === undefined;
+  } catch (error) {
+    if (error instanceof StepError) return false;
+    throw error;
+  }
 }
 
 /** A retry resets the count of attempts. */

@@ -76,7 +76,7 @@ describe('findUndoState()', () => {
     ['an undone task', [done], [done], { sinceRun: 1 }],
     ['an undo that never began', [done], [unstarted], { standing: done }],
     ['a failed undo', [done], [failed], { sinceRun: 1, incomplete: failed }],
-    ['a failed undo whose task was deleted', [], [failed], { sinceRun: 1 }],
+    ['the failed undo of a deleted task', [], [failed], { sinceRun: 1, incomplete: failed }],
     ['a task that was retried by its id after its undo', [retried], [done], { sinceRun: 0, standing: retried }],
   ])('%s', (_, tasks, undos, state) => {
     expect(findUndoState({ tasks, undos })).toEqual({ sinceRun: Number.NEGATIVE_INFINITY, ...state });

@@ -42,7 +42,7 @@ const RATES = [
 /** What a bulk retry does with the tasks whose clean-up has run. */
 const AFTER_CLEAN_UP = {
   skip: { text: 'Leave them out', body: {} },
-  fresh: { text: 'Retry all matching tasks from start', body: { fresh: true } },
+  fresh: { text: 'Retry all matching tasks from start, except after an incomplete undo', body: { fresh: true } },
   resume: { text: 'Resume them with the steps that succeeded', body: { includeCleanedUp: true } },
 } as const;
 type AfterCleanUp = keyof typeof AFTER_CLEAN_UP;
@@ -247,7 +247,7 @@ function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
   if (value === 'skip' && skipped === 0) return null;
   return (
     <label class="choice">
-      Tasks whose clean-up has run{skipped > 0 && ` (${skipped})`}
+      Tasks with a clean-up or an incomplete undo{skipped > 0 && ` (${skipped})`}
       <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as AfterCleanUp)}>
         {Object.entries(AFTER_CLEAN_UP).map(([key, { text }]) => (
           <option key={key} value={key}>

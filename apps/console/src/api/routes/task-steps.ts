@@ -37,8 +37,14 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, signal } = context;
       const { taskId } = await readRequestedTask(context);
-      const { cleanUps, kept } = await new RetryInspector(getSession(state.reeve)).findRisks(taskId, { signal });
-      return { cleanUps: [...cleanUps], ...(kept.length > 0 && { kept: [...kept] }) };
+      const inspector = new RetryInspector(getSession(state.reeve));
+      const { cleanUps, kept, notUndone, repeated } = await inspector.findRisks(taskId, { signal });
+      return {
+        cleanUps: [...cleanUps],
+        ...(kept.length > 0 && { kept: [...kept] }),
+        ...(notUndone.length > 0 && { notUndone: [...notUndone] }),
+        ...(repeated.length > 0 && { repeated: [...repeated] }),
+      };
     },
   }),
   route({

@@ -132,7 +132,10 @@ export async function awaitChildToUndo(
     await suspender.work(() => entries.record({ ...entry, value }));
     return { ...entry, state: 'succeeded', value: status.result };
   }
-  const doubt = describeDoubt(entry, child);
+  const findOpenUndo = async () => (await submitter.call({ do: 'has_open_undo', taskId, isAtEnd: true })) === true;
+  const isParent = child !== undefined && child.kind !== 'plain';
+  const hasOpenUndo = status?.error?.undoFailed || (isParent && (await suspender.work(findOpenUndo)));
+  const doubt = hasOpenUndo ? 'has an undo that did not complete' : describeDoubt(entry, child);
   const now = journal.now();
   const record = { name: toUndoName(entry.name), kind: 'step', startedAt: now, finishedAt: now } as const;
   // Without `undoes`, the child does not count as undone, so a manual retry resumes it.
@@ -153,7 +156,6 @@ export async function awaitChildToUndo(
 function describeDoubt(entry: JournalEntry, child: StepTask | undefined): string | undefined {
   if (child?.status === undefined) return entry.state === 'succeeded' ? 'has been deleted' : undefined;
   const { outcome, attempts, error } = child.status;
-  if (error?.undoFailed) return 'has an undo that failed';
   const isInterrupted = outcome === 'cancelled' || outcome === 'lost' || error?.code === 'timed_out';
   if (child.kind !== 'plain' || attempts === 0 || !isInterrupted) return undefined;
   return `was interrupted (${error?.code ?? outcome}), so it has no result, but may have had its effect`;

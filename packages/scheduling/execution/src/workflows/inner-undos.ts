@@ -1,8 +1,7 @@
 import { eachLimited } from '@reeve/base';
-import { type ChildLink, type FamilyRecord, readSubmitRun, type TaskStatus } from '@reeve/tasks';
+import { type ChildLink, type FamilyRecord, readSubmitRun } from '@reeve/tasks';
 import {
   findUndoState,
-  hasFailedUndo,
   listUndoPairs,
   listUndoSuspects,
   readKeyStep,
@@ -23,12 +22,12 @@ export interface InnerUndosOptions {
 
 const READS_IN_FLIGHT = 16;
 
-/** Tracks the steps whose task has a failed undo inside. A new task would repeat the work that this undo has left in place. */
+/** Tracks the steps whose task has an undo inside that failed or never ran. A new task would repeat the work that this undo has left in place. */
 export class InnerUndos {
   readonly #options: InnerUndosOptions;
   /** By step: the oldest such task of an earlier run. */
   readonly #earlier = new Map<StepName, ChildLink>();
-  /** The steps and items whose latest task has a failed undo. */
+  /** The steps and items whose latest task has such an undo. */
   readonly #keys = new Set<string>();
 
   constructor(options: InnerUndosOptions) {
@@ -44,7 +43,7 @@ export class InnerUndos {
     const { workflow, record, history } = this.#options;
     const suspects = listUndoSuspects(workflow, record);
     await eachLimited(suspects, READS_IN_FLIGHT, async ({ key, taskId }) =>
-      this.note(key, (await history.read(taskId))?.status),
+      this.note(key, { undoFailed: await history.hasOpenUndo(taskId) }),
     );
     const links = suspects.filter(({ key }) => this.#keys.has(key)).sort((a, b) => readSubmitRun(b) - readSubmitRun(a));
     for (const link of links) this.#earlier.set(readKeyStep(link.key), link);
@@ -53,8 +52,8 @@ export class InnerUndos {
   }
 
   /** Takes the outcome of the latest task of a step or item. */
-  note(key: string, status: TaskStatus | undefined): void {
-    if (hasFailedUndo('work', status)) this.#keys.add(key);
+  note(key: string, { undoFailed }: { readonly undoFailed: boolean }): void {
+    if (undoFailed) this.#keys.add(key);
     else this.#keys.delete(key);
   }
 
@@ -90,6 +89,6 @@ export class InnerUndos {
 
 function toFailure({ key, taskId }: ChildLink, action: string): TaskFailure {
   const name = readKeyStep(key);
-  const message = `It cannot ${action}, because an undo in its task ${taskId} has failed. Reverse that work yourself, and retry with --from ${name}.`;
+  const message = `It cannot ${action}, because an undo in its task ${taskId} did not complete. Reverse that work yourself, and retry with --from ${name}.`;
   return { ...failedToStart(name, message), undoFailed: true };
 }

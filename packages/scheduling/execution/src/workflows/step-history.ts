@@ -31,6 +31,11 @@ export class StepHistory {
     return this.#requester.request({ do: 'read_step', taskId });
   }
 
+  /** Whether a finished task has an undo that failed or never ran, at any depth. */
+  async hasOpenUndo(taskId: TaskId, options: { readonly isAtEnd?: true } = {}): Promise<boolean> {
+    return (await this.#requester.request({ do: 'has_open_undo', taskId, ...options })) === true;
+  }
+
   /** Whether a step of this workflow has submitted the task. */
   isOwn(taskId: TaskId): boolean {
     return this.#runLog.record.listLinksTo(taskId).some(({ joined }) => !joined);

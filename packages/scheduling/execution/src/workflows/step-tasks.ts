@@ -13,8 +13,9 @@ import {
   toCascadeReason,
   toHaltReason,
   toStopReason,
+  withOpenUndo,
 } from '@reeve/tasks';
-import { hasFailedUndo, type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
+import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
@@ -101,6 +102,15 @@ export class StepTasks {
 
   /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task in the record. */
   async run(request: StepTaskRequest): Promise<FinishedTask> {
+    const task = await this.#run(request);
+    const { taskId, status, isJoined } = task;
+    if (isJoined || status.outcome === 'succeeded' || status.error?.undoFailed) return task;
+    return (await this.history.hasOpenUndo(taskId, { isAtEnd: true }))
+      ? { ...task, status: withOpenUndo(status) }
+      : task;
+  }
+
+  async #run(request: StepTaskRequest): Promise<FinishedTask> {
     const { mode, kind } = request;
     const isUnwanted = this.#isHalted && mode !== 'cleanup';
     const pending: PendingTask = { mode, kind, isUnwanted, cancelled: deferred(), stopped: deferred() };
@@ -195,7 +205,8 @@ export class StepTasks {
     if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && isCancelled) return finished;
     const next = status.outcome === 'succeeded' ? undefined : await this.#retryInPlace({ link, task }, request);
     if (next !== undefined) return this.#awaitLink(next, pending);
-    if (link.joined || !hasFailedUndo('work', status)) return this.#submit(request, pending);
+    const mayHaveUndos = !link.joined && (task.kind !== 'plain' || task.status === undefined);
+    if (!mayHaveUndos || !(await this.history.hasOpenUndo(link.taskId))) return this.#submit(request, pending);
     return toBlocked(finished, this.#isFanOut ? 'and the step that contains it' : readKeyStep(link.key));
   }
 
@@ -350,10 +361,10 @@ function cancelPending(pending: PendingTask): void {
   pending.cancelled.resolve(undefined);
 }
 
-/** A new task would repeat the work that the failed undo has left in place. */
+/** A new task would repeat the work that the open undo has left in place. */
 function toBlocked(task: FinishedTask, from: string): FinishedTask {
-  const { status } = task;
-  const message = `It cannot start over with another payload, because an undo in it has failed. Reverse that work yourself, and retry with --from ${from}.`;
+  const status = withOpenUndo(task.status);
+  const message = `It cannot start over with another payload, because an undo in it did not complete. Reverse that work yourself, and retry with --from ${from}.`;
   return {
     ...task,
     isBlocked: true,

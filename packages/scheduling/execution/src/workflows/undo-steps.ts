@@ -1,4 +1,4 @@
-import type { StepFailure, TaskId, TaskStatus } from '@reeve/tasks';
+import { readSubmitRun, type StepFailure, type TaskId, type TaskStatus } from '@reeve/tasks';
 import {
   buildTask,
   buildUndoScope,
@@ -112,7 +112,7 @@ export class UndoSteps {
       const undos = await fanOut(listUndoKeys(pair, record), {
         parallel: typeof parallel === 'number' ? parallel : 1,
         mayStart: () => true,
-        run: (keys) => this.#catch(keys.key, () => this.#complete(keys)),
+        run: (keys) => this.#catch(keys.key, () => this.#complete(pair, keys)),
       });
       this.#failedAgain.set(
         pair.undoneName,
@@ -132,7 +132,7 @@ export class UndoSteps {
     const [undo] = this.#failedAgain.get(name) ?? [];
     if (undo === undefined) return undefined;
     const task = undo.taskId === undefined ? '' : ` (task ${undo.taskId})`;
-    const message = `Cannot run it again, because its undo step ${undo.key}${task} has failed again: ${undo.message}. To run it regardless, retry with --from ${name}.`;
+    const message = `Cannot run it again, because its undo step ${undo.key}${task} has not succeeded: ${undo.message}. To run it regardless, retry with --from ${name}.`;
     return failedToStart(name, message);
   }
 
@@ -145,12 +145,18 @@ export class UndoSteps {
     return failedToStart(name, message);
   }
 
-  async #complete({ key, undoneKey, sinceRun }: UndoKeys): Promise<TaskUndo> {
+  async #complete(pair: UndoPair, { key, undoneKey, sinceRun }: UndoKeys): Promise<TaskUndo> {
     const { tasks, runLog } = this.#options;
     const undos = await tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
+    const { record } = runLog;
+    const last = record.listTasks(key, sinceRun).find((link) => readSubmitRun(link) < record.run);
+    // The deletion of a task that had succeeded would have refused this retry.
+    const isDeleted = last !== undefined && undos.every(({ taskId }) => taskId !== last.taskId);
+    if (isDeleted && record.listTasks(undoneKey).every(({ run }) => run <= readSubmitRun(last)))
+      return failedToStart(key, `its task ${last.taskId} was deleted`);
     if (undos.every(({ status }) => status?.outcome === 'succeeded')) return { kind: 'absent' };
     const own = await tasks.history.listPast({ key: undoneKey, sinceRun }, runLog.record.run);
-    const { incomplete } = findUndoState({ tasks: own, undos });
+    const { incomplete } = findUndoState({ tasks: own, undos, pair });
     return incomplete ? toTaskUndo(key, incomplete.taskId, await tasks.completePast(incomplete)) : { kind: 'absent' };
   }
 
@@ -223,7 +229,8 @@ export class UndoSteps {
     return toTaskUndo(key, undo.taskId, undo.status);
   }
 
-  async #readState({ name, undoneName }: UndoPair, item: Item | undefined): Promise<UndoState> {
+  async #readState(pair: UndoPair, item: Item | undefined): Promise<UndoState> {
+    const { name, undoneName } = pair;
     const {
       tasks: { history },
       runs,
@@ -235,7 +242,7 @@ export class UndoSteps {
       history.listPast({ key: taskKey(undoneName, item?.index), sinceRun }, redriven),
       history.listPast({ key: taskKey(name, item?.index), sinceRun }, redriven - 1),
     ]);
-    return findUndoState({ tasks: own, undos });
+    return findUndoState({ tasks: own, undos, pair });
   }
 
   async #catch(key: string, undo: () => Promise<TaskUndo>): Promise<TaskUndo> {

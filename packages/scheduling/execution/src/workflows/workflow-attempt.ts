@@ -164,7 +164,7 @@ export class WorkflowAttempt {
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
     const inner = this.#innerUndos.steps.filter((name) => name !== named);
     const remarks = [
-      ...(inner.length > 0 ? [`(an undo has failed in ${formatLeftovers(inner)})`] : []),
+      ...(inner.length > 0 ? [`(an undo did not complete in ${formatLeftovers(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
       ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
     ];
@@ -500,7 +500,7 @@ export class WorkflowAttempt {
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     // The work of a joined task belongs to its submitter.
     const undoFailed = !isJoined && hasFailedUndo('work', status);
-    this.#innerUndos.note(key, isJoined ? undefined : status);
+    this.#innerUndos.note(key, { undoFailed });
     const failure = (message: string): TaskFailure => {
       const failed: TaskFailure = {
         kind: 'failed',

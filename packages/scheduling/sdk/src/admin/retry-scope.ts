@@ -265,7 +265,7 @@ export class RetryScope {
     return this.#isReplaced(taskId);
   }
 
-  /** Returns the tasks whose retry would pass a hand-written clean-up or keep the approval of undone work, also a descendant's. */
+  /** Returns the tasks whose retry would pass a clean-up or an open undo, or keep the approval of undone work, also a descendant's. */
   async #findCleanedUp(
     selected: Iterable<TaskId>,
     signal: AbortSignal,
@@ -274,19 +274,20 @@ export class RetryScope {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
     const { fresh, includeCleanedUp } = this.#selection;
-    if (fresh || (includeCleanedUp && search === undefined)) return found;
+    if (includeCleanedUp && search === undefined) return found;
     const [inspector, start] = [new RetryInspector(this.#session), parseRetryStart(this.#selection)];
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
       const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
       const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
-        const risks = await inspector.findRisks(taskId, { start, signal }).catch(ignoreChanged);
+        const risks = await inspector.findRisks(taskId, { start, fresh, signal }).catch(ignoreChanged);
         if (risks === undefined) return;
         search?.addRisks(taskId, risks);
         // A retry from a step or a release names its signals in the warning instead: nearly every paid order has one.
         const keepsSignal = search === undefined && risks.kept.some(({ kind }) => kind === 'signal');
-        if (!includeCleanedUp && (risks.cleanUps.length > 0 || risks.mayBeBlocked || keepsSignal)) found.add(taskId);
+        const isRisky = risks.cleanUps.length + risks.repeated.length > 0 || risks.mayBeBlocked || keepsSignal;
+        if (isRisky && !includeCleanedUp) found.add(taskId);
       });
     }
     return found;

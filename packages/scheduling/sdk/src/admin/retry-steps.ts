@@ -4,7 +4,7 @@ import { isDebounced, isHolding, RecordError, type TaskId } from '@reeve/tasks';
 import type { RetryStart } from '@reeve/tasks/journal';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
-import type { Inspection } from '../families/retry-inspector.ts';
+import type { Risks } from '../families/retry-inspector.ts';
 import { listStartNames, unknownStartError } from '../families/retry-start.ts';
 
 const TASKS_PER_READ = 1_000;
@@ -34,6 +34,8 @@ export class RewindSearch {
   readonly #signals = new Map<TaskId, string>();
   /** For a selected task, the first clean-up step in its family. */
   readonly #cleanUps = new Map<TaskId, string>();
+  /** The first step of each task whose undo has failed or never ran. */
+  readonly #notUndone = new Map<TaskId, string>();
   /** By the hash of their deduplication key. */
   readonly #keyed = new Map<string, KeyedTask[]>();
 
@@ -64,7 +66,9 @@ export class RewindSearch {
     return this.#matched;
   }
 
-  addRisks(taskId: TaskId, { cleanUps: [cleanUp], kept }: Pick<Inspection, 'cleanUps' | 'kept'>): void {
+  addRisks(taskId: TaskId, { cleanUps, kept, notUndone: [open] }: Risks): void {
+    const cleanUp = cleanUps.find(({ incomplete }) => !incomplete);
+    if (open !== undefined) this.#notUndone.set(taskId, toPlace(open.step, open.taskId));
     const signal = kept.find(({ kind }) => kind === 'signal');
     if (signal !== undefined) this.#signals.set(taskId, toPlace(signal.name, signal.taskId));
     if (cleanUp !== undefined) this.#cleanUps.set(taskId, toPlace(cleanUp.step, cleanUp.taskId));
@@ -79,8 +83,11 @@ export class RewindSearch {
     const rivals = await this.#listRivals(isRetried, signal);
     const signals = [...this.#signals].flatMap(([taskId, place]) => (isRetried(taskId) ? place : []));
     const cleanUps = [...new Set(this.#cleanUps.values())];
+    const notUndone = [...new Set(this.#notUndone.values())];
     const revived = [...this.revived].map(([taskId, child]) => `${taskId} (child ${child})`);
     const sentences = [
+      notUndone.length > 0 &&
+        `The undo of these steps did not complete, so a retry that runs them again repeats their work: ${toList(notUndone)}.`,
       cleanUps.length > 0 &&
         `These clean-up steps have run, and may have reversed steps that the retry keeps: ${toList(cleanUps)}.`,
       revived.length > 0 &&

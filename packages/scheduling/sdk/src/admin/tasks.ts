@@ -61,7 +61,8 @@ export interface BulkRetryOptions extends BulkOptions {
   readonly includeOnce?: boolean | undefined;
   /**
    * Also resumes the tasks whose clean-up steps have run, although those may have reversed the steps that are kept, and the
-   * tasks that keep a signal which may have approved the old result of a step that runs again.
+   * tasks that keep a signal which may have approved the old result of a step that runs again. It also lets a retry, even
+   * a `fresh` one, repeat work whose undo did not complete.
    */
   readonly includeCleanedUp?: boolean | undefined;
 }

@@ -15,9 +15,11 @@ import {
   type TaskId,
   type TaskStatus,
   type TraceContext,
+  withOpenUndo,
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
+import { hasOpenUndo } from '../families/read-open-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -164,6 +166,8 @@ export class ChildTasks {
         return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
       case 'read_step':
         return this.#readStep(request.taskId, signal);
+      case 'has_open_undo':
+        return this.#hasOpenUndo(request, signal);
       case 'list_stopping':
         return this.#listStopping(request.taskId);
       case 'read_activity':
@@ -220,6 +224,18 @@ export class ChildTasks {
     return { kind, run, status, keyHash: spec.unique?.hash };
   }
 
+  #hasOpenUndo({ taskId, isAtEnd }: { taskId: TaskId; isAtEnd?: true }, signal: AbortSignal): Promise<boolean> {
+    const { layout } = this.#handles;
+    return this.#connection.run((client, request) => hasOpenUndo({ client, layout }, taskId, { ...request, isAtEnd }), {
+      signal,
+      timeoutMs: Number.POSITIVE_INFINITY,
+    });
+  }
+
+  async #addOpenUndo(taskId: TaskId, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
+    return (await this.#hasOpenUndo({ taskId, isAtEnd: true }, signal)) ? withOpenUndo(status) : status;
+  }
+
   #listStopping(taskId: TaskId): Promise<readonly TaskId[]> {
     const toTarget = shareScan(this.#handles);
     return this.#connection.run(async (client, request) => {
@@ -233,6 +249,8 @@ export class ChildTasks {
   /** Includes a large result, because a handler cannot download one. */
   async #describe(taskId: TaskId, signal: AbortSignal): Promise<TaskReport> {
     const report = await this.#handle(taskId).describe();
+    if (report.status !== undefined && hasSkippedUndos(report.status))
+      return { ...report, status: await this.#addOpenUndo(taskId, report.status, signal) };
     return report.status?.resultBlob === undefined
       ? report
       : { ...report, status: await this.#loadResult(report.status, signal) };
@@ -378,7 +396,9 @@ export class ChildTasks {
         resolve: (status) => {
           this.#sizes.add(signal, status.result);
           this.#sizes.noteProgress(signal);
-          if (status.resultBlob === undefined) settle(toDone(status));
+          if (hasSkippedUndos(status))
+            void this.#addOpenUndo(taskId, status, signal).then(toDone, toFailed).then(settle);
+          else if (status.resultBlob === undefined) settle(toDone(status));
           else void this.#loadResult(status, signal).then(toDone, toFailed).then(settle);
         },
         reject: (error) => settle(toFailed(error)),
@@ -403,6 +423,11 @@ function listDueKeys(record: FamilyRecord, { restarts = 0 }: RequestingParent): 
   return record.entries.flatMap((entry) =>
     entry.kind === 'child' && record.findDue(entry.taskId)?.run === record.run + restarts ? entry.key : [],
   );
+}
+
+/** Whether the task has ended without a chance to undo its steps, and so to set `undoFailed`. */
+function hasSkippedUndos({ outcome, cancellation }: TaskStatus): boolean {
+  return outcome === 'lost' || outcome === 'expired' || (outcome === 'cancelled' && cancellation?.force === true);
 }
 
 function toDone(value: unknown): ChildAnswer {

@@ -41,14 +41,14 @@ import {
   type RetryStart,
   toStepLabel,
 } from '@reeve/tasks/journal';
-import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import type { AwaitedSignal, CleanUpStep, KeptResult } from '../results/task-handle.ts';
+import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
 import { RetrySignals } from './retry-signals.ts';
 import { listKeptBefore } from './retry-start.ts';
+import { findRetryUndos, NO_UNDOS, type RetryUndos, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
@@ -57,17 +57,20 @@ const READS_IN_FLIGHT = 16;
 /** Ignores that another client has retried or deleted a task. */
 export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 
-/** What the retry of a workflow or durable task changes. */
-export interface WorkflowChanges {
-  /** Set for a retry from a step or a release. */
-  readonly rewind?: Rewind | undefined;
-  /** The steps that start over. */
-  readonly resetSteps?: readonly string[] | undefined;
-  /** The one of them that the operator has named. */
-  readonly from?: string | undefined;
-  /** The corrected definition. */
-  readonly workflow?: Workflow | undefined;
+export interface InspectedRetry extends WorkflowChanges {
+  /** From `findUndos`. Without them, only the flag `undoFailed` counts. */
+  readonly undos?: RetryUndos;
 }
+
+/** What an operator should know before a retry. */
+export interface Risks extends Pick<Inspection, 'cleanUps' | 'kept' | 'mayBeBlocked'> {
+  /** The steps whose undo was due, and has failed or never ran. */
+  readonly notUndone: readonly UnreversedStep[];
+  /** Those of them that the retry may repeat. */
+  readonly repeated: readonly UnreversedStep[];
+}
+
+const NO_RISKS: Risks = { cleanUps: [], kept: [], mayBeBlocked: false, notUndone: [], repeated: [] };
 
 /** A task that a retry resumes under its own id. */
 interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
@@ -89,13 +92,11 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** Those of them that are the undo of a durable task, and did not complete. */
-  readonly failedUndos?: readonly CleanUpStep[] | undefined;
   /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
   readonly awaitedAgain: readonly AwaitedSignal[];
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
-  /** Whether a step has a failed undo inside, and is not certain to resume. The retry fails if that step would start over. */
+  /** Whether a step has an open undo inside, and is not certain to resume. The retry fails if that step would start over. */
   readonly mayBeBlocked: boolean;
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
@@ -110,8 +111,7 @@ interface Findings {
     /** For the child of a durable task: a step before its submit, or before that of an ancestor, that runs again. */
     readonly behind?: string | undefined;
   })[];
-  readonly cleanUps: readonly string[];
-  readonly failedUndos?: readonly string[];
+  readonly cleanUps: readonly Omit<CleanUpStep, 'taskId'>[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
   /** Those without a `taskId` are the task's own. */
   readonly kept?: readonly (KeptOutcome | KeptResult)[];
@@ -154,25 +154,45 @@ export class RetryInspector {
   /** Finds what an operator should know before a retry: nothing for a task that is not in the tree. @throws ReeveError `task_not_finished` */
   async findRisks(
     taskId: TaskId,
-    { start, ...options }: CallOptions & { readonly start?: RetryStart | undefined },
-  ): Promise<Pick<Inspection, 'cleanUps' | 'kept' | 'mayBeBlocked'>> {
+    { start, fresh = false, ...options }: CallOptions & { start?: RetryStart | undefined; fresh?: boolean | undefined },
+  ): Promise<Risks> {
     const root = await this.readRoot(taskId, options);
-    if (root === undefined) return { cleanUps: [], kept: [], mayBeBlocked: false };
-    return this.inspect(root, { rewind: start && (await this.planRewind(root, start, options)) }, options);
+    if (root === undefined) return NO_RISKS;
+    const rewind = start && (await this.planRewind(root, start, options));
+    const isDue = root.status?.outcome !== 'succeeded';
+    const undos = isDue ? await this.findUndos(root, { fresh, rewind }, options) : NO_UNDOS;
+    const { cleanUps, kept, mayBeBlocked } = fresh ? NO_RISKS : await this.inspect(root, { rewind, undos }, options);
+    const [notUndone, repeated] = [toUnreversedSteps(undos.open), toUnreversedSteps(undos.passed)];
+    return { cleanUps, kept, mayBeBlocked, notUndone, repeated };
+  }
+
+  async findUndos(
+    root: FamilyTask,
+    changes: WorkflowChanges & { readonly fresh: boolean },
+    options: CallOptions,
+  ): Promise<RetryUndos> {
+    if (root.kind === 'plain') return NO_UNDOS;
+    return this.#run(
+      (client, request) => findRetryUndos(this.toTarget(client), { root, ...changes }, request),
+      options,
+    );
   }
 
   planRewind(task: FamilyTask, start: RetryStart, options: CallOptions): Promise<Rewind | undefined> {
     return this.#run((client, request) => planRewind(this.toTarget(client), { task, start }, request), options);
   }
 
-  async inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
+  async inspect(
+    root: FamilyTask,
+    { undos = NO_UNDOS, ...changes }: InspectedRetry,
+    options: CallOptions,
+  ): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
     // A signal that a nested workflow keeps is found from its step too.
     const kept = new Map<string, KeptResult>();
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
-    const failedUndos: CleanUpStep[] = [];
     let refusal: Error | undefined;
     let mayBeBlocked = false;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
@@ -180,7 +200,7 @@ export class RetryInspector {
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after, behind }]) => {
         const own = task === root ? changes : { rewind: rewinds.get(task.taskId) };
         found[at] = await this.#run(
-          (client, request) => this.#examine(client, { task, by, after, behind, ...own }, request),
+          (client, request) => this.#examine(client, { task, by, after, behind, undos, ...own }, request),
           options,
         );
       });
@@ -189,8 +209,7 @@ export class RetryInspector {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         mayBeBlocked ||= findings.mayBeBlocked === true;
-        cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((step) => ({ taskId: parent.taskId, step })));
-        failedUndos.push(...(findings.failedUndos ?? []).map((step) => ({ taskId: parent.taskId, step })));
+        cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
         for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
           kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
@@ -213,7 +232,6 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
-      failedUndos,
       awaitedAgain,
       kept: limitKept(
         [...kept.values()].filter(
@@ -227,7 +245,7 @@ export class RetryInspector {
 
   async #examine(
     client: Coordination,
-    { task, by, after, behind, ...changes }: Findings['children'][number] & WorkflowChanges,
+    { task, by, after, behind, ...changes }: Findings['children'][number] & InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -242,7 +260,7 @@ export class RetryInspector {
       : stored;
     const findings = await (parent.kind === 'workflow'
       ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, ...changes }, request)
-      : this.#examineDurable(client, { parent, family, by, behind, rewind: changes.rewind }, request));
+      : this.#examineDurable(client, { parent, family, by, behind, ...changes }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
       if (refusal !== undefined) return { ...findings, refusal };
@@ -259,7 +277,7 @@ export class RetryInspector {
       behind,
       rewind,
     }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'by' | 'behind'> &
-      WorkflowChanges,
+      InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     const families = new FamilyStore(this.toTarget(client));
@@ -292,10 +310,7 @@ export class RetryInspector {
         isUnrecorded: found.has(task.taskId),
         behind: findCause(task),
       })),
-      failedUndos: findCleanUpEntries(entries).flatMap(({ name, undoes }) =>
-        undoes === undefined ? [] : toStepLabel(name),
-      ),
-      cleanUps: findCleanUpSteps(entries),
+      cleanUps: listCleanUps(entries, rewind),
       awaitedAgain: (rewind?.awaitedAgain ?? []).map((wait) => ({ taskId: parent.taskId, ...wait })),
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
       refusal: rewind === undefined ? changedChildError(parent, entries) : undefined,
@@ -324,7 +339,8 @@ export class RetryInspector {
       resetSteps = [],
       from,
       workflow: corrected,
-    }: { readonly parent: FamilyTask; readonly family: Family; readonly after: string | undefined } & WorkflowChanges,
+      undos = NO_UNDOS,
+    }: { readonly parent: FamilyTask; readonly family: Family; readonly after: string | undefined } & InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     const library = await import('@reeve/workflows');
@@ -358,9 +374,10 @@ export class RetryInspector {
       if (!hasBegun(task)) return undefined;
       return library.hasFailedUndo('undo', task?.status) ? 'incomplete' : 'succeeded';
     };
+    const hasOpenUndo = new Set(undos.open.flatMap(({ line }) => line.map(({ taskId }) => taskId)));
     const failedUndos = library
       .listUndoSuspects(stored, family.record.toRetried())
-      .filter(({ taskId }) => library.hasFailedUndo('work', tasks.get(taskId)?.status));
+      .filter(({ taskId }) => hasOpenUndo.has(taskId) || library.hasFailedUndo('work', tasks.get(taskId)?.status));
     const failedInside = failedUndos.map(({ key }) => library.readKeyStep(key));
     const resumed = new Set(children.flatMap(({ task, by }) => (by === 'workflow' ? task.taskId : [])));
     const conflict =
@@ -373,7 +390,7 @@ export class RetryInspector {
       mayBeBlocked: failedUndos.some(({ taskId }) => !resumed.has(taskId)),
       awaitedAgain: await signals.listAwaited(retried),
       kept: await signals.listKept(retried, keptSteps),
-      cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))),
+      cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))).map((step) => ({ step })),
       refusal:
         conflict === undefined
           ? repeatedOnceError(parent.taskId, repeated)
@@ -410,6 +427,16 @@ export class RetryInspector {
   }
 }
 
+/** Leaves out the undos of the steps that start over, whose work the retry does not keep. */
+function listCleanUps(entries: readonly JournalEntry[], rewind: Rewind | undefined): Findings['cleanUps'] {
+  const undos = new Map(findCleanUpEntries(entries).map(({ name, undoes }) => [toStepLabel(name), undoes]));
+  return findCleanUpSteps(entries).flatMap((step): Findings['cleanUps'] => {
+    const undone = undos.get(step);
+    if (undone === undefined) return [{ step }];
+    return rewind?.discarded.includes(undone) ? [] : [{ step, incomplete: true }];
+  });
+}
+
 function hasBegun(task: FamilyTask | undefined): boolean {
   return task !== undefined && (task.status?.attempts !== 0 || task.run > 0);
 }
@@ -441,11 +468,7 @@ function toRefusal(error: unknown): Error {
 }
 
 /** Explains the clean-up steps that the retry of a task has passed. */
-export function describeCleanUps(
-  root: TaskId,
-  cleanUps: readonly CleanUpStep[],
-  failedUndos: readonly CleanUpStep[] = [],
-): string {
+export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[]): string {
   const toList = (steps: readonly CleanUpStep[]) => {
     const names = steps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
       const name = JSON.stringify(step.slice(0, 200));
@@ -453,15 +476,14 @@ export function describeCleanUps(
     });
     return `${steps.length === 1 ? 'step' : 'steps'} ${names.join(', ')}${steps.length > NAMED_MAX ? ' and more' : ''}`;
   };
-  const ran = cleanUps.filter(
-    (one) => !failedUndos.some(({ taskId, step }) => taskId === one.taskId && step === one.step),
-  );
+  const [failedUndos, ran] = [cleanUps.filter((one) => one.incomplete), cleanUps.filter((one) => !one.incomplete)];
   return [
     failedUndos.length > 0 &&
       `The ${toList(failedUndos)} did not complete. This retry keeps the work that was to be undone, so check that it is still in place.`,
     ran.length > 0 &&
       `The clean-up ${toList(ran)} ${ran.length === 1 ? 'has' : 'have'} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
-    `To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`,
+    // Starting over would repeat the work of a failed undo.
+    failedUndos.length === 0 && `To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`,
   ]
     .filter(Boolean)
     .join(' ');

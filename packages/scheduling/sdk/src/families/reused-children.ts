@@ -2,7 +2,7 @@ import type { RequestOptions } from '@reeve/client';
 import { type AdoptionTarget, type Family, FamilyStore, type FamilyTask, readFamilyOutlines } from '@reeve/task-store';
 import { hasOwnId } from '@reeve/task-store/child-id';
 import { listOwnTasks, type TaskId } from '@reeve/tasks';
-import type { WorkflowChanges } from './retry-inspector.ts';
+import type { WorkflowChanges } from './retry-undos.ts';
 
 const NAMED_MAX = 5;
 

@@ -11,25 +11,17 @@ import {
   toPrepareRequest,
 } from '@reeve/task-store';
 import { findSuitedWorker } from '@reeve/task-store/families';
-import {
-  bucketOf,
-  type HandlerCall,
-  hasUndoSteps,
-  listOwnTasks,
-  type RecordPage,
-  type Retried,
-  type TaskId,
-  toResets,
-} from '@reeve/tasks';
+import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
 import type { RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
+import type { UnreversedStep } from '../results/task-handle.ts';
 import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
-import { type Inspection, ignoreChanged, RetryInspector, type WorkflowChanges } from './retry-inspector.ts';
-import { findLeftovers, type Leftovers } from './retry-leftovers.ts';
+import { type InspectedRetry, type Inspection, ignoreChanged, RetryInspector } from './retry-inspector.ts';
 import { listStartNames, requireUnblocked, unknownStartError } from './retry-start.ts';
+import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
@@ -49,11 +41,10 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
-interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'failedUndos' | 'kept' | 'awaitedAgain'> {
+interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain'> {
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
-  /** Names the steps that start over without their undo. */
-  readonly leftoverWarning: string | undefined;
+  readonly notUndone: readonly UnreversedStep[];
 }
 
 const NOTHING_FOUND: Inspection = {
@@ -88,8 +79,9 @@ export class TaskRetrier {
       ? { ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};
     const { rewind } = changes;
-    const { resumed, found, cleanUps, failedUndos, kept, awaitedAgain } =
-      root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, changes, options);
+    const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
+    const { resumed, found, cleanUps, kept, awaitedAgain } =
+      root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
     const hasChildren = family?.children.length || found || root?.pendingStop;
@@ -104,7 +96,7 @@ export class TaskRetrier {
     const pages = rewind
       ? family?.writer?.toPages(rewind.entries)
       : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
-    const leftovers = root && family && (await this.#findLeftovers({ root, family, fresh, ...changes }, options));
+    const leftovers = undos.leftovers.map((step) => ({ kind: 'leftover', step, run: (root?.run ?? 0) + 1 }) as const);
     const work = root?.spec.work;
     const payload =
       changes.workflow && work?.kind === 'handler'
@@ -118,7 +110,7 @@ export class TaskRetrier {
       awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
-      pages: leftovers ? [...(pages ?? []), ...(family?.writer?.toPages(leftovers.entries) ?? [])] : pages,
+      pages: [...(pages ?? []), ...(family?.writer?.toPages(leftovers) ?? [])],
       payload,
     };
     const { connection, layout } = this.#session;
@@ -127,7 +119,8 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    return { cleanUps, failedUndos, kept, awaitedAgain, reusedWarning: warning, leftoverWarning: leftovers?.warning };
+    const notUndone = toUnreversedSteps([...undos.passed, ...leftovers.map(({ step }) => ({ taskId, step }))]);
+    return { cleanUps, kept, awaitedAgain, notUndone, reusedWarning: warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */
@@ -153,16 +146,6 @@ export class TaskRetrier {
     if (rewound.length === 0 || !(await this.#mayGetOldWorker(rewound, options))) return { rewind };
     const message = `Cannot retry task ${root.taskId} from a step, because a worker older than version 1.3 could run it.`;
     throw new ReeveError({ code: 'refused', taskId: root.taskId, advice: 'Upgrade its workers first.' }, message);
-  }
-
-  async #findLeftovers(restart: Restart, options: CallOptions): Promise<Leftovers | undefined> {
-    const { kind, spec } = restart.root;
-    if (kind !== 'workflow' || !hasUndoSteps(spec.work as HandlerCall)) return undefined;
-    const { toTarget } = this.#inspector;
-    return this.#session.connection.run(
-      (client, request) => findLeftovers(toTarget(client), restart, request),
-      options,
-    );
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {
@@ -225,7 +208,7 @@ export class TaskRetrier {
     );
   }
 
-  async #inspect(root: FamilyTask, changes: WorkflowChanges, options: CallOptions): Promise<Inspection> {
+  async #inspect(root: FamilyTask, changes: InspectedRetry, options: CallOptions): Promise<Inspection> {
     const inspection = await this.#inspector.inspect(root, changes, options);
     if (inspection.refusal !== undefined) throw inspection.refusal;
     // The key of a step may be free by the time that its workflow reaches it.

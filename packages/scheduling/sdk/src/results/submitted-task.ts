@@ -25,6 +25,7 @@ import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../dur
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
 import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
+import { describeNotUndone } from '../families/retry-undos.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
@@ -181,12 +182,13 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   /** Like `retry`, for a workflow whose steps or definition change. */
   async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
-    const { taskId, cleanUps, kept, awaitedAgain, warning } = await this.#rerun(change, options);
+    const { taskId, cleanUps, kept, awaitedAgain, notUndone, warning } = await this.#rerun(change, options);
     return {
       taskId,
       cleanUps,
       ...(kept && { kept }),
       ...(awaitedAgain && { awaitedAgain }),
+      ...(notUndone && { notUndone }),
       ...(warning !== undefined && { warning }),
     };
   }
@@ -204,21 +206,18 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, failedUndos, kept, awaitedAgain, reusedWarning, leftoverWarning } = await retrier.retry(
-        this.taskId,
-        {
-          ...options,
-          retried,
-          start,
-          change,
-          isById: true,
-        },
-      );
+      const { cleanUps, kept, awaitedAgain, notUndone, reusedWarning } = await retrier.retry(this.taskId, {
+        ...options,
+        retried,
+        start,
+        change,
+        isById: true,
+      });
       const warning = [
-        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps, failedUndos),
+        notUndone.length > 0 && describeNotUndone(this.taskId, notUndone),
+        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
-        leftoverWarning,
         reusedWarning,
       ]
         .filter(Boolean)
@@ -228,6 +227,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
         cleanUps,
         ...(kept.length > 0 && { kept }),
         ...(awaitedAgain.length > 0 && { awaitedAgain }),
+        ...(notUndone.length > 0 && { notUndone }),
         ...(warning !== '' && { warning }),
       });
     } catch (error) {
@@ -244,7 +244,9 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
           throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
         });
       if (placed === undefined) throw error;
-      return Object.assign(new SubmittedTask<Result>(placed.taskId, this.#context, placed.how), { cleanUps: [] });
+      const warning = `An undo of task ${this.taskId} did not complete, and the new task repeats that work. If the earlier work must not stay, reverse it yourself.`;
+      const handle = new SubmittedTask<Result>(placed.taskId, this.#context, placed.how);
+      return Object.assign(handle, { cleanUps: [], ...(run.status.error?.undoFailed && { warning }) });
     }
   }
 

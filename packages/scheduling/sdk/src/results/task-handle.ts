@@ -49,6 +49,15 @@ export interface CleanUpStep {
   /** The retried task, or a descendant that resumes with it. */
   readonly taskId: TaskId;
   readonly step: string;
+  /** Set for the `undo` of a durable task's step that has failed or was cut off. */
+  readonly incomplete?: true;
+}
+
+/** A step whose work is in place although it has an undo, because that undo has failed or has not run. */
+export interface UnreversedStep {
+  /** The retried task, or a descendant. */
+  readonly taskId: TaskId;
+  readonly step: string;
 }
 
 /** A success that a retry keeps, although it may rest on the old outcome of a step that runs again. */
@@ -81,7 +90,9 @@ export interface RetryResult {
   readonly kept?: readonly KeptResult[];
   /** The steps whose signals have to be sent again. The retried task accepts their ids again. Absent if there are none. */
   readonly awaitedAgain?: readonly AwaitedSignal[];
-  /** Names the `cleanUps`, `kept`, `awaitedAgain` and the steps that start over without their undo, and says what to do. */
+  /** Up to 100 steps whose earlier work was not undone, and that the retry may repeat. Absent if there are none. */
+  readonly notUndone?: readonly UnreversedStep[];
+  /** Names the `cleanUps`, `kept`, `awaitedAgain` and `notUndone`, and says what to do. */
   readonly warning?: string;
 }
 

@@ -31,6 +31,8 @@ export interface Rewind extends RewindPoint {
   readonly task: FamilyTask;
   /** Names the first step or child that runs again. Undefined for an ordinary retry. */
   readonly label: string | undefined;
+  /** The names of the journal entries from `step` on. */
+  readonly discarded: readonly string[];
   /** The children that are submitted again as new tasks. */
   readonly children: readonly TaskId[];
   /** The earlier children with work of the release. They are retried under their ids, each from its own point. */
@@ -102,6 +104,7 @@ export async function planRewind(
     ...toOrdinary(task, release, listDiscardedWaits(entries, point)),
     ...point,
     label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toRetryLabel(first),
+    discarded: znodes.flatMap(({ entry, czxid }) => (czxid >= zxid ? entry.name : [])),
     children: after.map((child) => child.taskId),
     repairs,
     cancelledChild,
@@ -137,6 +140,7 @@ function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WA
     task,
     release,
     label: undefined,
+    discarded: [],
     children: [],
     repairs: [],
     cancelledChild: undefined,

@@ -37,9 +37,8 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
-    const failedUndo = findFailedUndo(entry);
-    // The retry replays the failure of a settled child without reading it again.
-    if (failedUndo !== undefined) return end?.settledChildren.includes(failedUndo.taskId) ? [entry] : [];
+    // The retry may end before it reads that child again.
+    if (findFailedUndo(entry) !== undefined) return [entry];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
     if (mayHaveLostToFailure(entry)) return [];

@@ -1,5 +1,5 @@
 /** Decides when a durable task undoes its steps, and when it is done with that. */
-import type { JournalEntry, TaskError, TaskId } from '../records/task.ts';
+import type { JournalEntry, TaskError, TaskId, TaskStatus } from '../records/task.ts';
 import {
   ORDER_PREFIX,
   parseChildEntryName,
@@ -61,6 +61,16 @@ export function withFailedUndos(error: TaskError, entries: readonly JournalEntry
   const child = `child ${JSON.stringify(first.childKey)} (task ${first.taskId})`;
   const more = others.length === 0 ? '' : ` and in ${others.length} more`;
   return { ...error, message: `${error.message}; an undo in ${child}${more} did not complete`, undoFailed: true };
+}
+
+/** Returns the status of a child as its parent has to see it, if the child's records show an undo that did not complete. */
+export function withOpenUndo(status: TaskStatus): TaskStatus {
+  const { outcome, error = { code: outcome, message: outcome } } = status;
+  if ('undoFailed' in error) return status;
+  return {
+    ...status,
+    error: { ...error, message: `${error.message}; an undo in it did not complete`, undoFailed: true },
+  };
 }
 
 export function describeChangedChild(parent: TaskId, { childKey, step }: ChangedChild): string {

@@ -1,0 +1,109 @@
+import { eachLimited } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import {
+  type FamilyTask,
+  readFamilyOutlines,
+  readFamilyTask,
+  readJournal,
+  readStoredRecord,
+  toFamily,
+} from '@reeve/task-store';
+import { type ChildLink, type Layout, RecordError, type TaskId } from '@reeve/tasks';
+import type { OpenUndo } from '@reeve/workflows';
+
+/** A stored journal has up to 10 MiB. */
+const TASKS_IN_FLIGHT = 8;
+
+interface Target {
+  readonly client: Coordination;
+  readonly layout: Layout;
+}
+
+/** An open undo of a task or of one of its descendants. */
+export interface FoundUndo extends OpenUndo {
+  readonly taskId: TaskId;
+  /** The links that lead from the root to that task. */
+  readonly line: readonly ChildLink[];
+}
+
+interface SearchOptions extends RequestOptions {
+  /** Ignores the children that have outlived a failed parent, so that every replay above it gets the same answer. */
+  readonly isAtEnd?: boolean | undefined;
+}
+
+interface Member extends Pick<FoundUndo, 'line'> {
+  readonly task: FamilyTask;
+}
+
+/** Whether a finished task has not succeeded, and has left work in place whose undo has failed or never ran, at any depth. */
+export async function hasOpenUndo(target: Target, taskId: TaskId, options: SearchOptions): Promise<boolean> {
+  const { isAtEnd: _, ...request } = options;
+  const [task] = await readFamilyOutlines(target, [taskId], request);
+  if (task?.status === undefined || task.status.outcome === 'succeeded') return false;
+  return task.status.error?.undoFailed === true || (await readOpenUndos(target, task, options)).length > 0;
+}
+
+/** Applies `findOpenUndos` to a finished task and its descendants. Only a workflow has any after a success. */
+export async function readOpenUndos(
+  target: Target,
+  root: FamilyTask,
+  { isAtEnd = false, ...request }: SearchOptions,
+): Promise<readonly FoundUndo[]> {
+  const hasSucceeded = root.status?.outcome === 'succeeded';
+  if (root.kind === 'plain' || (hasSucceeded && root.kind === 'durable')) return [];
+  const { findOpenUndos } = await import('@reeve/workflows');
+  const found: (readonly FoundUndo[])[] = [];
+  // Deleting and resubmitting ids can form a cycle.
+  const seen = new Set([root.taskId]);
+  for (let members: readonly Member[] = [{ task: root, line: [] }]; members.length > 0; ) {
+    const [below, first] = [[] as Member[][], found.length];
+    await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line }]) => {
+      const records = await readRecords(target, task, request);
+      const { own, inside } = findOpenUndos(records);
+      found[first + at] = own.map((undo) => ({ ...undo, taskId: task.taskId, line }));
+      below[at] = inside.flatMap((link) => {
+        const child = records.tasks.get(link.taskId) as FamilyTask;
+        const isIncluded = hasEnded(child, task) && !(isAtEnd && hasOutlived(child, task));
+        return isIncluded ? [{ task: child, line: [...line, link] }] : [];
+      });
+    });
+    members = hasSucceeded ? [] : below.flat().filter(({ task }) => !seen.has(task.taskId) && seen.add(task.taskId));
+  }
+  return found.flat();
+}
+
+/** A child that is still running undoes its own steps, unless the forced cancellation of its parent is about to reach it. */
+function hasEnded({ status, spec }: FamilyTask, parent: FamilyTask): boolean {
+  const isForced = parent.status === undefined || parent.status.cancellation?.force === true;
+  return status !== undefined || (isForced && (spec.attached === true || spec.cleanUp === true));
+}
+
+function hasOutlived({ finishedZxid = Number.POSITIVE_INFINITY }: FamilyTask, parent: FamilyTask): boolean {
+  return parent.status?.outcome === 'failed' && finishedZxid > (parent.finishedZxid ?? 0);
+}
+
+/** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
+async function readRecords(target: Target, task: FamilyTask, request: RequestOptions) {
+  const { readStoredRun } = await import('@reeve/workflows');
+  const { taskId, kind, status } = task;
+  const [stored, whole, journal] = await Promise.all([
+    readStoredRecord(target, task, request),
+    // An outline lacks the definition of a large workflow.
+    kind === 'workflow' ? readFamilyTask(target, taskId, request) : undefined,
+    kind === 'durable' ? readEntries(target, taskId, request) : [],
+  ]);
+  const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
+  const tasks = await readFamilyOutlines(target, children, request);
+  const workflow = whole && readStoredRun(whole.spec.work)?.workflow;
+  return { status, workflow, entries: journal, record, tasks: new Map(tasks.map((one) => [one.taskId, one])) };
+}
+
+/** The worker reports a journal that cannot be read. */
+async function readEntries({ client, layout }: Target, taskId: TaskId, request: RequestOptions) {
+  try {
+    return (await readJournal(client, { layout, taskId }, request))?.entries ?? [];
+  } catch (error) {
+    if (error instanceof RecordError) return [];
+    throw error;
+  }
+}

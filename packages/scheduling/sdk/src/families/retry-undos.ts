@@ -1,0 +1,109 @@
+/* What a retry does about the work that is in place although it has an undo. */
+
+import type { RequestOptions } from '@reeve/client';
+import {
+  type AdoptionTarget,
+  type FamilyTask,
+  listRewinds,
+  type Rewind,
+  readStoredRecord,
+  toFamily,
+} from '@reeve/task-store';
+import { type HandlerCall, hasUndoSteps, type TaskId } from '@reeve/tasks';
+import { toStepLabel } from '@reeve/tasks/journal';
+import type { Workflow } from '@reeve/workflows';
+import type { UnreversedStep } from '../results/task-handle.ts';
+import { type FoundUndo, readOpenUndos } from './read-open-undos.ts';
+
+const LISTED_MAX = 100;
+const NAMED_MAX = 10;
+
+/** What the retry of a workflow or durable task changes. */
+export interface WorkflowChanges {
+  /** Set for a retry from a step or a release. */
+  readonly rewind?: Rewind | undefined;
+  /** The steps that start over. */
+  readonly resetSteps?: readonly string[] | undefined;
+  /** The one of them that the operator has named. */
+  readonly from?: string | undefined;
+  /** The corrected definition. */
+  readonly workflow?: Workflow | undefined;
+}
+
+interface Retry extends WorkflowChanges {
+  readonly root: FamilyTask;
+  readonly fresh: boolean;
+}
+
+export interface RetryUndos {
+  readonly open: readonly FoundUndo[];
+  /** Those whose work the retry repeats or drops. Any other is kept, undone first, or stops the retry. */
+  readonly passed: readonly FoundUndo[];
+  /** The succeeded steps of a workflow that this retry, or an earlier one, starts over. A run that fails has to name them. */
+  readonly leftovers: readonly string[];
+}
+
+export const NO_UNDOS: RetryUndos = { open: [], passed: [], leftovers: [] };
+
+export async function findRetryUndos(
+  target: AdoptionTarget,
+  retry: Retry,
+  request: RequestOptions,
+): Promise<RetryUndos> {
+  const { root, fresh, from, rewind } = retry;
+  const hasOwnUndos = hasUndoSteps(root.spec.work as HandlerCall);
+  if (root.status?.outcome === 'succeeded' && !hasOwnUndos) return NO_UNDOS;
+  const open = await readOpenUndos(target, root, request);
+  if (open.length === 0 && !hasOwnUndos) return NO_UNDOS;
+  const { readKeyStep } = await import('@reeve/workflows');
+  const { isRestarted, earlier = [] } = hasOwnUndos ? await readWorkflow(target, retry, request) : {};
+  const rewinds = rewind ? listRewinds(rewind) : [];
+  const replaced = new Set(rewinds.flatMap(({ children }) => children));
+  const startsOver = ({ taskId, step, undo, line, ...own }: FoundUndo) => {
+    const [first] = line;
+    if (fresh || own.startsOver || line.some((link) => replaced.has(link.taskId))) return true;
+    if (rewinds.some(({ task, discarded }) => task.taskId === taskId && discarded.includes(step))) return true;
+    // The worker completes an undo step that has begun, and starts no task over that has an open undo inside.
+    if (first !== undefined) return readKeyStep(first.key) === from;
+    return step === from || (undo === 'not_run' && isRestarted?.(step) === true);
+  };
+  const restarted = open.filter((one) => one.line.length === 0 && one.hasResult && startsOver(one));
+  return {
+    open,
+    passed: open.filter((one) => one.mayRunAgain || startsOver(one)),
+    leftovers: [...new Set([...earlier, ...restarted.map(({ step }) => step)])],
+  };
+}
+
+/** Reads the steps that the retry starts over or drops, and the leftovers of earlier retries, which a fresh one would discard. */
+async function readWorkflow(
+  target: AdoptionTarget,
+  { root, resetSteps = [], workflow }: Retry,
+  request: RequestOptions,
+): Promise<{ readonly isRestarted?: (step: string) => boolean; readonly earlier?: readonly string[] }> {
+  const { listLeftovers, listStepsFrom, readStoredRun } = await import('@reeve/workflows');
+  const stored = readStoredRun(root.spec.work)?.workflow;
+  if (stored === undefined) return {};
+  const { entries = [] } = (await readStoredRecord(target, root, request)) ?? {};
+  const next = workflow ?? stored;
+  const restarted = listStepsFrom(next, (name) => resetSteps.includes(name));
+  return {
+    isRestarted: (step) => restarted.has(step) || !Object.hasOwn(next.steps, step),
+    earlier: listLeftovers(stored, toFamily(root, entries, undefined).record),
+  };
+}
+
+/** Gives the steps the names that users know, once each. */
+export function toUnreversedSteps(undos: readonly UnreversedStep[]): readonly UnreversedStep[] {
+  const steps = undos.map(({ taskId, step }) => [`${taskId} ${step}`, { taskId, step: toStepLabel(step) }] as const);
+  return [...new Map(steps).values()].slice(0, LISTED_MAX);
+}
+
+export function describeNotUndone(root: TaskId, steps: readonly UnreversedStep[]): string {
+  const names = steps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
+    const name = /^[\w-]{1,200}$/.test(step) ? step : JSON.stringify(step.slice(0, 200));
+    return taskId === root ? name : `${name} of task ${taskId}`;
+  });
+  const list = `${steps.length === 1 ? 'step' : 'steps'} ${names.join(', ')}${steps.length > NAMED_MAX ? ' and more' : ''}`;
+  return `This retry does not undo the earlier work of ${list}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself.`;
+}

@@ -60,6 +60,10 @@ export interface Call {
   readonly fromStep?: string | undefined;
   /** The clean-up steps of the task itself that its retry has reported. Undefined if the retry was asked to pass them. */
   readonly cleanUps?: readonly string[];
+  /** The steps that the retry of a workflow has reported as not undone. Undefined if it was asked to pass them. */
+  readonly notUndone?: readonly string[];
+  /** The author that a retry has stored with its run. */
+  readonly by?: string;
   /** The waits whose signals its retry has reported as kept. */
   readonly keptSignals?: readonly string[];
   /** The signal steps of a workflow that its retry has reported as waiting again. */

@@ -446,6 +446,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'graphs',
     rules: ['workflow'],
   },
+  'skipped-undo-forgotten': {
+    bug: 'a retry starts a nested workflow over whose undo steps a forced cancellation has skipped',
+    patches: [{ find: '(await readOpenUndos(target, task, options)).length > 0', replace: 'false' }],
+    rules: ['workflow'],
+    plan: 'retry-past-open-undo.plan',
+  },
   'approval-kept-after-undo': {
     bug: 'the retry of a workflow keeps the signal that approved the result of an undone step',
     patches: [{ find: '? this.#readRedone(name) : ANY_RUN', replace: '? ANY_RUN : ANY_RUN' }],

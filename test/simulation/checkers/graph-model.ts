@@ -12,6 +12,7 @@ import {
   type Test,
   toUndoName,
 } from '../workloads/graph-shape.ts';
+import { hasOpenUndo } from './graph-open-undos.ts';
 import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
@@ -259,21 +260,21 @@ export class GraphModel {
     const failure = { is: 'failed', hasBegun: present.some(hasBegun) } as const;
     if (outcomes.includes(undefined) || outcomes.includes('cancelled')) return [failure];
     if (present.some((run) => this.#hasFailedUndo(`${frame.path}/${node.name}/`, run))) return [failure];
-    // A resumed workflow that fails before the step with the failed undo still has it.
-    if (this.owesUndo(frame, node) && present.some(({ status }) => status?.error?.undoFailed)) return [failure];
+    // A resumed workflow that fails before the step with the open undo still has it.
+    if (!outcomes.includes('succeeded') && hasOpenUndo(node, frame, this.#subject)) return [failure];
     if (outcomes.filter((outcome) => outcome !== 'succeeded').length > (node.failuresMax ?? 0))
       return [mayFail(frame.graph, node) ? { ...failure, is: 'allowed' } : failure];
     const results = present.map(({ status }) => status?.result ?? null);
     return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }];
   }
 
-  /** Whether an earlier run has left a failed undo inside the step, which may then only resume. */
+  /** Whether an earlier run has left an undo open inside the step, which may then only resume. */
   owesUndo(frame: Frame, node: GraphNode): boolean {
-    const start = this.#findOwnerStart(frame);
-    return listItems(node).some((item) => {
-      const run = this.listRuns(frame, node.name, item).findLast((one) => startOf(one) < start);
-      return run?.status?.error?.undoFailed === true;
-    });
+    const { path } = frame;
+    // A forced cancellation reaches a nested workflow after its owner has ended, and perhaps after the retry.
+    return [this.#findOwnerStart(frame), frame.position].some((position) =>
+      hasOpenUndo(node, { path, position }, this.#subject),
+    );
   }
 
   /** Whether an undo step has failed during this run of a nested workflow, at any depth. */

@@ -75,9 +75,9 @@ function readEnd(run: Run, frame: Frame, model: GraphModel): string | undefined 
   const isStopped = frame.graph.nodes
     .flatMap((node) => listItems(node).flatMap((item) => model.listRuns(frame, toUndoName(node.name), item)))
     .some((undo) => undo.isRetry && startOf(undo) > startOf(run) && undo.status?.outcome !== 'succeeded');
-  const isBlocked =
-    frame.graph.nodes.some((node) => model.owesUndo(frame, node)) &&
-    run.status?.error?.message.includes('retry with --from');
+  const hasResumed = ({ name }: GraphNode) =>
+    model.listRuns(frame, name, '').some((one) => startOf(one) > startOf(run));
+  const isBlocked = frame.graph.nodes.some((node) => model.owesUndo(frame, node) && !hasResumed(node));
   return (isStopped || isBlocked) && run.status?.outcome === 'failed' ? 'cancelled' : run.status?.outcome;
 }
 
@@ -98,6 +98,8 @@ function* checkReport(call: Call, context: Context): Generator<string> {
   const shown = new Map(call.steps?.map((step) => [step.name, step]));
   const text = call.steps?.map(({ name, state, why, kept }) => `${name} ${kept ? 'kept' : (why ?? state)}`).join(', ');
   if (endOf(run) > from) {
+    // Such a call may have seen the end, after which the steps have no final states.
+    if (endOf(run) < to && isForcedOrLost(run, context)) return;
     const frames = [from, Math.min(to, endOf(run))].map((position) => model.findFrame([], position));
     for (const problem of checkProgress(shown, frames, context)) yield `get() showed ${problem}, in: ${text}`;
     return;

@@ -13,10 +13,12 @@ import {
 import { checkApprovals } from './graph-approvals.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
 import { GraphModel } from './graph-model.ts';
+import { checkOpenUndos, hasOpenUndo } from './graph-open-undos.ts';
 import {
   endOf,
   type Subject as Family,
   groupStepRuns,
+  hasStarted,
   isForcedOrLost,
   isRetriedById,
   type StepRuns,
@@ -46,6 +48,7 @@ interface Place {
 }
 
 interface Subject extends Family {
+  readonly graph: Graph;
   readonly units: readonly Unit[];
   readonly model: GraphModel;
 }
@@ -80,12 +83,13 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
       method === 'retry' && taskId !== root.id && family.some(({ id }) => id === taskId);
     const own = calls.filter(({ taskId }) => taskId === root.id);
     const history = { root, stepRuns, calls: own, stepRetries: calls.filter(isStepRetry) };
-    const subject = { ...history, units, model: new GraphModel(graph, history) };
+    const subject = { ...history, graph, units, model: new GraphModel(graph, history) };
     const findings = [
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
       ...checkSteps(graph, history),
       ...checkUndoSteps(graph, history),
+      ...checkOpenUndos(graph, history),
       ...checkCleanUps(graph, history),
       ...checkApprovals(graph, history),
     ];
@@ -194,12 +198,11 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
   if (isForcedOrLost(run, subject)) return;
   const started = units.flatMap(({ runs }) => runs.filter(isDuring));
   if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
-  // A step with a failed undo inside that cannot resume fails every run until `--from` names it.
-  const hasFailedUndo = [...stepRuns].some(
-    ([path, runs]) =>
-      path.includes('/') && runs.findLast(({ start }) => start.position < from)?.status?.error?.undoFailed,
-  );
-  const isBlocked = hasFailedUndo && error?.undoFailed && error.message.includes('retry with --from');
+  // A step with an open undo inside that cannot resume fails every run until `--from` names it.
+  const blocked = subject.graph.nodes.filter((node) => hasOpenUndo(node, { path: '', position: to }, subject));
+  const isBlocked = blocked.length > 0;
+  if (isBlocked && (outcome === 'succeeded' || (hasStarted(run) && !error?.undoFailed)))
+    yield `run ${number} ${outcome} without reporting the open undo in ${blocked[0]?.name}`;
   const hasCause = isBlocked || started.some(({ status }) => status?.outcome === 'lost');
   if (outcome === 'failed' && number > FAILING_RUNS_MAX && !hasCause)
     yield `run ${number} failed without a cause: ${error?.message}`;
@@ -217,7 +220,7 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
       yield `run ${number} succeeded without a current result of ${unit.name}`;
     const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);
     const isOwed = guarded.some((other) => other.runs.some(isDuring) && isStale(other));
-    if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed)
+    if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed && !isWithin(unit, blocked))
       yield `run ${number} ended without the clean-up ${unit.name}`;
   }
 }

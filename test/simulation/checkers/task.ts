@@ -1,5 +1,5 @@
 import type { TaskSpec, TaskStatus } from '@reeve/sdk';
-import type { Commit, Payload } from '../history.ts';
+import type { Call, Commit, Payload } from '../history.ts';
 import type { Job } from '../swarm/observations.ts';
 
 /** A stored task. The codec omits fields that have their default value. */
@@ -61,6 +61,15 @@ export function readJob(task: Task): Job | undefined {
   const payload = readPayload(task) as Job | { readonly input?: Job };
   const job = isFanOut(task) && 'input' in payload ? payload.input : payload;
   return job !== undefined && 'program' in job ? job : undefined;
+}
+
+/** Starts the author of a retry that races with others, which may differ in `fresh`. */
+export const RIVAL_PREFIX = 'rival ';
+
+/** Whether a retry can be the one that began the run. */
+export function isAuthorOf({ by }: Call, { specs: [first] }: Run): boolean {
+  const author = (first?.spec as { readonly retried?: { readonly by?: string } } | undefined)?.retried?.by;
+  return by === (author?.startsWith(RIVAL_PREFIX) ? author : undefined);
 }
 
 export function isUnfinished(task: Task): boolean {

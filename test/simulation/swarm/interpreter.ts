@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { type AttemptContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
-import { type Run, readJob } from '../checkers/task.ts';
+import { isAuthorOf, type Run, readJob } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import { EPOCH_MS } from '../runtime/process.ts';
@@ -263,8 +263,9 @@ export class Interpreter {
     const { recorder, job, pass } = this.#options;
     const { runs = [] } = recorder.ledger.tasks.get(pass.taskId) ?? {};
     const retries = recorder.history.calls.filter(({ method, taskId }) => method === 'retry' && taskId === pass.taskId);
-    const startsOver = ({ start }: Run) =>
-      !job.args.durable || retries.findLast((call) => call.start.position < start.position)?.isFresh === true;
+    const startsOver = (run: Run) =>
+      !job.args.durable ||
+      retries.findLast((call) => call.start.position < run.start.position && isAuthorOf(call, run))?.isFresh === true;
     const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name}`;
     const taskId = recorder.ownIds.get(key) ?? newTaskId();
     recorder.ownIds.set(key, taskId);

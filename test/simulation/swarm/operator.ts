@@ -4,6 +4,7 @@ import { sleep } from '@reeve/base/timers';
 import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { toPauseKey } from '@reeve/tasks';
 import { actionsOn } from '../action.ts';
+import { RIVAL_PREFIX } from '../checkers/task.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Recorder } from '../recorder.ts';
 import { requireProcess } from '../runtime/process.ts';
@@ -105,7 +106,8 @@ export const OPERATOR_ACTIONS = {
       operator.withTask(client, task, async (handle) => {
         await client.finished(handle);
         await sleep(waitMs);
-        await (deletes === 1 ? client.change('delete', handle) : client.call('retry', handle, { fresh: fresh === 1 }));
+        if (deletes === 1) return client.change('delete', handle);
+        return client.call('retry', handle, { fresh: fresh === 1, by: RIVAL_PREFIX + client.recorder.now().position });
       }),
   ),
 

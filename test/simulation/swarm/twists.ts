@@ -136,13 +136,10 @@ function addParent(steps: TaskSteps): TaskSteps {
 function addRivals({ setup, steps }: Plan, random: SeededRandom): readonly Step[] {
   return steps.flatMap((step) => {
     if (!['retry-task', 'delete-task', 'delete-and-crash'].includes(step.action)) return [step];
-    // The checkers cannot tell which of two calls at once has begun a run, so those must agree on `fresh`.
-    const retries = steps.filter(({ action, params }) => action === 'retry-task' && params.task === step.params.task);
-    const [fresh = 0, other] = new Set(retries.map(({ params }) => params.fresh));
     const rivals = Array.from({ length: random.pick([1, 1, 2]) }, () => ({
       ...follow(step, 'race-task', {
-        deletes: other === undefined ? random.pick([0, 0, 1]) : 1,
-        fresh,
+        deletes: random.pick([0, 0, 1]),
+        fresh: random.pick([0, 1]),
         waitMs: Math.max(0, (step.params.waitMs ?? 0) + random.integer(-20, 60)),
       }),
       target: random.pick(targetsFor(setup, 'race-task')),

@@ -114,6 +114,7 @@ export class Client {
       ...(options?.cascade && { isCascading: true }),
       ...(options?.force && { isForced: true }),
       ...(options?.fresh && { isFresh: true }),
+      ...(options?.by && { by: options.by }),
       ...(options?.from && { fromStep: options.from }),
     };
     return this.#record(method, task, async (call) => {
@@ -129,6 +130,7 @@ export class Client {
       const result = await this.reeve.workflows.retry(task.taskId, options);
       Object.assign(call, toOwnCleanUps(task, result), {
         awaitedAgain: result.awaitedAgain?.map(({ step }) => step) ?? [],
+        notUndone: result.notUndone?.map(({ step }) => step) ?? [],
       });
     });
   }

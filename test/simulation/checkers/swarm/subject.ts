@@ -7,7 +7,7 @@ import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
 import type { JournalWrite } from '../journals.ts';
 import type { Ledger } from '../ledger.ts';
-import { isFanOut, type Run, readJob, type Task } from '../task.ts';
+import { isAuthorOf, isFanOut, type Run, readJob, type Task } from '../task.ts';
 import { type Calm, NEVER, type Period, positionOf, timeOf } from './timing.ts';
 
 export type Finding = [rule: string, message: string];
@@ -126,7 +126,8 @@ function identify({ task, run, job, kind, parent, part, calls }: Draft, earlier:
   const place = parent === undefined ? task.id : `${parent.identity}/${part ?? job.name}`;
   const previous = earlier.findLast(({ identity }) => identity.slice(0, identity.lastIndexOf('#')) === place);
   const isFresh = calls.some(
-    (call) => call.method === 'retry' && call.isFresh && call.start.position < run.start.position,
+    (call) =>
+      call.method === 'retry' && call.isFresh && call.start.position < run.start.position && isAuthorOf(call, run),
   );
   const startsAgain = run.isRetry
     ? isFresh || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded') || (kind === 'plain' && !parent)

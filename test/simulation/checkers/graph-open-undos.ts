@@ -1,0 +1,83 @@
+/*
+ * Generated workflows: no retry silently repeats work whose undo has failed or never ran. Only the runs of the tasks count
+ * here, and not what their errors say.
+ */
+
+import { type Graph, type GraphNode, toUndoName } from '../workloads/graph-shape.ts';
+import { endOf, findLatest, hasBegun, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import type { Run } from './task.ts';
+
+/** A step that has an undo step, or one of its items. */
+interface Undoable {
+  readonly key: string;
+  readonly step: string;
+  readonly work: readonly Run[];
+  readonly undos: readonly Run[];
+  /** The runs of the workflow that the step belongs to. */
+  readonly owners: readonly Run[];
+}
+
+const hasSucceeded = ({ status }: Run) => status?.outcome === 'succeeded';
+
+/** Lists them at any depth. @param path the names of the enclosing steps, such as `/b/a` */
+function listUndoables({ nodes }: Graph, path: string, subject: Subject): readonly Undoable[] {
+  const read = (key: string) => subject.stepRuns.get(key) ?? [];
+  return nodes.flatMap(({ name, kind, undo, inner }) => [
+    ...(undo === undefined ? [] : kind === 'each' ? ['0', '1'] : ['']).map((item) => ({
+      key: `${path}/${name}#${item}`,
+      step: name,
+      work: read(`${path}/${name}#${item}`),
+      undos: read(`${path}/${toUndoName(name)}#${item}`),
+      owners: read(`${path}#`),
+    })),
+    ...(inner ? listUndoables(inner, `${path}/${name}`, subject) : []),
+  ]);
+}
+
+/** Whether the undo of this run was due by a position, and had not succeeded. The success of its workflow calls it off. */
+function isOpen({ undos, owners }: Undoable, run: Run, position: number): boolean {
+  const endsWithin = (one: Run) => startOf(run) < endOf(one) && endOf(one) < position;
+  const ended = owners.filter((owner) => endsWithin(owner) || owner === findLatest(owners, startOf(run)));
+  const isDue = ended.some((owner) => endOf(owner) < position) && !ended.some(hasSucceeded);
+  return isDue && !undos.some((undo) => hasSucceeded(undo) && startOf(undo) > startOf(run) && endsWithin(undo));
+}
+
+/** Whether a nested step has work inside whose undo is open at a position. A retry may then refuse to start the step over. */
+export function hasOpenUndo(
+  { name, inner }: GraphNode,
+  { path, position }: { readonly path: string; readonly position: number },
+  subject: Subject,
+): boolean {
+  if (inner === undefined) return false;
+  const { root, calls, stepRuns } = subject;
+  const outermost = `${path}/${name}`.split('/')[1];
+  const passes = root.runs.filter((run) => {
+    const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
+    return call !== undefined && (call.isFresh === true || call.fromStep === outermost);
+  });
+  return listUndoables(inner, `${path}/${name}`, subject).some((undoable) => {
+    // A retry resets the count of attempts.
+    const mayHaveBegun = undoable.work.filter((one) => hasBegun(one) || one.isRetry);
+    const run = findLatest(mayHaveBegun, position);
+    if (run === undefined || !isOpen(undoable, run, position)) return false;
+    const whole = findLatest(stepRuns.get(`/${outermost}#`) ?? [], startOf(run)) as Run;
+    return !passes.some(startsWithin(startOf(whole), position));
+  });
+}
+
+/** Such work gets a new task only after a retry that has named it, or that was asked to pass it. */
+export function* checkOpenUndos(graph: Graph, subject: Subject): Generator<string> {
+  const retries = subject.calls.filter(({ method, error }) => method === 'retry' && error === undefined);
+  for (const undoable of listUndoables(graph, '', subject)) {
+    const { key, step } = undoable;
+    const work = undoable.work.filter(hasBegun);
+    for (const [at, run] of work.entries()) {
+      const previous = work[at - 1];
+      if (previous === undefined || run.isRetry || !isOpen(undoable, previous, startOf(run))) continue;
+      // A nested workflow can submit a step after the retry, before the forced cancellation has reached it.
+      const calls = retries.filter(startsWithin(startOf(previous), startOf(run)));
+      if (calls.length > 0 && !calls.some(({ notUndone }) => notUndone?.includes(step) ?? true))
+        yield `${key} ran again unannounced, although its undo had failed or never ran`;
+    }
+  }
+}

@@ -3,8 +3,18 @@
  * flag `undoFailed` cannot tell: a forced cancellation, a lost task and a retry that ends before it starts write no flag.
  */
 
-import { type ChildLink, type FamilyRecord, readSubmitRun, type TaskId, type TaskStatus } from '@reeve/tasks';
-import { type JournalEntry, mayHaveHadEffect, parseChildEntryName, toRunKey, toUndoName } from '@reeve/tasks/journal';
+import {
+  type ChildLink,
+  type FamilyRecord,
+  type JournalEntry,
+  mayHaveHadEffect,
+  parseChildEntryName,
+  readSubmitRun,
+  type TaskId,
+  type TaskStatus,
+  toRunKey,
+  toUndoName,
+} from '@reeve/tasks';
 import { findDependencies } from './dependencies.ts';
 import { listUndoSuspects } from './failed-undos.ts';
 import { listStepsFrom } from './leftovers.ts';

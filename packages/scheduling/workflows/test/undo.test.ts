@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { TaskId, TaskStatus } from '@reeve/tasks';
-import { checkWorkflow, findUndoState, findUsage, listUndoPairs, type PastTask } from '../src/index.ts';
+import { FamilyRecord, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { checkWorkflow, findStepStates, findUndoState, findUsage, listUndoPairs, type PastTask } from '../src/index.ts';
 
 const task = { handler: 'work' };
 const undo = { undoes: 'a', task };
@@ -81,4 +81,18 @@ describe('findUndoState()', () => {
   ])('%s', (_, tasks, undos, state) => {
     expect(findUndoState({ tasks, undos })).toEqual({ sinceRun: Number.NEGATIVE_INFINITY, ...state });
   });
+});
+
+test('findStepStates() keeps the skip of a fallback only while its step has the same outcome', () => {
+  const workflow = { version: 3, steps: { a: { task }, b: { fallbackFor: 'a', task } } } as const;
+  const end = (step: string, run: number, state: string) => ({ kind: 'end', step, run, state }) as const;
+  const readSkip = (state: string) => {
+    const record = new FamilyRecord({ run: 1 }, [
+      end('a', 0, 'succeeded'),
+      end('b', 0, 'condition'),
+      end('a', 1, state),
+    ]);
+    return findStepStates(workflow, record).get('b')?.end?.state;
+  };
+  expect([readSkip('succeeded'), readSkip('failed')]).toEqual(['condition', undefined]);
 });

@@ -229,6 +229,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'answers.plan',
     rules: ['suspended-late'],
   },
+  'replaced-retry-skips-clean-up': {
+    bug: 'a submit ends the manual retry of a durable task without its clean-up',
+    patches: [remove(' && holder.hasJournal !== true')],
+    plan: 'replaced-retry.plan',
+    rules: ['clean-up'],
+  },
   'suspended-task-skips-clean-up': {
     bug: 'the primary ends a cancelled suspended task itself',
     patches: [{ find: 'return hasJournal || pending', replace: 'return pending' }],

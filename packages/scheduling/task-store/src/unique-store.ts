@@ -288,7 +288,9 @@ export async function reclaimParts(
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
   const storedAt = unique.forMs === undefined ? undefined : (await client.exists(layout.task(taskId), options))?.ctime;
-  if (found === undefined) return buildClaimParts(layout, { taskId, spec, found, isRerun: true, storedAt });
+  const [hasJournal] = await existAll(client, [layout.stepsOf(taskId)], options);
+  const rerun = { taskId, spec, isRerun: true, hasJournal, storedAt };
+  if (found === undefined) return buildClaimParts(layout, { ...rerun, found });
   // A manual retry ignores the key's minimum hold time, and replaces no task.
   if (isHolding(found) && found.taskId === taskId) throw new TaskStoreError({ code: 'task_not_finished', taskId });
   if (isHolding(found)) throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
@@ -299,7 +301,7 @@ export async function reclaimParts(
     if (exists && !isFinished) throw new TaskStoreError({ code: 'key_taken', taskId: follows, key: unique.key });
   }
   const { follows: _, ...holder } = found;
-  return buildClaimParts(layout, { taskId, spec, found: holder, isRerun: true, storedAt });
+  return buildClaimParts(layout, { ...rerun, found: holder });
 }
 
 function keyHash({ spec }: UniqueTask): string {

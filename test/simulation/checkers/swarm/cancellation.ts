@@ -177,8 +177,6 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
       start.atMs < subject.to && calls.some(({ kind, end }) => kind === 'step' && timeOf(end) < subject.to),
   );
   if (!hasBegun || findForcedMs(subject, evidence) < NEVER) return;
-  // A retry that is replaced before it starts leaves the task as its last run had left it.
-  if (status?.error?.code === 'replaced' && subject.run.isRetry && subject.assignments.length === 0) return;
   const last = subject.passes.at(-1);
   // An uncaught failure of a step is final. It has dropped the other steps, not the cancellation that came after it.
   if (last?.error?.code === 'step_failed' && timeOf(last.end) < findCancellation(subject, evidence).from) return;

@@ -2,7 +2,15 @@
 import type { Job, Submission } from '../../swarm/observations.ts';
 import { THROTTLE_MS, toHandlerName, toUnique } from '../../swarm/options.ts';
 import { listWaits } from './due.ts';
-import { type Evidence, type Finding, findCancellation, findDueTime, findReplaced, type Subject } from './subject.ts';
+import {
+  type Evidence,
+  type Finding,
+  findCancellation,
+  findDueTime,
+  findReplaced,
+  findReplacementOfRetry,
+  type Subject,
+} from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
 
 /** The key of a job, and its scope. */
@@ -105,7 +113,8 @@ export function* checkDeduplication(subject: Subject, evidence: Evidence): Gener
         ? rival.run.start.position > (subject.task.runs[0]?.start.position ?? 0) && rival.from <= subject.to
         : unique?.then === 'replace' && rival.from <= subject.to && rival.from >= subject.from;
     if (!rivals.some(isReplacedBy)) yield ['replaced', 'was replaced, but no newer task has its key'];
-    if ((!job.args.debounceMs || subject.kind === 'durable') && subject.passes.length > 0)
+    const hasStarted = subject.passes.length > 0 && findReplacementOfRetry(subject, evidence) === undefined;
+    if ((!job.args.debounceMs || subject.kind === 'durable') && hasStarted)
       yield ['replaced', 'was replaced after it had started'];
   }
   if (subject.kind === 'plain' && part === undefined) yield* checkKeyTaken(subject, rivals, evidence);

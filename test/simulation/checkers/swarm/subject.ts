@@ -173,10 +173,30 @@ export function findStartedMs({ calls }: Subject, afterMs: number): number {
   return timeOf(calls.find(({ method, start, error }) => method === 'start' && !error && start.atMs > afterMs)?.end);
 }
 
-/** The task that this one has replaced before it started, in the transaction that stored this one. */
-export function findReplaced({ run }: Subject, { subjects }: Evidence): Subject | undefined {
+/** The task that this one has replaced before it started. */
+export function findReplaced(subject: Subject, evidence: Evidence): Subject | undefined {
+  const { run } = subject;
+  if (subject.task.spec.unique === undefined) return undefined;
+  return evidence.subjects.find(
+    (other) =>
+      (other.run.end === run.start && other.run.status?.error?.code === 'replaced' && other.run !== run) ||
+      findReplacementOfRetry(other, evidence) === subject,
+  );
+}
+
+/** The task that took the key of a manual retry before its first assignment. That retry may still run to clean up. */
+export function findReplacementOfRetry(subject: Subject, { subjects }: Evidence): Subject | undefined {
+  const { task, run, kind, assignments } = subject;
+  const hash = task.spec.unique?.hash;
+  if (hash === undefined || !run.isRetry || kind === 'plain') return undefined;
+  if (run.status?.outcome === 'cancelled' && run.status.error?.code !== 'replaced') return undefined;
   return subjects.find(
-    (other) => other.run.end === run.start && other.run.status?.error?.code === 'replaced' && other.run !== run,
+    (other) =>
+      other.task.spec.unique?.hash === hash &&
+      other.task.spec.unique.since !== undefined &&
+      !other.run.isRetry &&
+      other.run.start.position > run.start.position &&
+      other.from <= (assignments[0]?.from ?? subject.to),
   );
 }
 
@@ -203,6 +223,7 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
     causes.push(findInherited(subject, parent, evidence), { from: findFreshRetryMs(parent, evidence), to: NEVER });
   if (parent !== undefined && (parent.kind !== 'durable' || job.isAttached)) causes.push(findRequestedCascade(parent));
   causes.push({ from: findLimitMs(subject), to: NEVER });
+  causes.push({ from: findReplacementOfRetry(subject, evidence)?.from ?? NEVER, to: NEVER });
   causes.push({ from: Math.min(findCascadeMs(subject, evidence), findDepartureMs(subject, evidence)), to: NEVER });
   return {
     from: Math.min(NEVER, ...causes.map(({ from }) => from)),

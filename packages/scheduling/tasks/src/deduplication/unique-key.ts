@@ -70,6 +70,8 @@ export interface UniqueRecord {
   readonly after?: TaskId | 'none' | 'unknown';
   /** Set if the holder has a deadline, so that submitters read its spec only then. */
   readonly hasDeadline?: true;
+  /** Set if the holder is a manual retry with the journal of an earlier run. If it is replaced, a worker has to clean up. */
+  readonly hasJournal?: true;
 }
 
 /** A key's holder and the state of its task, which is `started` from its first assignment on. */

@@ -33,6 +33,8 @@ export interface Claim {
   readonly storedAt?: number | undefined;
   /** Set for a manual retry, whose spec is not written again. */
   readonly isRerun?: boolean;
+  /** For a manual retry: whether an earlier run has left a journal. */
+  readonly hasJournal?: boolean | undefined;
 }
 
 /**
@@ -52,17 +54,19 @@ export function buildClaimParts(layout: Layout, claim: Claim): readonly Transact
     { op: 'setData', path, data, version: found.version },
     ...found.marks.map((marked) => ({ op: 'delete' as const, path: layout.unstarted(unique.hash, marked) })),
     mark,
-    ...(isReplacing({ spec, found }) ? [endPart(layout, { taskId, spec, ends }, found.taskId)] : []),
+    ...(isReplacing({ spec, found }) ? [endPart(layout, { taskId, spec, ends }, found)] : []),
   ];
 }
 
-function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, replaced: TaskId): TransactionPart {
-  if (ends === undefined) {
+function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, holder: FoundKey): TransactionPart {
+  const replaced = holder.taskId;
+  if (ends === undefined && holder.hasJournal !== true) {
     const data = encodeStatus(replacedStatus(taskId, spec.submittedAt));
     return { op: 'create', path: layout.status(replaced), data };
   }
-  // Without its marker the task can no longer be assigned, however late the primary sees the request.
-  return { op: 'create', path: layout.cancel(replaced), data: encodeCancellation({ replacedBy: taskId }) };
+  // Without its marker the task cannot be assigned before the primary has seen the request, and then only to clean up.
+  const request = { replacedBy: taskId, source: 'replacement', reason: describeReplacement(taskId) };
+  return { op: 'create', path: layout.cancel(replaced), data: encodeCancellation(request) };
 }
 
 /** Whether the claim cancels a waiting holder and takes its place. */
@@ -121,11 +125,11 @@ function findRerunAfter(taskId: TaskId, found: FoundKey | undefined): TaskId | u
 function findPredecessor(found: FoundKey): TaskId | undefined {
   if (found.while === 'waiting') return undefined;
   if (found.follows !== undefined && found.marks.includes(found.taskId)) return found.follows;
-  const isEnding = found.task === 'started' || isAbandoned(found);
+  const isEnding = found.task === 'started' || found.hasJournal === true || isAbandoned(found);
   return isHolding(found) && isEnding ? found.taskId : undefined;
 }
 
-function buildRecord({ taskId, spec, found, isRerun, storedAt }: Claim): UniqueRecord {
+function buildRecord({ taskId, spec, found, isRerun, hasJournal, storedAt }: Claim): UniqueRecord {
   const { unique, submittedAt } = spec;
   const isReplacement = isReplacing({ spec, found });
   const isInherited = found !== undefined && (isReplacement || !isAbandoned(found));
@@ -141,6 +145,7 @@ function buildRecord({ taskId, spec, found, isRerun, storedAt }: Claim): UniqueR
     ...(follows === undefined || follows === taskId ? {} : { follows }),
     ...(isDebounced(spec) && after !== undefined && { after }),
     ...(hasDeadline(spec) && { hasDeadline: true }),
+    ...(hasJournal && { hasJournal }),
   };
 }
 
@@ -161,6 +166,10 @@ function buildThrottle({
 
 /** Builds the status of a waiting task that another task replaced. */
 export function replacedStatus(taskId: TaskId, finishedAt: number): TaskStatus {
-  const error = { code: 'replaced', message: `replaced by task ${taskId}, which has the same unique key` };
+  const error = { code: 'replaced', message: describeReplacement(taskId) };
   return { outcome: 'cancelled', error, attempts: 0, finishedAt };
+}
+
+function describeReplacement(taskId: TaskId): string {
+  return `replaced by task ${taskId}, which has the same unique key`;
 }

@@ -3,6 +3,7 @@ import { WAIT_MS_MAX } from '../durable/journal.ts';
 import type { RestartRequest } from '../families/family-request.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
+import { decodeCanceller } from '../records/canceller.ts';
 import type {
   Assignment,
   BlobReference,
@@ -342,7 +343,8 @@ function buildCancelled(
   // The canceller belongs to the first clause, which a note about the clean-up may follow.
   const { length } = error.message.startsWith(CANCELLED.message) ? CANCELLED.message : error.message;
   const message = `${error.message.slice(0, length)}${describeCanceller(cancellation ?? {})}${error.message.slice(length)}${incomplete}`;
-  return buildFinal(attempt, 'cancelled', { error: { ...error, message }, cancellation, now });
+  const code = decodeCanceller(cancellation ?? {}) === 'replacement' ? 'replaced' : error.code;
+  return buildFinal(attempt, 'cancelled', { error: { ...error, code, message }, cancellation, now });
 }
 
 function describeCleanUp({ cleanUp }: Attempt, cause: TaskError | undefined): string {

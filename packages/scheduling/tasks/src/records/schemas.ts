@@ -334,6 +334,7 @@ const unique = z.object({
   follows: z.string().refine(isTaskId).exactOptional(),
   after: z.union([z.enum(['none', 'unknown']), z.string().refine(isTaskId)]).exactOptional(),
   hasDeadline: z.literal(true).exactOptional(),
+  hasJournal: z.literal(true).exactOptional(),
   storedSince: z.number().exactOptional(),
   since: z.number().exactOptional(),
 });

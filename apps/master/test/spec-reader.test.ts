@@ -13,9 +13,10 @@ beforeAll(async () => {
   atTestEnd(() => coordinator.stop());
 });
 
+/** On one line, as version 1.2 writes it, so that a read downloads the payload. */
 function encodeLarge(queue: string): Buffer {
   const work = { kind: 'handler', handler: 'import', payload: 'x'.repeat(200_000) } as const;
-  return encodeSpec({ ...SPEC_DEFAULTS, work, queue, submittedAt: 1 });
+  return Buffer.from(String(encodeSpec({ ...SPEC_DEFAULTS, work, queue, submittedAt: 1 })).replace('\n', ''));
 }
 
 async function withBacklog(root: string) {

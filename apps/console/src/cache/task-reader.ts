@@ -106,7 +106,7 @@ export class TaskReader {
     for (let at = 0; at < unread.length; ) {
       const readNext = async (client: Coordination, request: RequestOptions) => {
         const some = unread.slice(at, at + countTasksPerRead(client, layout.tasks, layout.statuses));
-        await readUnread(client, { index, unread: some, layout, request });
+        await readUnread(client, { index, unread: some, layout, request, isSearched: true });
         return some.length;
       };
       at += await connection.run(readNext, { signal });

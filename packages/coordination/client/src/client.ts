@@ -169,7 +169,7 @@ export class Client implements Coordination {
     }
     const chroot = options.ignoreChroot === true ? new Chroot('') : this.#chroot;
     const body = parts.map((part) => wireRead(part, chroot));
-    const trailer = options.truncateAfterBytes;
+    const trailer = toReadTrailer(options);
     return this.#request({ op: 'multiRead', body, trailer, path: parts[0]?.path, finish: toReadResults }, options);
   }
 
@@ -452,4 +452,9 @@ function bindAbortSignal(signal: AbortSignal, request: Request): void {
   const abort = () => request.fail('aborted');
   if (signal.aborted) return abort();
   request.onSettled = onAbort(signal, abort);
+}
+
+function toReadTrailer({ truncateAfterBytes, firstLines = false }: MultiReadOptions): readonly number[] | undefined {
+  if (truncateAfterBytes === undefined && !firstLines) return undefined;
+  return [truncateAfterBytes ?? 2 ** 31 - 1, Number(firstLines)];
 }

@@ -35,7 +35,7 @@ const WITH_FLAG: ReadonlySet<number> = new Set([
 interface FrameHeader {
   readonly xid: number;
   readonly code: number;
-  readonly trailer?: number | undefined;
+  readonly trailer?: readonly number[] | undefined;
 }
 
 /** Callbacks from a connection to its session. */
@@ -137,7 +137,7 @@ export class Connection {
     try {
       codec.encode(writer, body);
       if (this.#skipsFields && WITH_FLAG.has(header.code)) writer.bool(true);
-      if (this.#skipsFields && header.trailer !== undefined) writer.int(header.trailer);
+      if (this.#skipsFields && header.trailer !== undefined) for (const value of header.trailer) writer.int(value);
     } catch (error) {
       // A partial frame would corrupt the rest of the stream.
       writer.rewind(start);

@@ -72,6 +72,11 @@ export interface MultiReadOptions extends RequestOptions {
    * `runtime_inconsistency`. Other servers ignore it.
    */
   readonly truncateAfterBytes?: number;
+  /**
+   * A Reeve coordinator ends the data of each znode before its first line feed. `stat.dataLength` remains the whole length.
+   * Other servers ignore it.
+   */
+  readonly firstLines?: boolean;
   /** Resolves the paths from the server's root, as for the znodes below `/zookeeper` that describe the server. */
   readonly ignoreChroot?: boolean;
 }

@@ -1,4 +1,4 @@
-import type { Coordination, ReadPart, ReadResult, RequestOptions } from './coordination.ts';
+import type { Coordination, MultiReadOptions, ReadPart, ReadResult, RequestOptions } from './coordination.ts';
 import { ReadWindow, WINDOW_BYTES } from './read-window.ts';
 import { isSkipped, probeReplyLimit, readDataSizes } from './znode-sizes.ts';
 
@@ -17,7 +17,7 @@ const RESULT_BYTES = 81;
 const NAME_BYTES = 4;
 
 /** Options of `readMany`. The timeout applies to each request, so a long read that makes progress does not fail. */
-export interface ReadManyOptions extends RequestOptions {
+export interface ReadManyOptions extends RequestOptions, Pick<MultiReadOptions, 'firstLines'> {
   /** Names a set of znodes of similar size, whose earlier replies size the requests. Default: the first znode's parent. */
   readonly kind?: string;
   /** Maximum number of znodes per request. Default: 60. Raise it only for znodes that cannot be large. */

@@ -5,8 +5,8 @@ import { type ClientErrorCode, clientError, type Outcome } from './client-error.
 export interface Call<T> {
   readonly op: OpName;
   readonly body: unknown;
-  /** An integer that follows the body, for servers that ignore unknown fields. */
-  readonly trailer?: number | undefined;
+  /** Integers that follow the body, for servers that ignore unknown fields. */
+  readonly trailer?: readonly number[] | undefined;
   /** The caller's path, without the chroot, for error messages. */
   readonly path?: string | undefined;
   /** Converts the decoded response to the caller's result. May throw a `ClientError`. */
@@ -56,7 +56,7 @@ export class Request {
     this.#reject = settle.reject;
   }
 
-  get trailer(): number | undefined {
+  get trailer(): readonly number[] | undefined {
     return this.call.trailer;
   }
 

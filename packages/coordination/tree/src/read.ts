@@ -24,6 +24,8 @@ export interface ReadContext {
   readonly writer: Writer;
   /** The capacity of the smallest member, if it is known. */
   readonly capacityBytes?: number;
+  /** Set within a multiRead that asks for the first line of each znode. */
+  readonly firstLines?: boolean;
 }
 
 /** The operations that read the tree. They change only the client's own watches. */
@@ -112,7 +114,8 @@ function readData(reading: ReadContext, request: RequestOf<'getData'>): ErrorNam
   if (znode === 'no_node' && request.path === FEATURES_PATH) return writeVirtual(reading, FEATURES.join('\n'));
   if (typeof znode === 'string') return znode;
   if (request.watch) reading.watches.armOnce(reading.requester.id, request.path, 'data');
-  znode.writeData(reading.writer);
+  if (reading.firstLines === true) znode.writeFirstLine(reading.writer);
+  else znode.writeData(reading.writer);
   writeStat(reading.writer, znode);
   return undefined;
 }
@@ -195,9 +198,10 @@ function readWhoAmI({ requester, writer }: ReadContext): undefined {
  * Operations succeed or fail independently. Once the reply is too large, the rest are reported as not attempted,
  * because each of very many operations could request the largest znode.
  */
-function readMulti(reading: ReadContext, parts: RequestOf<'multiRead'>): undefined {
-  const { writer } = reading;
-  const { truncateAfterBytes = MULTI_READ_BYTES_MAX } = parts;
+function readMulti(context: ReadContext, parts: RequestOf<'multiRead'>): undefined {
+  const { writer } = context;
+  const { truncateAfterBytes = MULTI_READ_BYTES_MAX, firstLines } = parts;
+  const reading = firstLines === true ? { ...context, firstLines } : context;
   const lengthMax = writer.length + Math.min(Math.max(0, truncateAfterBytes), MULTI_READ_BYTES_MAX);
   for (const part of parts) {
     const start = writer.length;

@@ -168,6 +168,11 @@ export class Znode implements ZnodeView {
     this.#store.writeData(this.id, writer);
   }
 
+  /** Like `writeData`, up to the first line feed. */
+  writeFirstLine(writer: Writer): void {
+    this.#store.writeFirstLine(this.id, writer);
+  }
+
   /** The last segment of the path. */
   get name(): Octets {
     return this.#store.name(this.id);

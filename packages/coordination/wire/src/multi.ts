@@ -45,17 +45,24 @@ export type MultiResult =
 
 export const multiRequest: Codec<readonly MultiPart[]> = partsCodec<MultiPart>(writes);
 
-/** The operations of a multiRead. Reeve's client may append the reply size after which the rest are to be skipped. */
-export type MultiReadRequest = readonly MultiReadPart[] & { readonly truncateAfterBytes?: number };
+/**
+ * The operations of a multiRead. Reeve's client may append two integers: the reply size after which the rest are to be skipped,
+ * and 1 to get only the first line of each znode's data.
+ */
+export type MultiReadRequest = readonly MultiReadPart[] & {
+  readonly truncateAfterBytes?: number;
+  readonly firstLines?: boolean;
+};
 
 const readParts = partsCodec<MultiReadPart>(reads);
-const INT_BYTES = 4;
+const TRAILER_BYTES = 8;
 
 export const multiReadRequest: Codec<MultiReadRequest> = {
   ...readParts,
   decode(reader) {
     const parts = readParts.decode(reader);
-    return reader.remaining === INT_BYTES ? Object.assign(parts, { truncateAfterBytes: reader.int() }) : parts;
+    if (reader.remaining !== TRAILER_BYTES) return parts;
+    return Object.assign(parts, { truncateAfterBytes: reader.int(), firstLines: reader.int() === 1 });
   },
 };
 

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { Client } from '@reeve/client';
 import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
-import { buckets, findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
+import { buckets, encodeSpec, findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import type { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
 import { HistoryClient } from '../src/history/history-client.ts';
@@ -136,10 +136,42 @@ test('HistoryClient.getOutlines() requests large runs in parts of at most 8 MiB,
   expect(JSON.stringify([...runs.values()]).length).toBeLessThan(LARGE.length);
 });
 
-test('status() reads a bounded part of large tasks, and every small one', async () => {
+test('status(), counts and the choice of tasks to retry download no large payloads or results', async () => {
+  const { stage, taskIds } = await submitLarge();
+  for (const taskId of taskIds.slice(0, 10)) await stage.finish([taskId], { result: LARGE });
+  await stage.finish(taskIds.slice(10, 12), { outcome: 'failed' });
+  const reeve = await stage.reeve();
+  const sumBytes = countReadBytes();
+  expect(await reeve.status()).toMatchObject({ counts: 'exact', tasks: { waiting: 38, succeeded: 10, failed: 2 } });
+  expect(await reeve.tasks.count({ tags: { id: taskIds[0] as TaskId } })).toBe(1);
+  expect(await reeve.tasks.retry({ state: 'failed' }, { dryRun: true })).toMatchObject({ tasks: 2 });
+  expect(await sumBytes()).toBeLessThan(LARGE.length);
+});
+
+test('a text filter still searches large payloads', async () => {
+  const { stage, taskIds } = await submitLarge();
+  await stage.finish(taskIds.slice(0, 2), { outcome: 'failed' });
+  const reeve = await stage.reeve();
+  expect(await reeve.tasks.count({ text: 'xxx' })).toBe(taskIds.length);
+  expect(await reeve.tasks.retry({ text: 'xxx', state: 'failed' }, { dryRun: true })).toMatchObject({ tasks: 2 });
+});
+
+test('an outline of a spec with line breaks in other places is read whole', async () => {
+  const { stage, store, taskIds, paths } = await submitLarge();
+  const spec = specOf({ queue: 'by-hand' });
+  await stage.client.setData(
+    paths[1] as string,
+    Buffer.from(JSON.stringify(JSON.parse(String(encodeSpec(spec))), null, 2)),
+  );
+  const outlines = (await store.readSpecOutlines(taskIds)).map(findValue);
+  expect(outlines.slice(0, 2)).toEqual([specOf({ work: { ...WORK, payload: null }, tags: { id: idOf(1) } }), spec]);
+});
+
+test('status() reads a bounded part of the large tasks of version 1.2, and every small task', async () => {
   const stage = await Stage.open();
   const reeve = await stage.reeve();
-  await reeve.submitAll(Array.from({ length: 200 }, () => ({ handler: 'resize', payload: LARGE, queue: 'large' })));
+  const oneLine = String(encodeSpec(specOf({ work: WORK, queue: 'large' }))).replace('\n', '');
+  for (let n = 1; n <= 200; n += 1) await stage.client.create(stage.layout.task(idOf(n)), Buffer.from(oneLine));
   await reeve.submitAll(Array.from({ length: 20 }, (_, at) => ({ handler: 'resize', queue: `small-${at}` })));
   const sumBytes = countReadBytes();
   const { queues, reasons, counts } = await reeve.status();

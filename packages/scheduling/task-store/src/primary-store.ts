@@ -41,7 +41,7 @@ import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { NO_VERSION, planFirstPin } from './pin-writes.ts';
-import { readOutlines } from './read-pages.ts';
+import { readFirstOutlines, readOutlines } from './read-pages.ts';
 import { readAll, toQuietWrite, toRecordResult, toSpecResult } from './read-records.ts';
 import { SignalStore } from './signal-store.ts';
 import type { SpecCache } from './spec-cache.ts';
@@ -357,7 +357,7 @@ export class PrimaryStore {
     await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), toParts }, options);
   }
 
-  /** Reads the unread records of waiting tasks in bulk. Without `bytesMax`, large specs lose their payloads. */
+  /** Reads the unread records of waiting tasks in bulk. Large specs lose their payloads. */
   async readTasks(
     tasks: readonly PendingTask[],
     { hasSpec, bytesMax, ...options }: ReadTasksOptions = {},
@@ -372,7 +372,7 @@ export class PrimaryStore {
     });
     const results = await (bytesMax === undefined
       ? readOutlines(this.#client, paths, options)
-      : readAll(this.#client, paths, { ...options, bytesMax }));
+      : readFirstOutlines(this.#client, paths, { ...options, bytesMax }));
     let at = 0;
     const records = unread.map(({ spec, retry }): TaskRecords => {
       // A task's spec and retry record are read together or not at all.

@@ -1,6 +1,6 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import { dropValues } from '@reeve/tasks';
+import { completeFirstLine, dropValues } from '@reeve/tasks';
 import { readAll, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** About the most bytes of records that a scan holds in memory. Thousands of small records are one page. */
@@ -31,8 +31,8 @@ export async function* readPages(
 }
 
 /**
- * Like `readAll`, but large specs lose their payloads and large statuses their results, as they arrive. Use it to inspect
- * many tasks, and never write its data back.
+ * Like `readAll`, but large specs lose their payloads and large statuses their results. Use it to inspect many tasks, and never
+ * write its data back.
  */
 export async function readOutlines(
   client: Coordination,
@@ -40,9 +40,29 @@ export async function readOutlines(
   options?: RequestOptions,
 ): Promise<readonly ReadResult[]> {
   const outlines: ReadResult[] = [];
-  for await (const { results } of readPages(client, paths, options))
-    for (const outline of results.some(isLarge) ? results.map(toOutline) : results) outlines.push(outline);
+  while (outlines.length < paths.length) {
+    const page = await readFirstOutlines(client, paths.slice(outlines.length), { ...options, bytesMax: PAGE_BYTES });
+    for (const outline of page) outlines.push(outline);
+  }
   return outlines;
+}
+
+/**
+ * Like `readOutlines`, but stops once about `bytesMax` have arrived. A Reeve coordinator sends only the first line of a record.
+ * From other servers, and for records of earlier releases, the values arrive too and are dropped here.
+ */
+export async function readFirstOutlines(
+  client: Coordination,
+  paths: readonly string[],
+  options: RequestOptions & { readonly bytesMax: number },
+): Promise<readonly ReadResult[]> {
+  const lines = await readAll(client, paths, { ...options, firstLines: true });
+  if (!lines.some(isLarge) && !lines.some(isCut)) return lines;
+  const outlines = lines.map((line) => (isCut(line) ? fromFirstLine(line) : toOutline(line)));
+  // A znode that was written by hand may have line breaks anywhere. Its neighbours are read again too, to stay atomic with it.
+  return outlines.every((outline) => outline !== undefined)
+    ? outlines
+    : (await readAll(client, paths, options)).map(toOutline);
 }
 
 /** A record of a sample. */
@@ -55,15 +75,15 @@ export interface SampledOutline {
 }
 
 /**
- * Like `readOutlines`, for statistics. An outline costs the download of its whole record, so of many large records only the
- * first are read, and stand for the others. Every small record is read. Pass the paths in random order.
+ * Like `readOutlines`, for statistics. If large records have to be downloaded whole, only the first of them are read, and
+ * stand for the others. Every small record is read. Pass the paths in random order.
  */
 export async function sampleOutlines(
   client: Coordination,
   paths: readonly string[],
   options?: RequestOptions,
 ): Promise<readonly SampledOutline[]> {
-  const first = await readAll(client, paths, { ...options, bytesMax: SAMPLE_BYTES });
+  const first = await readFirstOutlines(client, paths, { ...options, bytesMax: SAMPLE_BYTES });
   const rest = paths.map((path, at) => ({ path, at })).slice(first.length);
   const small: typeof rest = [];
   for (const some of chunk(rest, SMALL_READS_PER_REQUEST)) {
@@ -77,13 +97,25 @@ export async function sampleOutlines(
     options,
   );
   return [
-    ...first.map((result, at) => ({ at, result: toOutline(result), weight: isLarge(result) ? largeWeight : 1 })),
+    ...first.map((result, at) => ({ at, result, weight: isLarge(result) ? largeWeight : 1 })),
     ...small.map(({ at }, index) => ({ at, result: later[index] as ReadResult, weight: 1 })),
   ];
 }
 
 function isLarge(result: ReadResult): boolean {
-  return 'data' in result && (result.data?.length ?? 0) > WHOLE_BYTES_MAX;
+  return 'data' in result && result.stat.dataLength > WHOLE_BYTES_MAX;
+}
+
+type FirstLine = Extract<ReadResult, { readonly stat: unknown }> & { readonly data: Buffer };
+
+function isCut(result: ReadResult): result is FirstLine {
+  return 'data' in result && result.data !== null && result.data.length < result.stat.dataLength;
+}
+
+function fromFirstLine(line: FirstLine): ReadResult | undefined {
+  const completed = completeFirstLine(line.data);
+  const data = completed && dropValues(completed);
+  return data && { ...line, data };
 }
 
 /** Copies a small record too, because its data is a view that would keep the whole reply in memory. */

@@ -44,6 +44,7 @@ export * from './placement/worker-demands.ts';
 export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
+export { completeFirstLine } from './records/record-lines.ts';
 export * from './records/counts.ts';
 export * from './records/features.ts';
 export * from './records/history.ts';

@@ -50,6 +50,8 @@ export const EXTENSION = {
 
 /** A znode's records and index entry, averaged over znodes with and without an extension. */
 export const ZNODE_OVERHEAD_BYTES = 96;
+const LINE_FEED = 0x0a;
+
 /** The work of one `evacuate` call: a few milliseconds. */
 const EVACUATION_STEP = { znodes: 200_000, bytes: 16 * 1024 * 1024 } as const;
 
@@ -325,6 +327,15 @@ export class ZnodeStore {
     const address = this.base.int(id, BASE.address);
     const { end } = this.#nameRange(id);
     writer.copyWords(this.heap.view(address), end, end + length);
+  }
+
+  /** Like `writeData`, up to the first line feed. */
+  writeFirstLine(id: ZnodeId, writer: Writer): void {
+    const { bytes, end } = this.#nameRange(id);
+    const length = bytes.subarray(end, end + Math.max(0, this.dataLength(id))).indexOf(LINE_FEED);
+    if (length < 0) return this.writeData(id, writer);
+    writer.int(length);
+    writer.copy(bytes, end, end + length);
   }
 
   /** Writes the name of a znode as a jute `ustring`. */

@@ -44,7 +44,7 @@ export async function selectTasks(
         })
       : undefined;
   // A retry also depends on descendants, whatever their state.
-  const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release };
+  const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release, text: chosen.text };
   for await (const index of new MatchingTasks(session, scanned).all(signal, onScanned)) {
     counted.add(index.rows);
     scope?.add(index);

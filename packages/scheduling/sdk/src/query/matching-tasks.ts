@@ -146,7 +146,7 @@ export class MatchingTasks {
       if (this.#wants.open && this.#needsRetryRecords) index.triedBefore(taskId);
     }
     const unread = index.takeUnread(taskIds.length);
-    await readUnread(client, { index, unread, layout, request, records });
+    await readUnread(client, { index, unread, layout, request, records, isSearched: this.#filter.text !== undefined });
     for (const taskId of taskIds) {
       const workerId = running.get(taskId);
       if (workerId !== undefined && index.stateOf(taskId) === 'waiting') index.assigned(taskId, { workerId }, 0);

@@ -3,6 +3,7 @@ import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
 import {
   BYTES_PER_READ,
   readAll,
+  readOutlines,
   readPages,
   runNumber,
   TaskStore,
@@ -26,6 +27,8 @@ interface Unread {
   readonly request: RequestOptions;
   /** The specs and statuses, if the caller has read them. Otherwise their payloads and results are dropped as they arrive. */
   readonly records?: WholeRecords | undefined;
+  /** Whether the index is searched by text, which requires downloading large payloads. */
+  readonly isSearched: boolean;
 }
 
 /** Specs and statuses with their payloads and results. */
@@ -58,7 +61,7 @@ export async function readFirstTasks(
 /** Reads the records that an index is missing, and adds them to it. */
 export async function readUnread(
   client: Coordination,
-  { index, unread, layout, request, records }: Unread,
+  { index, unread, layout, request, records, isSearched }: Unread,
 ): Promise<void> {
   const idsNeeding = (part: UnreadPart) =>
     unread.filter(({ parts }) => parts.includes(part)).map(({ taskId }) => taskId);
@@ -71,6 +74,7 @@ export async function readUnread(
   };
   const readSpecs = async () => {
     const paths = wanted.spec.map((taskId) => layout.task(taskId));
+    if (!isSearched) return learnSpecs(wanted.spec, (await readOutlines(client, paths, request)).map(toReadSpec));
     for await (const { start, results } of readPages(client, paths, request))
       learnSpecs(wanted.spec.slice(start), results.map(toReadSpec));
   };

@@ -1,10 +1,12 @@
-import { CodedError, isNestedDeeper, jsonProblem } from '@reeve/base';
+import { CodedError, isNestedDeeper, isRecord, jsonProblem } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
 import { compile, type ZodError, type ZodType } from 'zod';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
+import { isWorkflow } from '../lifecycle/workflow-handler.ts';
 import { isQueueName } from '../names/queue-name.ts';
 import { findEntryBlob, withInput } from './blobs.ts';
 import { toSpecVersion } from './features.ts';
+import { toRecordLines, VALUE_PATHS } from './record-lines.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
   type Assignment,
@@ -74,7 +76,7 @@ export class RecordError extends CodedError<RecordFacts> {
 export function encodeSpec(spec: TaskSpec): Buffer {
   const { work, queue, priority, notBefore, timeoutMs, retry, explicit, repeat, submittedAt } = spec;
   const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
-  return toBytes({
+  return toSpecBytes({
     v: toSpecVersion(spec),
     work,
     queue: queue === SPEC_DEFAULTS.queue ? undefined : queue,
@@ -117,6 +119,11 @@ export function encodeSpec(spec: TaskSpec): Buffer {
   } satisfies Unchecked<TaskSpec> & { readonly v: number });
 }
 
+function toSpecBytes(record: Raw): Buffer {
+  const { work } = record;
+  return toRecordLines(record, isRecord(work) && isWorkflow({ work }) ? VALUE_PATHS.workflow : VALUE_PATHS.handler);
+}
+
 /** A backoff without retries is stored, because the handler's defaults may add retries. */
 function isDefaultPolicy({ attemptsMax, backoffMs, backoffMaxMs }: RetryPolicy): boolean {
   const { retry } = SPEC_DEFAULTS;
@@ -152,7 +159,7 @@ export type SpecChange =
 /** Applies a change to an encoded spec, preserving its version and fields from later releases. */
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
   const { moved, ...raw } = open('spec', data);
-  return encode({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
+  return toSpecBytes({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
 }
 
 /**
@@ -226,7 +233,7 @@ export function decodeBatch(data: Uint8Array | null): BatchRecord {
 }
 
 export function encodeStatus(status: TaskStatus): Buffer {
-  return encode(status, status.resultBlob);
+  return toRecordLines(withVersion(status, status.resultBlob), VALUE_PATHS.status);
 }
 
 export function decodeStatus(data: Uint8Array | null): TaskStatus {
@@ -335,9 +342,13 @@ export function decodeProgress(data: Uint8Array | null): ProgressRecord {
   return validate('progress', open('progress', data));
 }
 
-/** A record with a blob is version 2, so that an earlier release does not take its value for absent. */
 function encode(record: object, blob?: BlobReference): Buffer {
-  return toBytes({ v: blob === undefined ? PAYLOAD_VERSION : 2, ...record });
+  return toBytes(withVersion(record, blob));
+}
+
+/** A record with a blob is version 2, so that an earlier release does not take its value for absent. */
+function withVersion(record: object, blob: BlobReference | undefined): { readonly v: number } {
+  return { v: blob === undefined ? PAYLOAD_VERSION : 2, ...record };
 }
 
 function toBytes<T extends { readonly v: number }>(record: T): Buffer {

@@ -1,0 +1,48 @@
+import { isRecord } from '@reeve/base';
+import { RECORD_BYTES_MAX } from './task.ts';
+
+/*
+ * A large payload or result is the last member of its record, and has a line of its own. A coordinator can return only the
+ * first line of a znode, so a scan of many tasks does not download their values. The record is ordinary JSON for any reader.
+ * A release that rewrites it with `JSON.stringify` removes the line break, and the record is then read whole.
+ */
+
+/** The keys that lead to the value of a record. */
+export const VALUE_PATHS = {
+  status: ['result'],
+  handler: ['work', 'payload'],
+  workflow: ['work', 'payload', 'input'],
+} as const;
+
+type ValuePath = readonly string[];
+type Members = Readonly<Record<string, unknown>>;
+
+/** A shorter value stays in its place. */
+const OWN_LINE_CHARACTERS_MIN = 1_024;
+
+/** Encodes a record as JSON, with a large value on a second line. */
+export function toRecordLines(record: object, path: ValuePath): Buffer {
+  const value = path.reduce<unknown>((outer, key) => (isRecord(outer) ? outer[key] : undefined), record);
+  const text: string | undefined = JSON.stringify(value);
+  if (text === undefined || text.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(JSON.stringify(record));
+  const head = JSON.stringify(withNullLast(record as Members, path)).slice(0, -toEnding('null', path).length);
+  const data = Buffer.from(`${head}\n${toEnding(text, path)}`);
+  // The line break must not count against the size limit.
+  return data.length <= RECORD_BYTES_MAX ? data : Buffer.from(JSON.stringify(record));
+}
+
+/** Completes the first line of a record with `null` for its value. Returns undefined for a line that precedes no value. */
+export function completeFirstLine(line: Buffer): Buffer | undefined {
+  const text = line.toString();
+  const path = Object.values(VALUE_PATHS).find((keys) => text.endsWith(`"${keys.at(-1)}":`));
+  return path && Buffer.from(text + toEnding('null', path));
+}
+
+function toEnding(value: string, path: ValuePath): string {
+  return value + '}'.repeat(path.length);
+}
+
+function withNullLast(record: Members, [key = '', ...inner]: ValuePath): Members {
+  const { [key]: value, ...others } = record;
+  return { ...others, [key]: inner.length === 0 ? null : withNullLast(value as Members, inner) };
+}

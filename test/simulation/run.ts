@@ -26,6 +26,7 @@ import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts'
 import { Recorder } from './recorder.ts';
 import { runUntil } from './runtime/event-loop.ts';
 import { listConnectTimes } from './runtime/socket.ts';
+import { forceWholeReads } from './runtime/whole-reads.ts';
 import type { Setup } from './setup.ts';
 import { OPERATOR_ACTIONS, Operator } from './swarm/operator.ts';
 import type { Client } from './workloads/client.ts';
@@ -60,10 +61,12 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   const { recorder, world } = run;
   const onCrash = (error: unknown) => recorder.report({ rule: 'crash', message: inspect(error) });
   process.on('unhandledRejection', onCrash).on('uncaughtException', onCrash);
+  const restoreReads = plan.setup.wholeReads === 1 ? forceWholeReads() : undefined;
   try {
     if (await run.start()) await run.perform(plan.steps);
     else recorder.report({ rule: 'startup', message: `the cluster was not ready after ${STARTUP_MS} ms` });
   } finally {
+    restoreReads?.();
     process.off('unhandledRejection', onCrash).off('uncaughtException', onCrash);
   }
   for (const { rule, message } of world.violations) recorder.report({ rule, message });

@@ -15,7 +15,7 @@ import {
 import { explainStranded } from './releases.ts';
 import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
 import { sampleSpecs } from './task-records.ts';
-import { listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
+import { listBuckets, listFolders, type Running, type ScanOptions, scanAssignments } from './task-scan.ts';
 import { REASONS_MAX, type SampledWaiting, waitingReasons } from './waiting-reasons.ts';
 
 /** Builds the cluster overview. It works without a master. */
@@ -82,7 +82,7 @@ export class OverviewReader {
     running: Running,
   ): Promise<{ readonly oldest: TaskId | undefined; readonly waiting: readonly SampledWaiting[] }> {
     const taskIds: TaskId[] = [];
-    for await (const { asked, finished } of scanBuckets(this.#client, this.#scan, [...names])) {
+    for (const { asked, finished } of await listBuckets(this.#client, this.#scan, [...names])) {
       for (const taskId of asked) if (!finished.has(taskId) && !running.has(taskId)) taskIds.push(taskId);
     }
     // One read for all buckets: a read per bucket would take hundreds of round trips.

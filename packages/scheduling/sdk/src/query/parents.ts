@@ -3,7 +3,7 @@ import type { TaskId, TaskSpec } from '@reeve/tasks';
 import { sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { sampleSpecs } from './task-records.ts';
-import { type Running, type ScanOptions, scanBuckets } from './task-scan.ts';
+import { listBuckets, type Running, type ScanOptions } from './task-scan.ts';
 
 /** The maximum number of waiting tasks to inspect for their parents. */
 const INSPECTED_MAX = 1_000;
@@ -28,7 +28,7 @@ export async function readPossibleChildren(
   const [oldest] = [...running.keys()].toSorted();
   const { names } = sampleBuckets(await readBucketSizes(client, scan), UNFINISHED);
   const found: TaskId[] = [];
-  for await (const { asked, finished } of scanBuckets(client, scan, [...names])) {
+  for (const { asked, finished } of await listBuckets(client, scan, [...names])) {
     for (const taskId of asked) {
       if (oldest !== undefined && taskId > oldest && !finished.has(taskId) && !running.has(taskId)) found.push(taskId);
     }

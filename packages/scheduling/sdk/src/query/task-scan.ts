@@ -25,16 +25,21 @@ export interface ScanOptions {
 /** Lists the tasks of all buckets, or of those in `names`, a few buckets at a time to bound memory. */
 export async function* scanBuckets(
   client: Coordination,
-  { layout, request }: ScanOptions,
+  scan: ScanOptions,
   names: readonly string[] = buckets,
 ): AsyncGenerator<Bucket> {
-  for (const some of chunk(names, FOLDERS_PER_READ / 2)) {
-    const paths = some.flatMap((name) => [`${layout.tasks}/${name}`, `${layout.statuses}/${name}`]);
-    const folders = await listFolders(client, paths, request);
-    for (const [at, name] of some.entries()) {
-      yield { name, asked: folders[2 * at] ?? [], finished: new Set(folders[2 * at + 1]) };
-    }
-  }
+  for (const some of chunk(names, FOLDERS_PER_READ / 2)) yield* await listBuckets(client, scan, some);
+}
+
+/** Lists buckets in one pipelined read, which saves a distant caller most round trips. The caller bounds their size. */
+export async function listBuckets(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  names: readonly string[],
+): Promise<readonly Bucket[]> {
+  const paths = names.flatMap((name) => [`${layout.tasks}/${name}`, `${layout.statuses}/${name}`]);
+  const folders = await listFolders(client, paths, request);
+  return names.map((name, at) => ({ name, asked: folders[2 * at] ?? [], finished: new Set(folders[2 * at + 1]) }));
 }
 
 /**

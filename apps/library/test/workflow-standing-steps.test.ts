@@ -84,6 +84,25 @@ test('a fallback stands after the retry of its task by id', async () => {
   expect(await finish()).toBe('succeeded: invoice ship mail');
 });
 
+test.each([
+  ['stands once all its items have succeeded', {}, ['second'], 'ship mail'],
+  ['stands once its failures are within failuresMax', { failuresMax: 1 }, ['second', 'third'], 'third ship mail'],
+  ['does not stand while another item has failed', {}, ['second', 'third'], 'card ship mail'],
+  ['does not stand while an item has never run', { parallel: 1 }, ['second'], 'card ship mail'],
+])('after the retry of an item by id, a fallback %s', async (_, options, failing, expected) => {
+  const task = { handler: 'act', payload: { $from: 'item' } };
+  const invoice = { fallbackFor: 'card', each: ['first', 'second', 'third'], task, ...options };
+  const { run, finish, retry } = await start({ ...payment, invoice }, 'card', ...failing);
+  await finish();
+  broken = [];
+  const { tasks } = await reeve.list({ parent: run.taskId, tags: { step: 'invoice', item: '1' } });
+  const second = reeve.task(tasks[0]?.taskId as string);
+  await second.retry();
+  await second.finished();
+  await retry();
+  expect(await finish()).toBe(`succeeded: second ${expected}`);
+});
+
 test('a join stands when a retry takes the other branch, and the retry warns of it', async () => {
   const { finish, retry } = await start(payment, 'mail');
   await finish();

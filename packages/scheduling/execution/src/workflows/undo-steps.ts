@@ -3,13 +3,16 @@ import {
   buildTask,
   buildUndoScope,
   digestValue,
+  failuresAllowed,
   findUndoState,
   type Item,
+  isWaitStep,
   listUndoKeys,
   listUndoPairs,
   listUnstartedUndos,
   mayHaveBegun,
   PARALLEL_DEFAULT,
+  readKeyStep,
   resolveUndoParallel,
   type Scope,
   type SkipReason,
@@ -79,13 +82,34 @@ export class UndoSteps {
     return this.#readState(pair, item);
   }
 
-  /** Whether the task that an earlier run has submitted for a step succeeds, and was not undone. Waits for that task. */
+  /** Whether the tasks that earlier runs have submitted for a fallback make it succeed, and were not undone. Waits for them. */
   async isInPlace(name: StepName, sinceRun: number): Promise<boolean> {
+    const { workflow, runLog } = this.#options;
+    const step = workflow.steps[name];
+    if (step === undefined || isWaitStep(step)) return false;
+    if (step.each === undefined) return (await this.#awaitStanding(name, sinceRun)).outcome === 'succeeded';
+    const { record } = runLog;
+    const count = record.list('list', name).findLast(({ run }) => run < record.run)?.count;
+    const keys = [...record.keys].filter((key) => readKeyStep(key) === name);
+    if (count === undefined || keys.length < count) return false;
+    const items = await fanOut(keys, {
+      parallel: PARALLEL_DEFAULT,
+      mayStart: () => true,
+      run: (key) => this.#awaitStanding(key, sinceRun),
+    });
+    const finished = items.filter(({ outcome }) => outcome !== undefined && outcome !== 'cancelled');
+    const failed = finished.filter(({ outcome }) => outcome !== 'succeeded');
+    return finished.length >= count && failed.length <= failuresAllowed(step, count);
+  }
+
+  /** Has no outcome if earlier runs have submitted no task for the step or item, or have undone it. */
+  async #awaitStanding(key: string, sinceRun: number): Promise<Partial<TaskStatus>> {
     const { tasks, runLog } = this.#options;
-    const listPast = (key: string) => tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
-    const pair = this.#pairs.get(name);
-    const { standing } = findUndoState({ tasks: await listPast(name), undos: pair ? await listPast(pair.name) : [] });
-    return standing !== undefined && (await tasks.awaitPast(standing)).outcome === 'succeeded';
+    const listPast = (other: string) => tasks.history.listPast({ key: other, sinceRun }, runLog.record.run - 1);
+    const pair = this.#pairs.get(readKeyStep(key));
+    const undos = pair ? await listPast(pair.name + key.slice(pair.undoneName.length)) : [];
+    const { standing } = findUndoState({ tasks: await listPast(key), undos });
+    return standing === undefined ? {} : tasks.awaitPast(standing);
   }
 
   /** Returns the digests of the lists that a step has had since it was last undone as a whole. */

@@ -462,7 +462,8 @@ export class WorkflowAttempt {
           .flatMap((list) => list.digest ?? [])
           .slice(-1)
       : this.#undos.listDigests(name);
-    if (known.length === 0) this.#runLog.add({ kind: 'list', step: name, run: record.run, digest });
+    const size = step.fallbackFor !== undefined && { count: items.length };
+    if (known.length === 0) this.#runLog.add({ kind: 'list', step: name, run: record.run, digest, ...size });
     if (known.every((one) => one === digest)) return items;
     const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
     throw new StepError({ code: 'value_invalid' }, message);

@@ -50,6 +50,8 @@ export interface StepList {
   readonly run: number;
   /** Absent once all items are undone, so that a later run may have another list. */
   readonly digest?: string;
+  /** The number of items. Set for a fallback, because a retry asks whether it is complete before its list can be resolved. */
+  readonly count?: number;
 }
 
 /** A failure that no task of the workflow shows, such as a refused submit, or a joined task that its owner may retry. */

@@ -9,10 +9,11 @@ import {
   listDependencies,
   listUpstream,
   mayFail,
+  toUndoName,
 } from '../workloads/graph-shape.ts';
 import { checkApprovals } from './graph-approvals.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
-import { GraphModel } from './graph-model.ts';
+import { GraphModel, listItems } from './graph-model.ts';
 import { checkOpenUndos, hasOpenUndo } from './graph-open-undos.ts';
 import {
   endOf,
@@ -51,6 +52,8 @@ interface Subject extends Family {
   readonly graph: Graph;
   readonly units: readonly Unit[];
   readonly model: GraphModel;
+  /** For each run of a task in the family, the run of the root that it belongs to. */
+  readonly rootRuns: ReadonlyMap<Run, Run | undefined>;
 }
 
 const hasSucceeded = (run: Run | undefined) => run?.status?.outcome === 'succeeded';
@@ -83,7 +86,10 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
       method === 'retry' && taskId !== root.id && family.some(({ id }) => id === taskId);
     const own = calls.filter(({ taskId }) => taskId === root.id);
     const history = { root, stepRuns, calls: own, stepRetries: calls.filter(isStepRetry) };
-    const subject = { ...history, graph, units, model: new GraphModel(graph, history) };
+    const rootRuns = new Map(
+      family.flatMap((task) => task.runs.map((run) => [run, findRootRun(task, run, tasks)] as const)),
+    );
+    const subject = { ...history, graph, units, rootRuns, model: new GraphModel(graph, history) };
     const findings = [
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
@@ -95,6 +101,16 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
   }
+}
+
+/**
+ * Follows the runs that have submitted each other. The time does not tell: a nested workflow can submit a step after the
+ * root's retry was accepted, until the forced cancellation of the earlier run has reached it.
+ */
+function findRootRun(task: Task, run: Run | undefined, tasks: ReadonlyMap<string, Task>): Run | undefined {
+  const parent = tasks.get(task.spec.parent ?? '');
+  if (parent === undefined || run === undefined) return run;
+  return findRootRun(parent, findLatest(parent, run.start.position), tasks);
 }
 
 function toUnitName(task: Task): string | undefined {
@@ -154,7 +170,7 @@ function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
     const previous = unit.runs[at - 1];
     if (previous === undefined) continue;
     const span = { from: previous.start.position, to: run.start.position };
-    if (findLatest(subject.root, span.from) === findLatest(subject.root, span.to) && !isRetriedById(run, subject))
+    if (subject.rootRuns.get(previous) === subject.rootRuns.get(run) && !isRetriedById(run, subject))
       yield `${unit.name} ran twice in one run`;
     if (endOf(previous) > span.to) yield `${unit.name} was submitted while its earlier task was unfinished`;
     if (
@@ -220,9 +236,20 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
       yield `run ${number} succeeded without a current result of ${unit.name}`;
     const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);
     const isOwed = guarded.some((other) => other.runs.some(isDuring) && isStale(other));
-    if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed && !isWithin(unit, blocked))
+    const mayStart = !isWithin(unit, blocked) && !hasUndoFailedAgain(unit, run, subject);
+    if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed && mayStart)
       yield `run ${number} ended without the clean-up ${unit.name}`;
   }
+}
+
+/** Whether this run has retried the undo of the unit's step in vain. The step then cannot run again, even as a clean-up. */
+function hasUndoFailedAgain({ steps }: Unit, run: Run, { stepRuns }: Subject): boolean {
+  const { node } = steps.at(-1) as Place;
+  const path = [...steps.slice(0, -1).map((step) => step.node.name), toUndoName(node.name)].join('/');
+  return listItems(node)
+    .flatMap((item) => stepRuns.get(`/${path}#${item}`) ?? [])
+    .filter(startsWithin(run.start.position, endOf(run)))
+    .some((undo) => undo.isRetry && !hasSucceeded(undo));
 }
 
 function listPredecessors({ steps }: Unit, units: readonly Unit[]): readonly Unit[] {

@@ -8,6 +8,9 @@ import {
   decodeRetry,
   decodeRetryCall,
   decodeStatus,
+  decodeWasHarmless,
+  findValue,
+  mayHaveHadEffect,
   dueRetry,
   encodeFamilyRequest,
   isWorkflow,
@@ -270,6 +273,15 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
+  /** A retry deletes the status, from which the parent learns whether the child has left anything to undo. */
+  async #isHarmlessChild({ taskId, znode, spec }: TaskRun, options: RequestOptions): Promise<boolean> {
+    if (spec?.parent === undefined) return false;
+    const [end] = await readOutlines(this.#client, [this.#layout.status(taskId)], options);
+    const status = findValue(toRecordResult('status', end, decodeStatus));
+    const run = runNumber(znode.stat.version, spec);
+    return !mayHaveHadEffect({ status, run, wasHarmless: decodeWasHarmless(znode.data) });
+  }
+
   async #planRedrive(
     run: TaskRun,
     { retried, stop }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined },
@@ -287,7 +299,8 @@ export class TaskChangesStore {
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop });
+    const wasHarmless = retried && (await this.#isHarmlessChild(run, options)) ? true : undefined;
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, wasHarmless });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

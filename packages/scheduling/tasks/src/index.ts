@@ -19,7 +19,14 @@ export * from './lifecycle/deadlines.ts';
 export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/resumptions.ts';
 export * from './lifecycle/retain.ts';
-export { decodeRetried, decodeRetryCall, type Retried, withoutPin, withRetried } from './lifecycle/retried.ts';
+export {
+  decodeRetried,
+  decodeRetryCall,
+  decodeWasHarmless,
+  type Retried,
+  withoutPin,
+  withRetried,
+} from './lifecycle/retried.ts';
 export * from './lifecycle/retry.ts';
 export * from './lifecycle/workflow-handler.ts';
 export * from './limits/backlogs.ts';

@@ -1,35 +1,41 @@
 /*
  * Decides from the records of a workflow or durable task which of its work is still in place although it has an undo. The
  * flag `undoFailed` cannot tell: a forced cancellation, a lost task and a retry that ends before it starts write no flag.
+ *
+ * Work that has begun is in place unless the records prove otherwise: its undo has ended after its last start, or each of
+ * its attempts has thrown.
  */
 
 import {
   type ChildLink,
+  type ChildRecord,
+  listLeftoverSteps,
+  listUndoneSteps,
+  type TaskRuns,
   type FamilyRecord,
   type JournalEntry,
   mayHaveHadEffect,
   parseChildEntryName,
   readSubmitRun,
   type TaskId,
-  type TaskStatus,
   toRunKey,
   toUndoName,
 } from '@reeve/tasks';
 import { findDependencies } from './dependencies.ts';
 import { listUndoSuspects } from './failed-undos.ts';
-import { listStepsFrom } from './leftovers.ts';
+import { listLeftovers, listStepsFrom } from './leftovers.ts';
 import { readKeyStep } from './step-task.ts';
 import { findUndoState, listUndoPairs, type PastTask, type UndoPair } from './undo.ts';
 import { type AnyStep, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 /** A task as it is stored. */
-interface StoredTask {
+interface StoredTask extends TaskRuns {
   readonly kind: 'plain' | 'durable' | 'workflow';
-  readonly run: number;
-  readonly status: TaskStatus | undefined;
+  /** Orders the ends of tasks. */
+  readonly finishedZxid?: number | undefined;
 }
 
-export interface UndoRecords extends Pick<StoredTask, 'status'> {
+export interface UndoRecords extends Pick<StoredTask, 'status' | 'finishedZxid'> {
   /** Undefined for a durable task. */
   readonly workflow: Workflow | undefined;
   /** The journal of a durable task. */
@@ -49,46 +55,119 @@ export interface OpenUndo {
   readonly hasResult?: boolean;
   /** Whether it starts over in any retry, because a step before it was retried by its id. */
   readonly startsOver?: boolean;
-  /** Whether even a retry that resumes the workflow may give the step a new task, without its undo. */
+  /** Whether even a retry that resumes the task may repeat the work or leave it behind, without its undo. */
   readonly mayRunAgain?: boolean;
+}
+
+/** A workflow or durable task below, whose work in place counts as that of its parent. */
+export interface InnerTask {
+  readonly link: ChildLink;
+  /** False if it has succeeded: its work is in place by design, and matters only to a retry that starts it over. */
+  readonly isDue: boolean;
+  /** Whether even a retry that resumes the parent may replace it, or leave it behind. */
+  readonly mayRunAgain: boolean;
 }
 
 export interface OpenUndos {
   readonly own: readonly OpenUndo[];
-  /** The workflows and durable tasks below it that have not succeeded. Their open undos count as its own. */
-  readonly inside: readonly ChildLink[];
+  readonly inside: readonly InnerTask[];
 }
 
-/** For a workflow that has succeeded, `own` is the work that a later failure would undo. */
+/** For a task that has succeeded, `own` is the work that a later failure would undo. */
 export function findOpenUndos(records: UndoRecords): OpenUndos {
-  const { workflow, record, status, tasks } = records;
+  const { workflow, record, status, tasks, entries } = records;
   const links = record.entries.filter((entry): entry is ChildLink => entry.kind === 'child' && !entry.joined);
-  const own = workflow ? listOfWorkflow(workflow, records) : listOfJournal(records);
-  const inside = (workflow ? listUndoSuspects(workflow, record.toRetried()) : links).filter(({ taskId }) => {
-    const task = tasks.get(taskId);
-    return task !== undefined && task.kind !== 'plain' && task.status?.outcome !== 'succeeded';
-  });
+  const leftovers = workflow ? listLeftovers(workflow, record) : listLeftoverSteps(entries);
+  const own = [
+    ...(workflow ? listOfWorkflow(workflow, records) : listOfJournal(records)),
+    ...(status?.outcome === 'succeeded' ? [] : leftovers).map((step) => ({ step, ...LEFT_BEHIND })),
+  ];
+  const inside = workflow ? listInsideWorkflow(workflow, records) : listInsideJournal(links, records);
   if (own.length > 0 || status?.error?.undoFailed !== true) return { own, inside };
   // Only the flag is left of an undo that has failed in a deleted task.
   const deleted = links.flatMap(({ key, taskId }) => (tasks.has(taskId) ? [] : workflow ? readKeyStep(key) : key));
   return { own: [...new Set(deleted)].map((step) => ({ step, undo: 'incomplete' })), inside };
 }
 
-function listOfJournal({ entries, record, tasks }: UndoRecords): readonly OpenUndo[] {
+/** Work that no undo of this task will reverse. */
+const LEFT_BEHIND = { undo: 'not_run', mayRunAgain: true } as const;
+
+function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
+  const { entries } = records;
   const states = new Map(entries.map(({ name, state }) => [name, state]));
-  // The `undo` of a child reverses its result. A workflow or durable child that has none undoes its own steps.
-  const mayHaveEffect = (entry: JournalEntry) => {
-    const childKey = parseChildEntryName(entry.name);
-    if (childKey === undefined) return true;
-    const [link] = record.listTasks(toRunKey(childKey, entry));
-    const child = link && tasks.get(link.taskId);
-    if (child?.status === undefined) return link !== undefined;
-    return child.status.outcome === 'succeeded' || (child.kind === 'plain' && mayHaveHadEffect(child));
-  };
-  return entries.flatMap((entry): OpenUndo[] => {
-    const state = states.get(toUndoName(entry.name));
-    if (entry.undoable !== true || state === 'succeeded' || !mayHaveEffect(entry)) return [];
-    return [{ step: entry.name, undo: state === undefined ? 'not_run' : 'incomplete' }];
+  const undone = listUndoneSteps(entries);
+  // An undone step runs again, and its new result can lead the handler past the later calls.
+  const firstUndone = entries.findIndex(({ name }) => undone.has(name));
+  return entries.flatMap((entry, at): OpenUndo[] => {
+    const step = entry.name;
+    const [child, ...earlier] = listChildren(entry, records);
+    const reversed = undone.has(step) ? [child, ...earlier] : earlier;
+    if (reversed.some((one) => one?.task !== undefined && hasRunSinceUndo(one.task, records)))
+      return [{ step, ...LEFT_BEHIND }];
+    if (entry.undoable !== true) return [];
+    if (undone.has(step)) {
+      const undoneAt = child?.task && (entry.value as ChildRecord | undefined)?.finishedAt;
+      return undoneAt === undefined || undoneAt === child?.task?.status?.finishedAt ? [] : [{ step, ...LEFT_BEHIND }];
+    }
+    const state = states.get(toUndoName(step));
+    // An undo that has succeeded here was not needed. For a deleted child, that is all there is to know.
+    if (child !== undefined && !(child.task ? needsUndo(child.task) : child.isSubmitted && state !== 'succeeded'))
+      return [];
+    const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
+    return [{ step, undo, mayRunAgain: firstUndone !== -1 && firstUndone < at }];
+  });
+}
+
+/** The keys of the children that an entry has had, newest first. Empty for a step. */
+function listChildKeys(entry: JournalEntry): readonly string[] {
+  const childKey = parseChildEntryName(entry.name);
+  if (childKey === undefined) return [];
+  const length = (entry.generation ?? 0) + 1;
+  return Array.from({ length }, (_, generation) => toRunKey(childKey, { ...entry, generation })).reverse();
+}
+
+function listChildren(entry: JournalEntry, { record, tasks }: UndoRecords) {
+  return listChildKeys(entry).map((key) => {
+    const [link] = record.listTasks(key);
+    return { isSubmitted: link !== undefined, task: link && tasks.get(link.taskId) };
+  });
+}
+
+/** A workflow or durable child that has failed undoes its own steps, which its own records show. */
+function needsUndo(child: StoredTask): boolean {
+  return child.kind === 'plain' ? mayHaveHadEffect(child) : (child.status?.outcome ?? 'succeeded') === 'succeeded';
+}
+
+/** An operator can retry an undone child by its id once the parent has finished. */
+function hasRunSinceUndo(child: StoredTask, parent: UndoRecords): boolean {
+  const { finishedZxid = Number.POSITIVE_INFINITY } = child;
+  return child.run > 0 && finishedZxid > (parent.finishedZxid ?? Number.POSITIVE_INFINITY) && needsUndo(child);
+}
+
+function listInsideJournal(links: readonly ChildLink[], { entries, tasks }: UndoRecords): readonly InnerTask[] {
+  const withUndo = new Set(entries.flatMap(listChildKeys));
+  const hasUndone = listUndoneSteps(entries).size > 0;
+  return links.flatMap((link): InnerTask[] => {
+    const task = tasks.get(link.taskId);
+    if (task === undefined || task.kind === 'plain') return [];
+    if (task.status?.outcome !== 'succeeded') return [{ link, isDue: true, mayRunAgain: hasUndone }];
+    return withUndo.has(link.key) ? [] : [{ link, isDue: false, mayRunAgain: false }];
+  });
+}
+
+function listInsideWorkflow(workflow: Workflow, records: UndoRecords): readonly InnerTask[] {
+  const { record, tasks } = records;
+  const suspects = new Set(listUndoSuspects(workflow, record.toRetried()).map(({ taskId }) => taskId));
+  const undoSteps = new Set(listUndoPairs(workflow).flatMap(({ name, undoneName }) => [name, undoneName]));
+  const restarted = listStepsAfterRetries(workflow, records);
+  return [...record.keys].flatMap((key): InnerTask[] => {
+    const step = readKeyStep(key);
+    const [link] = record.listTasks(key, record.list('reset', step).at(-1)?.run);
+    const task = link === undefined || link.joined ? undefined : tasks.get(link.taskId);
+    if (link === undefined || task === undefined || task.kind === 'plain') return [];
+    if (task.status?.outcome !== 'succeeded')
+      return suspects.has(link.taskId) ? [{ link, isDue: true, mayRunAgain: false }] : [];
+    return undoSteps.has(step) ? [] : [{ link, isDue: false, mayRunAgain: restarted.has(step) }];
   });
 }
 
@@ -104,10 +183,15 @@ function listOfWorkflow(workflow: Workflow, records: UndoRecords): readonly Open
   return pairs.flatMap((pair): OpenUndo[] => {
     const step = pair.undoneName;
     const items = (keys.get(step) ?? []).flatMap((key) => findOpenItem(pair, key, records) ?? []);
-    const hasResult = items.some(({ task }) => task?.status?.outcome === 'succeeded');
+    const hasEnded = records.record.list('end', step).at(-1)?.state === 'succeeded';
+    const hasResult = items.some(({ undo, task }) =>
+      task ? task.status?.outcome === 'succeeded' : undo === 'not_run' && hasEnded,
+    );
     if (items.length === 0 || (hasSucceeded && !hasResult)) return [];
-    const getsNewTask = ({ undo, task }: OpenItem) =>
-      undo === 'not_run' && (repeated.has(step) || (task?.kind === 'plain' && task.status?.outcome !== 'succeeded'));
+    const getsNewTask = ({ undo, task, isReplaced }: OpenItem) => {
+      const isKept = task !== undefined && (task.kind !== 'plain' || task.status?.outcome === 'succeeded');
+      return undo === 'not_run' && (repeated.has(step) || isReplaced === true || !isKept);
+    };
     const undo = items.every((item) => item.undo === 'incomplete') ? 'incomplete' : 'not_run';
     const startsOver = undo === 'not_run' && restarted.has(step);
     return [{ step, undo, hasResult, startsOver, mayRunAgain: !hasSucceeded && items.some(getsNewTask) }];
@@ -115,29 +199,38 @@ function listOfWorkflow(workflow: Workflow, records: UndoRecords): readonly Open
 }
 
 interface OpenItem extends Pick<OpenUndo, 'undo'> {
+  /** Undefined if it is deleted. */
   readonly task?: StoredTask | undefined;
+  /** Whether the workflow has gone on to a later task. */
+  readonly isReplaced?: boolean;
 }
 
 function findOpenItem(pair: UndoPair, key: string, { record, tasks }: UndoRecords): OpenItem | undefined {
   const { name, undoneName } = pair;
   const sinceRun = record.list('reset', undoneName).at(-1)?.run;
-  const listPast = (one: string) =>
-    record.listTasks(one, sinceRun).flatMap((link): PastTask[] => {
-      const { taskId, run, joined } = link;
-      const task = joined ? undefined : tasks.get(taskId);
-      return task
-        ? [{ taskId, run, submittedIn: readSubmitRun(link), status: task.status, wasRetried: task.run > 0 }]
-        : [];
-    });
-  const history = { pair, tasks: listPast(key), undos: listPast(name + key.slice(undoneName.length)) };
-  const { standing, incomplete } = findUndoState(history);
+  const listLinks = (one: string) => record.listTasks(one, sinceRun).filter(({ joined }) => !joined);
+  const toPast = (link: ChildLink): PastTask => {
+    const { status, run = 0 } = tasks.get(link.taskId) ?? {};
+    return { taskId: link.taskId, run: link.run, submittedIn: readSubmitRun(link), status, wasRetried: run > 0 };
+  };
+  const links = listLinks(key);
+  // No undo step has seen what a task has done since an operator retried it by its id.
+  const retried = links.find(({ taskId, taskRun = 0 }) => {
+    const task = tasks.get(taskId);
+    return task !== undefined && task.run > taskRun && needsUndo(task);
+  });
+  if (retried !== undefined)
+    return { undo: 'not_run', task: tasks.get(retried.taskId), isReplaced: retried !== links[0] };
+  const undos = listLinks(name + key.slice(undoneName.length)).filter(({ taskId }) => tasks.has(taskId));
+  const { standing, incomplete } = findUndoState({ pair, tasks: links.map(toPast), undos: undos.map(toPast) });
   if (incomplete !== undefined) return { undo: 'incomplete' };
   if (standing === undefined) return undefined;
+  const task = tasks.get(standing.taskId);
   const { state } = record.list('end', name).findLast(({ run }) => run >= standing.run) ?? {};
-  // The undo step could not start.
+  // The undo step could not start, or its task is deleted.
   if (state === 'failed') return { undo: 'incomplete' };
-  const isKept = state === 'condition' || (state === 'succeeded' && pair.step.when !== undefined);
-  return isKept ? undefined : { undo: 'not_run', task: tasks.get(standing.taskId) };
+  const isSettled = state === 'condition' || state === 'succeeded' || (state === 'not_needed' && task === undefined);
+  return isSettled ? undefined : { undo: 'not_run', task };
 }
 
 /** The steps after one with a task that an operator has retried by its id since the workflow last read it. */

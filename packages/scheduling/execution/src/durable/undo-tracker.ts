@@ -7,6 +7,7 @@ import {
   findFinalFailure,
   isStepEntry,
   withFailedUndos,
+  withLeftovers,
 } from '@reeve/tasks/journal';
 import { type AttemptResult, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 
@@ -54,11 +55,13 @@ export class UndoTracker {
     const decision = isUndoing
       ? continueUndo(entries, { error: failure?.error, now })
       : final && beginUndo(entries, { failure: { ...pickFailure(final), ...facts }, now });
-    if (decision === undefined) return { result: final ?? result };
+    if (decision === undefined)
+      return { result: final ? { ...final, error: withLeftovers(final.error, entries) } : result };
     const started = result.startedAt !== undefined && { startedAt: result.startedAt };
     if (decision.kind === 'resume')
       return { result: { ...toSuspension({ until: decision.until }), ...started }, entry: decision.entry };
-    return { result: { ...toFailure(decision.failure.error, 'never'), ...pickFailure(decision.failure), ...started } };
+    const error = withLeftovers(decision.failure.error, entries);
+    return { result: { ...toFailure(error, 'never'), ...pickFailure({ ...decision.failure, error }), ...started } };
   }
 }
 

@@ -4,7 +4,14 @@ import type { StepTask } from '@reeve/sdk/child-tasks';
 import type { DurableChildOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
-import { type ChildRecord, REWIND_ENTRY, toChildEntryName, toRunKey, toUndoName } from '@reeve/tasks/journal';
+import {
+  type ChildRecord,
+  mayHaveHadEffect,
+  REWIND_ENTRY,
+  toChildEntryName,
+  toRunKey,
+  toUndoName,
+} from '@reeve/tasks/journal';
 import type { ChildSubmitter, SubmittedHandler } from '../handler/child-submitter.ts';
 import type { Call } from './call.ts';
 import { misuse } from './misuse-error.ts';
@@ -155,8 +162,7 @@ export async function awaitChildToUndo(
 /** Says why a child without a result may have left its effect in place. A durable child or workflow undoes its own steps. */
 function describeDoubt(entry: JournalEntry, child: StepTask | undefined): string | undefined {
   if (child?.status === undefined) return entry.state === 'succeeded' ? 'has been deleted' : undefined;
-  const { outcome, attempts, error } = child.status;
-  const isInterrupted = outcome === 'cancelled' || outcome === 'lost' || error?.code === 'timed_out';
-  if (child.kind !== 'plain' || attempts === 0 || !isInterrupted) return undefined;
-  return `was interrupted (${error?.code ?? outcome}), so it has no result, but may have had its effect`;
+  if (child.kind !== 'plain' || !mayHaveHadEffect(child)) return undefined;
+  const { outcome, error } = child.status;
+  return `has no result (${error?.code ?? outcome}), but one of its attempts may have had its effect`;
 }

@@ -87,7 +87,7 @@ export class RewindSearch {
     const revived = [...this.revived].map(([taskId, child]) => `${taskId} (child ${child})`);
     const sentences = [
       notUndone.length > 0 &&
-        `The undo of these steps did not complete, so a retry that runs them again repeats their work: ${toList(notUndone)}.`,
+        `These steps were not undone, so a retry that runs them again repeats their work: ${toList(notUndone)}.`,
       cleanUps.length > 0 &&
         `These clean-up steps have run, and may have reversed steps that the retry keeps: ${toList(cleanUps)}.`,
       revived.length > 0 &&

@@ -117,6 +117,8 @@ export interface StepPlacement extends ChildPlacement {
 export interface StepTask {
   readonly kind: 'plain' | 'durable' | 'workflow';
   readonly run: number;
+  /** Whether its earlier runs are known to have had no effect. */
+  readonly wasHarmless?: boolean | undefined;
   /** With its result, also a large one. */
   readonly status?: TaskStatus | undefined;
   /** The hash of its deduplication key. */

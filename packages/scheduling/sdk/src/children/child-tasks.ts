@@ -219,9 +219,9 @@ export class ChildTasks {
       {},
     );
     if (task === undefined) return undefined;
-    const { kind, run, spec } = task;
+    const { kind, run, spec, wasHarmless } = task;
     const status = task.status?.resultBlob === undefined ? task.status : await this.#loadResult(task.status, signal);
-    return { kind, run, status, keyHash: spec.unique?.hash };
+    return { kind, run, wasHarmless, status, keyHash: spec.unique?.hash };
   }
 
   #hasOpenUndo({ taskId, isAtEnd }: { taskId: TaskId; isAtEnd?: true }, signal: AbortSignal): Promise<boolean> {

@@ -24,14 +24,18 @@ export interface FoundUndo extends OpenUndo {
   readonly taskId: TaskId;
   /** The links that lead from the root to that task. */
   readonly line: readonly ChildLink[];
+  /** False if that task, or one above it, has succeeded. */
+  readonly isDue: boolean;
 }
 
 interface SearchOptions extends RequestOptions {
   /** Ignores the children that have outlived a failed parent, so that every replay above it gets the same answer. */
   readonly isAtEnd?: boolean | undefined;
+  /** Also searches the tasks that have succeeded: all of them, or those that any retry starts over. */
+  readonly succeeded?: 'all' | 'restarted';
 }
 
-interface Member extends Pick<FoundUndo, 'line'> {
+interface Member extends Pick<FoundUndo, 'line' | 'isDue' | 'mayRunAgain'> {
   readonly task: FamilyTask;
 }
 
@@ -43,31 +47,37 @@ export async function hasOpenUndo(target: Target, taskId: TaskId, options: Searc
   return task.status.error?.undoFailed === true || (await readOpenUndos(target, task, options)).length > 0;
 }
 
-/** Applies `findOpenUndos` to a finished task and its descendants. Only a workflow has any after a success. */
+/** Applies `findOpenUndos` to a finished task and its descendants. */
 export async function readOpenUndos(
   target: Target,
   root: FamilyTask,
-  { isAtEnd = false, ...request }: SearchOptions,
+  { isAtEnd = false, succeeded, ...request }: SearchOptions,
 ): Promise<readonly FoundUndo[]> {
   const hasSucceeded = root.status?.outcome === 'succeeded';
-  if (root.kind === 'plain' || (hasSucceeded && root.kind === 'durable')) return [];
+  if (root.kind === 'plain' || (hasSucceeded && root.kind === 'durable' && succeeded !== 'all')) return [];
   const { findOpenUndos } = await import('@reeve/workflows');
   const found: (readonly FoundUndo[])[] = [];
   // Deleting and resubmitting ids can form a cycle.
   const seen = new Set([root.taskId]);
-  for (let members: readonly Member[] = [{ task: root, line: [] }]; members.length > 0; ) {
+  for (let members: readonly Member[] = [{ task: root, line: [], isDue: !hasSucceeded }]; members.length > 0; ) {
     const [below, first] = [[] as Member[][], found.length];
-    await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line }]) => {
+    await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line, ...above }]) => {
       const records = await readRecords(target, task, request);
       const { own, inside } = findOpenUndos(records);
-      found[first + at] = own.map((undo) => ({ ...undo, taskId: task.taskId, line }));
-      below[at] = inside.flatMap((link) => {
+      const inherited = { isDue: above.isDue, ...(above.mayRunAgain && { mayRunAgain: true }) };
+      found[first + at] = own.map((undo) => ({ ...undo, ...inherited, taskId: task.taskId, line }));
+      below[at] = inside.flatMap(({ link, ...inner }) => {
         const child = records.tasks.get(link.taskId) as FamilyTask;
-        const isIncluded = hasEnded(child, task) && !(isAtEnd && hasOutlived(child, task));
-        return isIncluded ? [{ task: child, line: [...line, link] }] : [];
+        const isDue = above.isDue && inner.isDue && hasEnded(child, task);
+        const mayRunAgain = above.mayRunAgain || inner.mayRunAgain;
+        const isWanted = isDue || succeeded === 'all' || (succeeded === 'restarted' && mayRunAgain);
+        // A retry that starts over would also repeat the work of a child that is running again.
+        const isIncluded =
+          isWanted && (succeeded === 'all' || hasEnded(child, task)) && !(isAtEnd && hasOutlived(child, task));
+        return isIncluded ? [{ task: child, line: [...line, link], isDue, mayRunAgain }] : [];
       });
     });
-    members = hasSucceeded ? [] : below.flat().filter(({ task }) => !seen.has(task.taskId) && seen.add(task.taskId));
+    members = below.flat().filter(({ task }) => !seen.has(task.taskId) && seen.add(task.taskId));
   }
   return found.flat();
 }
@@ -85,7 +95,7 @@ function hasOutlived({ finishedZxid = Number.POSITIVE_INFINITY }: FamilyTask, pa
 /** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
 async function readRecords(target: Target, task: FamilyTask, request: RequestOptions) {
   const { readStoredRun } = await import('@reeve/workflows');
-  const { taskId, kind, status } = task;
+  const { taskId, kind, status, finishedZxid } = task;
   const [stored, whole, journal] = await Promise.all([
     readStoredRecord(target, task, request),
     // An outline lacks the definition of a large workflow.
@@ -95,7 +105,14 @@ async function readRecords(target: Target, task: FamilyTask, request: RequestOpt
   const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
   const tasks = await readFamilyOutlines(target, children, request);
   const workflow = whole && readStoredRun(whole.spec.work)?.workflow;
-  return { status, workflow, entries: journal, record, tasks: new Map(tasks.map((one) => [one.taskId, one])) };
+  return {
+    status,
+    finishedZxid,
+    workflow,
+    entries: journal,
+    record,
+    tasks: new Map(tasks.map((one) => [one.taskId, one])),
+  };
 }
 
 /** The worker reports a journal that cannot be read. */

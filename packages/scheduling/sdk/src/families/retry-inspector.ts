@@ -64,9 +64,9 @@ export interface InspectedRetry extends WorkflowChanges {
 
 /** What an operator should know before a retry. */
 export interface Risks extends Pick<Inspection, 'cleanUps' | 'kept' | 'mayBeBlocked'> {
-  /** The steps whose undo was due, and has failed or never ran. */
+  /** The steps whose undo was due, and has failed or never ran, and those in `repeated`. */
   readonly notUndone: readonly UnreversedStep[];
-  /** Those of them that the retry may repeat. */
+  /** The work in place that the retry may repeat. */
   readonly repeated: readonly UnreversedStep[];
 }
 
@@ -159,10 +159,12 @@ export class RetryInspector {
     const root = await this.readRoot(taskId, options);
     if (root === undefined) return NO_RISKS;
     const rewind = start && (await this.planRewind(root, start, options));
-    const isDue = root.status?.outcome !== 'succeeded';
-    const undos = isDue ? await this.findUndos(root, { fresh, rewind }, options) : NO_UNDOS;
+    const undos = await this.findUndos(root, { fresh, rewind }, options);
     const { cleanUps, kept, mayBeBlocked } = fresh ? NO_RISKS : await this.inspect(root, { rewind, undos }, options);
-    const [notUndone, repeated] = [toUnreversedSteps(undos.open), toUnreversedSteps(undos.passed)];
+    const [notUndone, repeated] = [
+      toUnreversedSteps([...undos.open, ...undos.passed]),
+      toUnreversedSteps(undos.passed),
+    ];
     return { cleanUps, kept, mayBeBlocked, notUndone, repeated };
   }
 
@@ -479,7 +481,7 @@ export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[])
   const [failedUndos, ran] = [cleanUps.filter((one) => one.incomplete), cleanUps.filter((one) => !one.incomplete)];
   return [
     failedUndos.length > 0 &&
-      `The ${toList(failedUndos)} did not complete. This retry keeps the work that was to be undone, so check that it is still in place.`,
+      `The ${toList(failedUndos)} did not complete. This retry does not reverse that work. It reuses it if the handler makes the same call again, so check that it is still in place. On another path, the work is left behind.`,
     ran.length > 0 &&
       `The clean-up ${toList(ran)} ${ran.length === 1 ? 'has' : 'have'} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
     // Starting over would repeat the work of a failed undo.

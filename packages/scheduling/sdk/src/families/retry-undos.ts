@@ -36,8 +36,9 @@ interface Retry extends WorkflowChanges {
 }
 
 export interface RetryUndos {
+  /** The undos that are due. */
   readonly open: readonly FoundUndo[];
-  /** Those whose work the retry repeats or drops. Any other is kept, undone first, or stops the retry. */
+  /** The work in place that the retry repeats or drops, also that of succeeded tasks. Any other is kept, undone first, or stops the retry. */
   readonly passed: readonly FoundUndo[];
   /** The succeeded steps of a workflow that this retry, or an earlier one, starts over. A run that fails has to name them. */
   readonly leftovers: readonly string[];
@@ -50,27 +51,30 @@ export async function findRetryUndos(
   retry: Retry,
   request: RequestOptions,
 ): Promise<RetryUndos> {
-  const { root, fresh, from, rewind } = retry;
+  const { root, fresh, from, rewind, resetSteps = [], workflow } = retry;
   const hasOwnUndos = hasUndoSteps(root.spec.work as HandlerCall);
-  if (root.status?.outcome === 'succeeded' && !hasOwnUndos) return NO_UNDOS;
-  const open = await readOpenUndos(target, root, request);
-  if (open.length === 0 && !hasOwnUndos) return NO_UNDOS;
+  // A retry from a step that has ended before it started leaves the rewind to this one.
+  const isRewindPending = root.retried?.from?.run === root.run && root.status?.attempts === 0;
+  const isResumeOnly = !fresh && !rewind && !workflow && resetSteps.length === 0;
+  const found = await readOpenUndos(target, root, { ...request, succeeded: isResumeOnly ? 'restarted' : 'all' });
+  if (found.length === 0 && !hasOwnUndos) return NO_UNDOS;
   const { readKeyStep } = await import('@reeve/workflows');
-  const { isRestarted, earlier = [] } = hasOwnUndos ? await readWorkflow(target, retry, request) : {};
+  const { isRestarted, earlier = [] } = root.kind === 'workflow' ? await readWorkflow(target, retry, request) : {};
   const rewinds = rewind ? listRewinds(rewind) : [];
   const replaced = new Set(rewinds.flatMap(({ children }) => children));
   const startsOver = ({ taskId, step, undo, line, ...own }: FoundUndo) => {
     const [first] = line;
-    if (fresh || own.startsOver || line.some((link) => replaced.has(link.taskId))) return true;
+    if (fresh || isRewindPending || own.startsOver || line.some((link) => replaced.has(link.taskId))) return true;
     if (rewinds.some(({ task, discarded }) => task.taskId === taskId && discarded.includes(step))) return true;
     // The worker completes an undo step that has begun, and starts no task over that has an open undo inside.
-    if (first !== undefined) return readKeyStep(first.key) === from;
+    const outer = first && readKeyStep(first.key);
+    if (outer !== undefined) return outer === from || (!own.isDue && isRestarted?.(outer) === true);
     return step === from || (undo === 'not_run' && isRestarted?.(step) === true);
   };
-  const restarted = open.filter((one) => one.line.length === 0 && one.hasResult && startsOver(one));
+  const restarted = found.filter((one) => one.line.length === 0 && one.hasResult && startsOver(one));
   return {
-    open,
-    passed: open.filter((one) => one.mayRunAgain || startsOver(one)),
+    open: found.filter(({ isDue }) => isDue),
+    passed: found.filter((one) => one.mayRunAgain || startsOver(one)),
     leftovers: [...new Set([...earlier, ...restarted.map(({ step }) => step)])],
   };
 }

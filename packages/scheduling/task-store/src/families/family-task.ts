@@ -2,6 +2,7 @@ import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/cli
 import {
   decodePendingStop,
   decodeRetried,
+  decodeWasHarmless,
   decodeSpec,
   decodeStatus,
   findValue,
@@ -29,6 +30,8 @@ export interface FamilyTask {
   readonly spec: TaskSpec;
   readonly run: number;
   readonly retried: Retried | undefined;
+  /** Whether its earlier runs are known to have had no effect. */
+  readonly wasHarmless?: boolean;
   /** A durable handler is `plain` until it has a journal. */
   readonly kind: 'plain' | 'durable' | 'workflow';
   /** The czxid of its journal. An older child belongs to a journal that a fresh retry has discarded. */
@@ -81,6 +84,7 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
     spec,
     run: runNumber(znode.stat.version, spec),
     retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
+    wasHarmless: znode.stat.version > 0 && decodeWasHarmless(znode.data),
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
     status,

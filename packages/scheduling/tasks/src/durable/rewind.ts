@@ -11,9 +11,11 @@ import {
   parseUndoName,
   RUN_END_ENTRY,
   toStepLabel,
+  toUndoName,
   UNDOING_ENTRY,
 } from './entry-names.ts';
 import { listEntryReleases, listReleaseWork } from './release-work.ts';
+import { LEFTOVERS_ENTRY, listLeftoverSteps } from './undo.ts';
 
 /** Its value is a `RewoundSteps`. */
 export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
@@ -32,6 +34,7 @@ interface Rewind {
 
 /** Keeps the entry below the size limit. */
 const REWOUND_STEPS_MAX = 10_000;
+const LEFTOVERS_MAX = 100;
 const ORDER_LOG = new RegExp(`^${ORDER_PREFIX}\\d+$`);
 /** These describe the whole task, whenever they were recorded. */
 const UNPLACED: ReadonlySet<string> = new Set([
@@ -40,6 +43,7 @@ const UNPLACED: ReadonlySet<string> = new Set([
   EARLIER_RUNS_ENTRY,
   UNDOING_ENTRY,
   REWIND_ENTRY,
+  LEFTOVERS_ENTRY,
 ]);
 
 /** The steps, waits and children with an `undo` from which a retry can begin. */
@@ -89,14 +93,30 @@ export function rewindJournal(
   const isReopened = (entry: JournalEntry, at: number) =>
     (firstCall === -1 || at < firstCall) && readChange(entry)?.kind === 'new';
   const discarded = new Set([...later.filter((entry, at) => !isReopened(entry, at)), ...entries.filter(isOvertaken)]);
-  const kept = entries.filter((entry) => !discarded.has(entry) && entry.name !== REWIND_ENTRY);
+  const kept = entries.filter(
+    (entry) => !discarded.has(entry) && ![REWIND_ENTRY, LEFTOVERS_ENTRY].includes(entry.name),
+  );
   const steps = listRetrySteps(later).filter(({ kind }) => kind === 'step');
   const rewound = [...Object.entries(findRewoundSteps(entries) ?? {}), ...steps.map(({ name }) => [toHash(name), run])];
   const value: RewoundSteps = Object.fromEntries(rewound.slice(-REWOUND_STEPS_MAX));
   return [
     ...reopenChanges(kept, kept.findLastIndex(isPlacedCall)).map((entry) => withoutOutcomesSince(entry, cut)),
     { name: REWIND_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: from.startedAt },
+    ...describeLeftovers(entries, { later, startedAt: from.startedAt }),
   ];
+}
+
+/** The discarded entries are the only other trace of the work that stays in place. */
+function describeLeftovers(
+  entries: readonly JournalEntry[],
+  { later, startedAt }: { readonly later: readonly JournalEntry[]; readonly startedAt: number },
+): readonly JournalEntry[] {
+  const succeeded = new Set(entries.flatMap(({ name, state }) => (state === 'succeeded' ? name : [])));
+  const added = later.flatMap(({ name, undoable }) =>
+    undoable === true && !succeeded.has(toUndoName(name)) ? name : [],
+  );
+  const value = [...new Set([...listLeftoverSteps(entries), ...added])].slice(-LEFTOVERS_MAX);
+  return value.length === 0 ? [] : [{ name: LEFTOVERS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt }];
 }
 
 /** The next run gives these numbers to other outcomes. */

@@ -5,18 +5,31 @@ import { parseChildEntryName } from './entry-names.ts';
 import { listUndoneSteps, toRunKey } from './undo.ts';
 
 /** The errors of a plain handler that has thrown, or was not called. */
-const HARMLESS_CODES = new Set<string | undefined>(['handler_failed', 'handler_unknown', 'payload_invalid']);
+const HARMLESS_CODES = new Set<string | undefined>([
+  'handler_failed',
+  'handler_unknown',
+  'payload_invalid',
+  'deferred_too_often',
+]);
 
-/** Whether a plain task has had, or may have had, its effect. One that was interrupted or timed out may have. */
-export function mayHaveHadEffect({
-  status,
-  run,
-}: {
-  readonly status: TaskStatus | undefined;
+/** What is stored about the attempts of a task, in all its runs. */
+export interface TaskRuns {
+  readonly status?: TaskStatus | undefined;
   readonly run: number;
-}): boolean {
-  const hasBegun = status?.attempts !== 0 || run > 0;
-  return hasBegun && !HARMLESS_CODES.has(status?.error?.code);
+  /** Whether its last manual retry has recorded that no earlier run had an effect. */
+  readonly wasHarmless?: boolean | undefined;
+}
+
+/**
+ * Whether a plain task has had, or may have had, its effect. It has not only if the records show that each attempt of each
+ * run has thrown. An attempt that the bounded history has dropped may have been interrupted.
+ */
+export function mayHaveHadEffect({ status, run, wasHarmless = false }: TaskRuns): boolean {
+  if (status === undefined || status.outcome === 'succeeded' || (run > 0 && !wasHarmless)) return true;
+  const { attempts, deferrals = 0, resumptions = 0, history = [], error } = status;
+  const ends = [...history, { attempt: attempts, code: error?.code }];
+  const thrown = new Set(ends.flatMap(({ attempt, code }) => (HARMLESS_CODES.has(code) ? attempt : [])));
+  return thrown.size + deferrals + resumptions < attempts;
 }
 
 /** Whether a step has had, or may have had, an effect that is not undone, or a wait has received a signal. Ignores children. */

@@ -15,6 +15,9 @@ const UNDO_BACKOFF_MS = 1_000;
 const MESSAGE_CHARACTERS_MAX = 500;
 const FAILED_UNDO_PREFIX = `${ORDER_PREFIX}of the failed undo in `;
 
+/** Its value lists the steps that a retry from a step has discarded without their undo. */
+export const LEFTOVERS_ENTRY = `${ORDER_PREFIX}of the leftovers`;
+
 /** The failure or cancellation that ends a task once its steps are undone. */
 export interface FinalFailure {
   readonly error: TaskError;
@@ -52,6 +55,30 @@ export function toFailedUndoName(child: TaskId): string {
 
 export function findFailedUndo({ name, state, value }: JournalEntry): FailedUndo | undefined {
   return state === 'failed' && name.startsWith(FAILED_UNDO_PREFIX) ? (value as FailedUndo) : undefined;
+}
+
+/** Lists the steps that a retry has started over without their undo, and that have not succeeded since. */
+export function listLeftoverSteps(entries: readonly JournalEntry[]): readonly string[] {
+  const names = entries.find(({ name }) => name === LEFTOVERS_ENTRY)?.value as readonly string[] | undefined;
+  if (names === undefined) return [];
+  // The entry of a child succeeds with its submit. Its undo begins only if the child itself has succeeded.
+  const undone = listUndoneSteps(entries);
+  const hasSucceeded = ({ name, state }: JournalEntry) =>
+    parseChildEntryName(name) === undefined ? state === 'succeeded' : undone.has(name);
+  const redone = new Set(entries.filter(hasSucceeded).map(({ name }) => name));
+  return names.filter((name) => !redone.has(name));
+}
+
+/** Adds the work of earlier runs that is still in place to the error that ends a task, once its undos have ended. */
+export function withLeftovers(error: TaskError, entries: readonly JournalEntry[]): TaskError {
+  const [first, ...others] = listLeftoverSteps(entries);
+  if (first === undefined) return error;
+  const steps = `${describeStep(first)}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  return {
+    ...error,
+    message: `${error.message}; the work of an earlier run was not undone: ${steps}`,
+    undoFailed: true,
+  };
 }
 
 /** Adds the failed undos of the awaited children to the error that ends a task. */
@@ -105,7 +132,7 @@ export type UndoDecision =
 /** Whether the decisions of this file need the entry. They need no value of a step. */
 export function concernsUndo(entry: JournalEntry): boolean {
   const { name, undoable } = entry;
-  if (undoable === true || name === UNDOING_ENTRY) return true;
+  if (undoable === true || name === UNDOING_ENTRY || name === LEFTOVERS_ENTRY) return true;
   return parseUndoName(name) !== undefined || findFailedUndo(entry) !== undefined;
 }
 

@@ -36,6 +36,8 @@ const record = z.object({
 
 const call = z.object({ retried: z.object({ callId: z.string() }) });
 
+const harmless = z.object({ retried: z.object({ wasHarmless: z.literal(true) }) });
+
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
   return record.safeParse(tryParseObject(data)).data?.retried;
@@ -46,10 +48,16 @@ export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }
 
+/** Whether the last manual retry of a child has found that no earlier run had an effect. See `mayHaveHadEffect`. */
+export function decodeWasHarmless(data: Uint8Array | null): boolean {
+  return harmless.safeParse(tryParseObject(data)).success;
+}
+
 /** Stored with a manual retry, but not shown to users. */
 interface RetryNotes {
   readonly callId?: string | undefined;
   readonly stop?: Stop | undefined;
+  readonly wasHarmless?: true | undefined;
 }
 
 /** Replaces the manual retry in an encoded task record. An unreadable record is returned unchanged. */

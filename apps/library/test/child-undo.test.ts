@@ -11,6 +11,7 @@ type Run = (context: DurableHandlerContext) => Promise<unknown>;
 const ran: string[] = [];
 let rooms = 0;
 let isDown = true;
+let isRefused = false;
 
 function note<T extends string>(effect: T): T {
   ran.push(effect);
@@ -20,6 +21,11 @@ function note<T extends string>(effect: T): T {
 function flaky(effect: string): string {
   if (isDown) throw new Error('down');
   return note(effect);
+}
+
+function flakyRoom(): string {
+  if (isRefused) throw new Error('refused');
+  return 'room';
 }
 
 const hotel = handler({ name: 'hotel', run: (_: null) => note(`room ${++rooms}`) });
@@ -40,6 +46,7 @@ beforeEach(() => {
   ran.length = 0;
   rooms = 0;
   isDown = true;
+  isRefused = false;
 });
 
 describe('runHandler()', () => {
@@ -129,7 +136,9 @@ describe('a manual retry', () => {
         },
       }),
       hangs: (_: null, { signal }: { signal: AbortSignal }) =>
-        isDown ? new Promise((_resolve, reject) => signal.addEventListener('abort', reject)) : 'room',
+        isDown && !isRefused
+          ? new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
+          : flakyRoom(),
       slow: () => gate.promise.then(() => note(`room ${++rooms}`)),
     };
     const cluster = await startReeve({ handlers, onError: () => {} });
@@ -187,6 +196,28 @@ describe('a manual retry', () => {
     isDown = false;
     expect((await task.retry()).warning).toBeUndefined();
     expect([await task.result(), ran]).toEqual(['room', []]);
+  });
+
+  test('remembers the interrupted attempt of a child whose retry throws', async () => {
+    const task = await fail(async ({ submit }) =>
+      (await submit('hangs', null, { childKey: 'hotel', timeout: 20, undo: () => {} })).result(),
+    );
+    isRefused = true;
+    await task.retry();
+    expect((await task.finished()).error?.undoFailed).toBe(true);
+  });
+
+  test('names the steps of a succeeded task that it starts over, also in the error of that run', async () => {
+    isDown = false;
+    program = ({ step }) => step('charge', () => flaky('charge'), { undo: () => {} });
+    const task = await reeve.submit('parent', null);
+    await task.result();
+    isDown = true;
+    expect((await task.retry({ from: 'charge' })).notUndone).toEqual([{ taskId: task.taskId, step: 'charge' }]);
+    expect((await task.finished()).error).toMatchObject({
+      undoFailed: true,
+      message: expect.stringContaining('not undone: step "charge"'),
+    });
   });
 
   const FAILED_UNDO = { undoFailed: true, message: expect.stringMatching(/undo (of|in) child "pay"/) };

@@ -63,7 +63,7 @@ export function UndoWarning({ taskId, cleanUps: { notUndone = [] } }: WarningPro
   return (
     <NamedList
       taskId={taskId}
-      intro="The undo of these steps did not complete. Starting them over repeats their work, so reverse it first:"
+      intro="These steps were not undone. Starting them over repeats their work, so reverse it first:"
       items={notUndone.map(toItem)}
     />
   );

@@ -27,6 +27,7 @@ import {
   toResumed,
   toTaskProgress,
   UNREADABLE_ASSIGNMENT,
+  withOpenUndo,
 } from '@reeve/tasks';
 import { type CountedTask, type PrimaryCount, toCountedTask } from '../election/master-count.ts';
 import type { Assigner } from './assigner.ts';
@@ -204,7 +205,12 @@ export class RepairRunner {
 
   async #end(ends: readonly WaitingCompletion[], repairs: readonly Repair[]): Promise<void> {
     const counted = this.#countedAs(repairs);
-    const refusals = await this.#options.store.endWaiting(ends);
+    const { store } = this.#options;
+    const workflows = repairs.flatMap(({ view }) => (view.pending?.requirements?.isWorkflow ? view.taskId : []));
+    const open = workflows.length === 0 ? undefined : await store.findRetriedOpenUndos(workflows);
+    const refusals = await store.endWaiting(
+      ends.map((end) => (open?.has(end.taskId) ? { ...end, status: withOpenUndo(end.status) } : end)),
+    );
     for (const [i, { taskId, status }] of ends.entries()) {
       if (refusals[i] === undefined) this.#count(status.outcome, counted.get(taskId));
     }

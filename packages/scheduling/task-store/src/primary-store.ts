@@ -9,6 +9,7 @@ import {
   DEADLINE_EXCEEDED,
   decodeAssignment,
   decodeCancellation,
+  decodeEarlierOutcomes,
   decodeRetry,
   decodeStatus,
   decodeUnique,
@@ -306,6 +307,19 @@ export class PrimaryStore {
   async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readOutlines(this.#client, paths)).map(toSpecResult);
+  }
+
+  /** Returns the workflows whose current run is the retry of one that ended with `undoFailed`. */
+  async findRetriedOpenUndos(taskIds: readonly TaskId[]): Promise<ReadonlySet<TaskId>> {
+    const znodes = await readOutlines(
+      this.#client,
+      taskIds.map((taskId) => this.#layout.task(taskId)),
+    );
+    const isOpen = (at: number) => {
+      const znode = znodes[at];
+      return znode !== undefined && 'data' in znode && decodeEarlierOutcomes(znode.data).hadOpenUndo;
+    };
+    return new Set(taskIds.filter((_, at) => isOpen(at)));
   }
 
   /** Returns the tasks that have joined each of these by its deduplication key. */

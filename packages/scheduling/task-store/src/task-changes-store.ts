@@ -4,17 +4,18 @@ import {
   type Cancellation,
   type Canceller,
   changedSpec,
+  decodeEarlierOutcomes,
   decodeRetried,
   decodeRetry,
   decodeRetryCall,
   decodeStatus,
-  decodeWasHarmless,
-  findValue,
-  mayHaveHadEffect,
   dueRetry,
+  type EarlierOutcomes,
   encodeFamilyRequest,
+  findValue,
   isWorkflow,
   type Layout,
+  mayHaveHadEffect,
   noticeMark,
   type PrepareRequest,
   type RecordPage,
@@ -273,13 +274,13 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  /** A retry deletes the status, from which the parent learns whether the child has left anything to undo. */
-  async #isHarmlessChild({ taskId, znode, spec }: TaskRun, options: RequestOptions): Promise<boolean> {
-    if (spec?.parent === undefined) return false;
+  async #readEarlierOutcomes({ taskId, znode, spec }: TaskRun, options: RequestOptions): Promise<EarlierOutcomes> {
+    if (spec === undefined || (spec.parent === undefined && !isWorkflow(spec))) return {};
     const [end] = await readOutlines(this.#client, [this.#layout.status(taskId)], options);
     const status = findValue(toRecordResult('status', end, decodeStatus));
-    const run = runNumber(znode.stat.version, spec);
-    return !mayHaveHadEffect({ status, run, wasHarmless: decodeWasHarmless(znode.data) });
+    if (isWorkflow(spec)) return { hadOpenUndo: status?.error?.undoFailed };
+    const runs = { ...decodeEarlierOutcomes(znode.data), status, run: runNumber(znode.stat.version, spec) };
+    return mayHaveHadEffect(runs) ? {} : { wasHarmless: true };
   }
 
   async #planRedrive(
@@ -299,8 +300,8 @@ export class TaskChangesStore {
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
-    const wasHarmless = retried && (await this.#isHarmlessChild(run, options)) ? true : undefined;
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, wasHarmless });
+    const earlier = retried && (await this.#readEarlierOutcomes(run, options));
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, ...earlier });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

@@ -20,9 +20,10 @@ export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/resumptions.ts';
 export * from './lifecycle/retain.ts';
 export {
+  decodeEarlierOutcomes,
   decodeRetried,
   decodeRetryCall,
-  decodeWasHarmless,
+  type EarlierOutcomes,
   type Retried,
   withoutPin,
   withRetried,
@@ -51,12 +52,12 @@ export * from './placement/worker-demands.ts';
 export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
-export { completeFirstLine } from './records/record-lines.ts';
 export * from './records/counts.ts';
 export * from './records/features.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';
+export { completeFirstLine } from './records/record-lines.ts';
 export * from './records/record-result.ts';
 export * from './records/task.ts';
 export * from './records/task-id.ts';

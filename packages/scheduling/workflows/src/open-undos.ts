@@ -9,15 +9,15 @@
 import {
   type ChildLink,
   type ChildRecord,
-  listLeftoverSteps,
-  listUndoneSteps,
-  type TaskRuns,
   type FamilyRecord,
   type JournalEntry,
+  listLeftoverSteps,
+  listUndoneSteps,
   mayHaveHadEffect,
   parseChildEntryName,
   readSubmitRun,
   type TaskId,
+  type TaskRuns,
   toRunKey,
   toUndoName,
 } from '@reeve/tasks';

@@ -1,8 +1,8 @@
 import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
 import {
+  decodeEarlierOutcomes,
   decodePendingStop,
   decodeRetried,
-  decodeWasHarmless,
   decodeSpec,
   decodeStatus,
   findValue,
@@ -84,7 +84,7 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
     spec,
     run: runNumber(znode.stat.version, spec),
     retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
-    wasHarmless: znode.stat.version > 0 && decodeWasHarmless(znode.data),
+    wasHarmless: znode.stat.version > 0 && decodeEarlierOutcomes(znode.data).wasHarmless === true,
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
     status,

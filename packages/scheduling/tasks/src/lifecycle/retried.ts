@@ -36,7 +36,8 @@ const record = z.object({
 
 const call = z.object({ retried: z.object({ callId: z.string() }) });
 
-const harmless = z.object({ retried: z.object({ wasHarmless: z.literal(true) }) });
+const mark = z.literal(true).optional();
+const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark }) });
 
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
@@ -48,16 +49,22 @@ export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }
 
-/** Whether the last manual retry of a child has found that no earlier run had an effect. See `mayHaveHadEffect`. */
-export function decodeWasHarmless(data: Uint8Array | null): boolean {
-  return harmless.safeParse(tryParseObject(data)).success;
+/** What a manual retry keeps of the status that it deletes. */
+export interface EarlierOutcomes {
+  /** For a child: no earlier run had an effect. See `mayHaveHadEffect`. */
+  readonly wasHarmless?: true | undefined;
+  /** For a workflow: the last run ended with `undoFailed`, which still holds if the retry ends before it starts. */
+  readonly hadOpenUndo?: true | undefined;
+}
+
+export function decodeEarlierOutcomes(data: Uint8Array | null): EarlierOutcomes {
+  return earlierRuns.safeParse(tryParseObject(data)).data?.retried ?? {};
 }
 
 /** Stored with a manual retry, but not shown to users. */
-interface RetryNotes {
+interface RetryNotes extends EarlierOutcomes {
   readonly callId?: string | undefined;
   readonly stop?: Stop | undefined;
-  readonly wasHarmless?: true | undefined;
 }
 
 /** Replaces the manual retry in an encoded task record. An unreadable record is returned unchanged. */

@@ -292,8 +292,9 @@ test('a retry says that an undo in a child did not complete', async () => {
   const task = await reeve.submit('trip', { child: 'refund', payload: null });
   await task.finished();
   broken = undefined;
-  const { warning } = await task.retry();
-  expect(warning).toMatch(/^The step "undo charge" of task \S+ did not complete/);
+  const { notUndone, warning } = await task.retry();
+  expect(notUndone).toMatchObject([{ step: 'charge' }]);
+  expect(warning).toMatch(/The step "undo charge" of task \S+ did not complete/);
   expect(warning).not.toContain('reversed');
   await task.result();
   ran.length = 0;

@@ -411,6 +411,18 @@ test('each item that began is undone with its own result, and the retry may have
   expect(await retry()).toEqual(['succeeded', 'list', 'list', 'book(a3)', 'book(b4)', 'pay']);
 });
 
+test('a retry that completes the undo of the last item may have another list', async () => {
+  const steps = {
+    list: { task: { handler: 'list' } },
+    book: { each: { $from: 'list' }, parallel: 1, task: act('book', { $from: 'item' }) },
+    unlist: { undoes: 'list', task: act('unlist') },
+    unbook: { undoes: 'book', task: act('unbook', { $from: 'item' }) },
+  };
+  const { finish, retry } = await start({ steps }, 'book(b2)', 'unbook(a1)');
+  await finish();
+  expect(await retry()).toEqual(['succeeded', 'unbook(a1)', 'list', 'list', 'book(a3)', 'book(b4)']);
+});
+
 test('items that were not undone are neither repeated nor taken for those of another list, unless `from` names them', async () => {
   const steps = {
     list: { task: { handler: 'list' } },

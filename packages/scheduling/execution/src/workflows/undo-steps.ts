@@ -1,5 +1,6 @@
 import { readSubmitRun, type StepFailure, type TaskId, type TaskStatus } from '@reeve/tasks';
 import {
+  ANY_RUN,
   buildTask,
   buildUndoScope,
   digestValue,
@@ -142,6 +143,7 @@ export class UndoSteps {
         pair.undoneName,
         undos.filter((undo) => undo.kind === 'failed'),
       );
+      if (undos.length > 0 && pair.undone.each !== undefined) await this.#forgetUndoneList(pair);
       for (const failure of listUnstartedUndos(pair, record)) {
         const later = await tasks.history.listPast({ key: failure.key, sinceRun: failure.run }, record.run - 1);
         if (later.some(mayHaveBegun)) continue;
@@ -149,6 +151,23 @@ export class UndoSteps {
         break;
       }
     }
+  }
+
+  /** The last undo of an item may succeed only after its run has ended. The step can then have another list. */
+  async #forgetUndoneList({ name, undoneName }: UndoPair): Promise<void> {
+    const { runLog, tasks } = this.#options;
+    const { record } = runLog;
+    const last = record.list('list', undoneName).at(-1);
+    if (last?.digest === undefined || last.run === record.run) return;
+    const run = record.run - 1;
+    const sinceRun = record.list('reset', undoneName).at(-1)?.run ?? ANY_RUN;
+    const listPast = (key: string) => tasks.history.listPast({ key, sinceRun }, run);
+    for (const key of [...record.keys].filter((one) => readKeyStep(one) === undoneName)) {
+      const [own, undos] = await Promise.all([listPast(key), listPast(name + key.slice(undoneName.length))]);
+      const { standing, incomplete } = findUndoState({ tasks: own, undos });
+      if (standing !== undefined || incomplete !== undefined) return;
+    }
+    runLog.add({ kind: 'list', step: undoneName, run });
   }
 
   /** Returns why the run cannot go on: the work of a step is neither in place nor gone. */

@@ -237,6 +237,41 @@ describe('a task that has taken the new branch', () => {
     expect([await runHandler(order, null), effects]).toMatchObject([handedBack, ['new']]);
   });
 
+  test('is handed back by the same code if a flag skips the call in the catch block of a failed step', async () => {
+    let isOn = true;
+    const order = durableHandler({
+      run: async (_: null, context) => {
+        try {
+          await context.step('price', fail);
+        } catch {
+          await effect(isOn && (await context.changed('pricing')) ? 'new' : 'old')(context);
+        }
+        isOn = false;
+        await nap(context);
+      },
+    });
+    effects.length = 0;
+    const held = await runHandler(order, null);
+    expect([held, effects]).toMatchObject([handedBack, ['new']]);
+  });
+
+  test('continues after a failed step in whose catch block it got the answer, in automatic and manual retries', async () => {
+    const flow =
+      (isUp: boolean): Flow =>
+      async (context) => {
+        try {
+          await context.step('price', () => isUp || fail());
+        } catch {
+          await context.changed('pricing');
+          throw new Error('no price');
+        }
+      };
+    const { outcome, steps } = await run(flow(false), { retries: 1, crashTest: true });
+    expect(outcome).toBe('failed');
+    const entries = [...listAllEntries(steps)].sort((a, b) => Number(b.name === 'price') - Number(a.name === 'price'));
+    expect((await run(flow(true), { steps: toResumedJournal(entries) })).outcome).toBe('succeeded');
+  });
+
   const loseRace: Flow = ({ sleep, waitForSignal }) => Promise.race([waitForSignal('never'), sleep('short', '1m')]);
   const cancelChild: Flow = async ({ submit }) => (await submit('pack', null, { childKey: 'x', delay: '1d' })).cancel();
 

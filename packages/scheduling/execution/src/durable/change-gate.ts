@@ -19,8 +19,8 @@ export class ChangeGate implements Gate {
 
   /**
    * Returns `inner` itself if no call is required. Neither the text of the code nor its release shows that it makes a call, which
-   * may be commented out or behind a flag. Only a call in a `catch` or `finally` block is taken on trust from the code that made
-   * it, because a replay skips that block if the error does not recur.
+   * may be commented out or behind a flag. Only a call in a `catch` or `finally` block that no failed step has led to is taken on
+   * trust from the code that made it, because a replay skips that block if the error does not recur.
    */
   static wrap(replay: Replay, identity: CodeIdentity, inner: Gate | undefined): Gate | undefined {
     const toMissing = (entry: JournalEntry) => {

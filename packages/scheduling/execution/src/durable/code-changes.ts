@@ -94,7 +94,7 @@ export class CodeChanges {
     if (recorded !== undefined && recorded.kind !== 'reopened') return recorded.kind !== 'old';
     const taken: ChangeAnswer = retired
       ? { kind: 'retired' }
-      : { kind: 'new', submits: history.children.length, ...(history.isInBlock(past) && { isInBlock: true }) };
+      : { kind: 'new', submits: history.children.length, ...(this.#mayBeSkipped(past) && { isInBlock: true }) };
     // Parallel branches make their calls first, so that their records do not seem to lie ahead.
     await turn.reach();
     if (over.aborted) return undefined;
@@ -106,6 +106,14 @@ export class CodeChanges {
       await entries.record({ ...entry, value: isNew ? taken : { kind: 'old' }, startedAt: journal.now() });
       return isNew;
     });
+  }
+
+  /** Whether unchanged code may replay without the call. It enters a block again if a step's recorded failure has led there. */
+  #mayBeSkipped(past: PastCall): boolean {
+    const { history, entries, isCancelled } = this.#options.replay;
+    if (!history.isInBlock(past)) return false;
+    const step = isCancelled || !history.followsFailure(past) ? undefined : past.lastFailure?.step;
+    return step === undefined || entries.find(step)?.state !== 'failed';
   }
 
   /**

@@ -10,7 +10,7 @@ export type ChangeAnswer =
   | {
       readonly kind: 'new';
       readonly submits: number;
-      /** Marks a call in a `catch` or `finally` block. */
+      /** Marks a call in a `catch` or `finally` block that a replay may skip, because no failed step has led there. */
       readonly isInBlock?: true;
     }
   | { readonly kind: 'old' }

@@ -126,7 +126,9 @@ describe('TaskChecker', () => {
     ['a b ~wait', 'a a', 'would_fail', 'The step name "a" is used twice'],
     ['a b ~wait', 'a ! b ~wait', 'would_fail', 'would throw before the recorded step "b"'],
     ['a ?approve pay', 'a', 'ends_early', 'would return or restart before the open signal wait "approve"'],
-    ['a b c ~wait', 'a c ~wait', 'call_skipped', 'would skip the recorded step "b"'],
+    ['a b c ~wait', 'a c ~wait', 'step_skipped', 'would skip the recorded step "b"'],
+    ['a charge ~wait', 'a ~wait charge-v2', 'step_skipped', 'would skip the recorded step "charge"'],
+    ['+pack a ~wait', 'a ~wait +ship', 'step_skipped', 'would skip the recorded child "pack"'],
     ['a b c ~wait', 'a c new ~wait', 'new_call', 'the new step "new" behind the recorded sleep "wait"'],
   ])('judges "%s", changed to "%s", as %s, and runs no step', async (before, after, kind, message) => {
     const effect = jest.fn();
@@ -158,6 +160,26 @@ describe('TaskChecker', () => {
       };
       expect(await check(program(`a ${rest}`), after)).toMatchObject({ kind: 'unchanged' });
     }
+  });
+
+  test('accepts a step that is removed behind changed()', async () => {
+    const after: Run = async (context) => {
+      if (!(await context.changed?.('no-fax'))) await program('fax')(context);
+      await program('a ~wait')(context);
+    };
+    expect(await check(program('fax a ~wait'), after)).toMatchObject({ kind: 'unchanged' });
+  });
+
+  test('names a step that is added in front of a changed() call', async () => {
+    const asking =
+      (head: string): Run =>
+      async (context) => {
+        await program(head)(context);
+        await context.changed?.('tax');
+        await program('~wait')(context);
+      };
+    const message = expect.stringContaining('changed("tax"), or adds "audit" in front of it');
+    expect(await check(asking('a'), asking('a audit'))).toEqual({ kind: 'change_missing', message });
   });
 
   test('reports a dropped step that has an undo', async () => {

@@ -37,7 +37,7 @@ describe('judgeReplay()', () => {
   test('reports a new step only at a place that the task has passed', () => {
     expect(judge([a, b], 'a b', { next: 'new' })).toBe('unchanged');
     expect(judge([a, b], 'a', { next: 'new' })).toBe('new_call');
-    expect(judge([a, b, c], 'a c', { next: 'new' })).toBe('call_skipped');
+    expect(judge([a, b, c], 'a c', { next: 'new' })).toBe('step_skipped');
   });
 
   test('places a wait without an outcome by the order of the records', () => {

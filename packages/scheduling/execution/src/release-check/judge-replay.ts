@@ -1,6 +1,7 @@
 /* Compares what a replay on new code did with what the task has recorded. */
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { AttemptResult } from '@reeve/tasks';
+import { RESERVED_PREFIX } from '../durable/arguments.ts';
 import type { CallKind, RecordedCall } from './recorded-calls.ts';
 import { toRefusedPayload, toUnchecked, toVerdict, type Verdict } from './verdict.ts';
 
@@ -69,10 +70,7 @@ const UNCHANGED = toVerdict('unchanged', 'replay unchanged');
 
 export function judgeReplay(replay: ObservedReplay): Verdict {
   const { recorded, reached, changedChild, isUndoing, missingChange, lostUndo, droppedSignal } = replay;
-  if (missingChange !== undefined) {
-    const call = `changed(${quoteValue(missingChange)})`;
-    return toVerdict('change_missing', `would wait for other code, because this lacks the branch taken at ${call}`);
-  }
+  if (missingChange !== undefined) return toMissingChange(replay, missingChange);
   const unreached = recorded.filter(({ id, isExpected }) => isExpected && !reached.has(id));
   const divergence = isUndoing ? undefined : findDivergence(replay, unreached);
   if (divergence !== undefined) return divergence;
@@ -93,11 +91,30 @@ export function judgeReplay(replay: ObservedReplay): Verdict {
     const { key, what } = changedChild;
     return toVerdict('child_changed', `would submit the existing child ${quoteValue(key)} with another ${what}`);
   }
+  // The replay ends with the journal, so a removal looks the same as a move to a later place under a new name.
+  const work = unreached.find(({ kind }) => kind === 'step' || kind === 'child');
+  if (work !== undefined)
+    return toVerdict(
+      'step_skipped',
+      `would skip the recorded ${describe(work)}, and repeat it if it has moved under a new name`,
+    );
   // The old code may throw here as well: the task may be about to fail, or be waiting for a retry.
   const thrown = findThrown(replay);
   if (thrown !== undefined) return toVerdict('throws_later', 'would throw after the last recorded call', thrown);
   const [skipped] = unreached;
   return skipped === undefined ? UNCHANGED : toVerdict('call_skipped', `would skip the recorded ${describe(skipped)}`);
+}
+
+/** A call that is added in front of `changed()` looks the same as the first call of the old branch, so the message covers both. */
+function toMissingChange({ recorded, reached, isUndoing }: ObservedReplay, change: string): Verdict {
+  const known = new Set(recorded.map(({ id }) => id));
+  const first = isUndoing
+    ? undefined
+    : [...reached.keys()].find((id) => !known.has(id) && !id.startsWith(RESERVED_PREFIX));
+  const lack = `would wait for other code, because this lacks the branch taken at changed(${quoteValue(change)})`;
+  const added =
+    first === undefined ? '' : `, or adds ${quoteValue(first)} in front of it without a changed() of its own`;
+  return toVerdict('change_missing', lack + added);
 }
 
 /** Returns a verdict if the replay fails, stops or does something new at a point that the task has passed. */

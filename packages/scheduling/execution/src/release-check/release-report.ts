@@ -15,6 +15,7 @@ export type ReleaseGroupKind =
   | 'new_call'
   | 'change_missing'
   | 'ends_early'
+  | 'step_skipped'
   | 'signal_dropped'
   | 'would_fail'
   | 'hangs'

@@ -14,6 +14,7 @@ export const SEVERITIES: Readonly<Record<ReleaseGroupKind, ReleaseSeverity>> = {
   new_call: 'finding',
   change_missing: 'finding',
   ends_early: 'finding',
+  step_skipped: 'finding',
   signal_dropped: 'finding',
   would_fail: 'finding',
   hangs: 'finding',

@@ -175,6 +175,27 @@ test('retry({ from }) starts the step of a workflow over', async () => {
   expect(listEffects('d')).toBe('one two two');
 });
 
+test('fromRelease names the workflows with a step on the release, and how to repair them', async () => {
+  const queue = 'flows';
+  const worker = await runWorker({ connect, release: 'bad', queues: [queue], handlers: { part }, signals: [] });
+  const run = (name: string) => ({ handler: 'part', payload: ['e', name] });
+  const submit = (second: object) =>
+    reeve.workflows.submit(
+      'mixed',
+      { steps: { one: { task: run('one') }, two: { after: 'one', task: { ...run('two'), ...second } } } },
+      null,
+    );
+  const [affected, other] = [await submit({ queue }), await submit({})];
+  await Promise.all([affected.result(), other.result()]);
+  await worker.drain();
+  const options = { fromRelease: 'bad' };
+  const { tasks, warning } = await reeve.tasks.retry({ handler: 'workflow:mixed', state: 'succeeded' }, options);
+  expect(tasks).toBe(0);
+  expect(warning).toContain(`1 has had steps on the release, first: "two" of task ${affected.taskId}. Repair each`);
+  expect((await reeve.tasks.retry({ handler: 'approval' }, options)).warning).toBeUndefined();
+  await expect(affected.retry(options)).rejects.toThrow('is a workflow');
+});
+
 test('a bulk retry with fromRelease repairs each task from its first step of that release', async () => {
   const isQuoted = deferred();
   const deploy = (release: string) => {

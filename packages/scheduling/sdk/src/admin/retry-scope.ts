@@ -1,6 +1,6 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { Znode } from '@reeve/client';
-import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
+import { type IndexFilter, type LeftOutTask, surveyRows, type TaskIndex } from '@reeve/task-index';
 import { existAll, OnceStore, RerunStore, readOutlines } from '@reeve/task-store';
 import {
   decodeRetried,
@@ -77,6 +77,8 @@ export class RetryScope {
   readonly #outdated = new Set<TaskId>();
   /** Selected tasks that have the handler name of a workflow. */
   readonly #workflows = new Set<TaskId>();
+  /** For a retry from a release: the tasks that may have a parent and last ran on it, and whether any task is a workflow. */
+  readonly #onRelease = { children: new Set<TaskId>(), hasWorkflows: false };
 
   /** @throws ReeveError `invalid_argument` */
   constructor(session: ReeveSession, selection: Selection) {
@@ -91,7 +93,15 @@ export class RetryScope {
 
   /** Takes an index with tasks of every state: an at-most-once child counts even while it runs. */
   add(index: TaskIndex): this {
-    const { chosen, includeOnce } = this.#selection;
+    const { chosen, includeOnce, fromRelease } = this.#selection;
+    if (fromRelease !== undefined) {
+      const { children } = this.#onRelease;
+      for (const taskId of index.possibleChildren({ release: [fromRelease], since: chosen.since }))
+        children.add(taskId);
+      this.#onRelease.hasWorkflows ||= surveyRows(index.rows, 0).kinds.some(
+        ({ handler = '' }) => parseWorkflowName(handler) !== undefined,
+      );
+    }
     for (const taskId of index.possibleChildren(chosen)) this.#children.set(taskId, index.get(taskId)?.finishedAt ?? 0);
     for (const taskId of index.ids(chosen))
       if (parseWorkflowName(index.get(taskId)?.kind?.handler ?? '') !== undefined) this.#workflows.add(taskId);
@@ -130,8 +140,35 @@ export class RetryScope {
       const [reason, spec] = [findReason(taskId), this.#members.get(taskId)?.spec];
       if (reason !== undefined && spec !== undefined) leftOut.set(taskId, { reason, spec });
     }
+    if (this.#onRelease.hasWorkflows) search.addWorkflows(await this.#findWorkflowsToRepair(taskIds, matched, signal));
     this.warning = await search.findWarning((taskId) => !leftOut.has(taskId), signal);
     return leftOut;
+  }
+
+  /** Returns the workflows in the families of the selected tasks that have had a step on the release, each with the first such step. */
+  async #findWorkflowsToRepair(
+    taskIds: readonly TaskId[],
+    matched: ReadonlySet<TaskId>,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<TaskId, string | undefined>> {
+    const { readStepTags } = await import('@reeve/workflows');
+    const selected = new Set(taskIds);
+    const children = [...this.#onRelease.children, ...[...matched].filter((taskId) => this.#children.has(taskId))];
+    await this.#readWithAncestors(
+      children.filter((taskId) => !this.#members.has(taskId)),
+      signal,
+    );
+    const first = new Map<TaskId, Member>();
+    for (const line of children.map((taskId) => this.#listLine(taskId))) {
+      if (!line.some((taskId) => selected.has(taskId))) continue;
+      // The retry of the outermost workflow runs the inner ones again.
+      const at = line.findLastIndex((taskId) => this.#members.get(taskId)?.isWorkflow);
+      const [workflow, step] = [line[at] as TaskId, at > 0 ? this.#members.get(line[at - 1] as TaskId) : undefined];
+      if (step !== undefined && step.createdAt < (first.get(workflow)?.createdAt ?? Infinity))
+        first.set(workflow, step);
+    }
+    const names = { step: 'reeve.step', item: 'reeve.item' };
+    return new Map([...first].map(([taskId, { spec }]) => [taskId, readStepTags(spec.tags ?? {}, names).step]));
   }
 
   /** Returns the children that are not to be repaired on their own. */

@@ -38,6 +38,8 @@ export class RewindSearch {
   readonly #notUndone = new Map<TaskId, string>();
   /** By the hash of their deduplication key. */
   readonly #keyed = new Map<string, KeyedTask[]>();
+  /** The workflows that have had a step on the release, which the retry does not start over. */
+  #workflows: readonly string[] = [];
 
   constructor(session: ReeveSession, start: RetryStart) {
     this.#session = session;
@@ -74,6 +76,11 @@ export class RewindSearch {
     if (cleanUp !== undefined) this.#cleanUps.set(taskId, toPlace(cleanUp.step, cleanUp.taskId));
   }
 
+  /** @param workflows each with its first step on the release */
+  addWorkflows(workflows: ReadonlyMap<TaskId, string | undefined>): void {
+    this.#workflows = [...workflows].map(([taskId, step]) => (step === undefined ? taskId : toPlace(step, taskId)));
+  }
+
   /** Names the tasks that will need an operator. */
   async findWarning(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<string | undefined> {
     const waits = [...this.#awaitedAgain].flatMap(([taskId, names]) => (isRetried(taskId) ? names : []));
@@ -85,7 +92,10 @@ export class RewindSearch {
     const cleanUps = [...new Set(this.#cleanUps.values())];
     const notUndone = [...new Set(this.#notUndone.values())];
     const revived = [...this.revived].map(([taskId, child]) => `${taskId} (child ${child})`);
+    const workflows = this.#workflows;
     const sentences = [
+      workflows.length > 0 &&
+        `This retry does not repair workflows, and ${workflows.length === 1 ? '1 has' : `${workflows.length} have`} had steps on the release, first: ${toList(workflows)}. Repair each with "reeve tasks retry ID --from STEP".`,
       notUndone.length > 0 &&
         `These steps were not undone, so a retry that runs them again repeats their work: ${toList(notUndone)}.`,
       cleanUps.length > 0 &&

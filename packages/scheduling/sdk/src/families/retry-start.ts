@@ -43,6 +43,12 @@ export function unknownStartError(start: RetryStart, known: Iterable<string>): R
     : invalidArgument(`The task has no work of release ${quoteValue(start.release)}. Releases of the steps: ${list}.`);
 }
 
+export function workflowReleaseError(taskId: TaskId): ReeveError {
+  return invalidArgument(`Task ${taskId} is a workflow, which cannot be retried from a release.`, {
+    advice: 'Retry it with `from` (--from) and the first step that ran on that release.',
+  });
+}
+
 /** Returns the names of a task's steps, or of their releases. @throws RecordError */
 export async function listStartNames(
   { client, layout }: { readonly client: Coordination; readonly layout: Layout },

@@ -20,7 +20,7 @@ import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import { type InspectedRetry, type Inspection, ignoreChanged, RetryInspector } from './retry-inspector.ts';
-import { listStartNames, requireUnblocked, unknownStartError } from './retry-start.ts';
+import { listStartNames, requireUnblocked, unknownStartError, workflowReleaseError } from './retry-start.ts';
 import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
@@ -125,7 +125,8 @@ export class TaskRetrier {
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */
   async #planStart(root: FamilyTask, start: RetryStart, options: CallOptions): Promise<WorkflowChanges> {
-    if (root.kind === 'workflow' && 'step' in start) {
+    if (root.kind === 'workflow') {
+      if ('release' in start) throw workflowReleaseError(root.taskId);
       const { readStoredRun } = await import('@reeve/workflows');
       const workflow = readStoredRun(root.spec.work)?.workflow;
       if (workflow === undefined) throw unknownStartError(start, []);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { TaskIndex } from '@reeve/task-index';
+import { surveyRows, TaskIndex } from '@reeve/task-index';
 import { newTaskId, SPEC_DEFAULTS } from '@reeve/tasks';
 import { findProblems } from '../src/overview/problems.ts';
 
@@ -35,6 +35,34 @@ test('findProblems() reports sleeping tasks whose release has no worker', () => 
   expect(findProblems({ ...sources, open })).toMatchObject([
     { code: 'release_not_served', severity: 'error', tasks: 2, filter: { pinnedTo: 'v1' } },
   ]);
+});
+
+test('findProblems() reports a task that workers hand back, until one has kept it for ten seconds', () => {
+  const [index, taskId] = [new TaskIndex(), newTaskId(0, new Uint8Array(10))];
+  const cluster = { at: 0, value: QUIET } as unknown as Sources['cluster'];
+  const findAt = (now: number) =>
+    findProblems({
+      index,
+      cluster,
+      schedules: [],
+      waiting: [],
+      open: surveyRows(index.rows, now).open,
+      now,
+      coordinators: undefined,
+    });
+  index.submitted(taskId);
+  index.learnSpec(taskId, {
+    ...SPEC_DEFAULTS,
+    work: { kind: 'handler', handler: 'order', payload: null },
+    submittedAt: 0,
+  });
+  index.released(taskId);
+  index.takeUnread(1);
+  index.learnRetry(taskId, { attempts: 1, workersLost: 0, notBefore: 500, suspended: { missingChange: 'tax' } });
+  const problem = { code: 'change_not_deployed', severity: 'error', tasks: 1, filter: { handler: 'order' } };
+  expect([findAt(0), index.get(taskId)]).toMatchObject([[problem], { suspended: true }]);
+  index.assigned(taskId, { workerId: 'w' }, 500);
+  expect([findAt(2_500), findAt(10_500)]).toMatchObject([[problem], []]);
 });
 
 test('findProblems() reports a primary whose terms keep failing', () => {

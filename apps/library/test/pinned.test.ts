@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
 import { encodePrimary } from '@reeve/tasks';
@@ -89,6 +90,33 @@ test('a pinned task stays on its release until it is moved or starts over', asyn
   expect((await last.describe()).spec).not.toHaveProperty('pinnedTo');
   await Promise.all([keeper.stop(), current.stop()]);
 });
+
+test('status() counts a task whose changed() call is missing, also while a worker holds it', async () => {
+  const isHeld = deferred();
+  let [hasCall, isHandedBack] = [true, false];
+  const taxed = durableHandler({
+    run: async (_, context) => {
+      if (hasCall) return (await context.changed('tax')) && context.waitForSignal('pay');
+      if (isHandedBack) isHeld.resolve();
+      return context.step('charge', () => 1);
+    },
+  });
+  const options = { connect: cluster.connect, queues: ['taxed'], handlers: { taxed }, signals: [] };
+  const worker = await runWorker(options);
+  const task = await reeve.submit('taxed', null, { queue: 'taxed' });
+  await eventually(async () => (await task.describe()).reason?.code === 'awaiting_signal', { what: 'the wait' });
+  hasCall = false;
+  await task.sendSignal('pay');
+  await eventually(async () => (await task.describe()).reason?.code === 'change_not_deployed', { what: 'a hand-back' });
+  isHandedBack = true;
+  await isHeld.promise;
+  const reason = { code: 'change_not_deployed', message: expect.stringContaining('changed("tax")'), tasks: 1 };
+  expect((await reeve.status()).reasons).toContainEqual(reason);
+  await task.cancel({ force: true });
+  await task.finished();
+  expect((await reeve.status()).reasons).not.toContainEqual(reason);
+  await worker.drain();
+}, 60_000);
 
 test('a worker refuses pinning without a release, or beside a master that would ignore it', async () => {
   const options = { connect: cluster.connect, signals: [] };

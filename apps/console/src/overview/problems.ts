@@ -4,7 +4,7 @@ import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
 import { findHistoryProblems } from './history-problems.ts';
-import { findReleaseProblems } from './release-problems.ts';
+import { findChangeProblems, findReleaseProblems } from './release-problems.ts';
 import type { WaitingKind } from './waiting.ts';
 
 const MINUTE_MS = 60_000;
@@ -55,6 +55,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...failingPrimary(sources),
     ...missingCoordinators(sources),
     ...strandedTasks(sources),
+    ...handedBackTasks(sources),
     ...unstartableTasks(sources),
     ...failing(sources),
     ...highLatency(sources),
@@ -134,6 +135,14 @@ function strandedTasks({ open = [], cluster }: Sources): readonly Problem[] {
     const tasks = others.reduce((sum, problem) => sum + problem.tasks, 0);
     const message = `${numberText(tasks)} more pinned tasks have no worker; run "reeve releases"`;
     return { code: 'release_not_served', severity: 'error', message, tasks, page: '/machines' };
+  });
+}
+
+function handedBackTasks({ open = [] }: Sources): readonly Problem[] {
+  return summarizeTail(findChangeProblems(open), (others) => {
+    const tasks = others.reduce((sum, problem) => sum + problem.tasks, 0);
+    const message = `${numberText(tasks)} more tasks wait for code with a branch of changed(); run "reeve status"`;
+    return { code: 'change_not_deployed', severity: 'error', message, tasks, page: '/machines' };
   });
 }
 

@@ -22,3 +22,23 @@ export function findReleaseProblems(
       page: '/machines',
     }));
 }
+
+/** Reports by handler the tasks that workers hand back, because their code lacks a `changed()` call. Largest group first. */
+export function findChangeProblems(open: readonly OpenTasks[]): readonly (Problem & { readonly tasks: number })[] {
+  const byHandler = new Map<string, number>();
+  for (const {
+    kind: { handler = '' },
+    handedBack,
+  } of open)
+    if (handedBack !== undefined) byHandler.set(handler, (byHandler.get(handler) ?? 0) + handedBack);
+  return [...byHandler]
+    .sort(([, a], [, b]) => b - a)
+    .map(([handler, tasks]) => ({
+      code: 'change_not_deployed',
+      severity: 'error',
+      message: `${tasks === 1 ? '1 task' : `${tasks.toLocaleString('en')} tasks`} of ${handler} cannot continue: the code of the last worker lacked a branch of changed()`,
+      advice: 'Deploy code that has the call, with no new step in front of it. "reeve status" names the change.',
+      tasks,
+      filter: { state: 'waiting', handler },
+    }));
+}

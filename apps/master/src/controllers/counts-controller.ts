@@ -97,7 +97,8 @@ export class CountsController implements Controller {
       if (this.#isStopped) return;
     }
     const pins = state.census.endRound(round);
-    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies, pins });
+    const missingChanges = state.census.listMissingChanges();
+    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies, pins, missingChanges });
     await this.#publish(data);
     this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS, round.tallies.size / QUEUES_PER_MS);
     this.#isBusy = false;

@@ -159,6 +159,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Returns detailed statistics per queue. Scans every ready task. */
   survey(): readonly QueueSurvey[] {
     return surveyQueues({
+      missingChanges: this.census.listMissingChanges(),
       readyQueues: this.#readyQueues.all(),
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,

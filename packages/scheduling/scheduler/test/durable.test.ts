@@ -51,6 +51,51 @@ test('a parent with a record goes to a worker of version 1.2 only while no later
   expect(plan()).toEqual([['new', undefined]]);
 });
 
+describe('a task that is handed back for a changed() call', () => {
+  const countBlocked = (tree: FakeTree) =>
+    tree.state
+      .survey()
+      .find(({ queue }) => queue === 'default')
+      ?.blocked.get('change_not_deployed') ?? 0;
+  const handBack = () => {
+    const tree = startParent();
+    suspend(tree, { until: 500, missingChange: 'tax' });
+    tree.read();
+    return tree;
+  };
+
+  test('counts as blocked in its backoff and on the next worker, until that has kept it for ten seconds', () => {
+    const tree = handBack();
+    const { census } = tree.state;
+    expect(census.listMissingChanges()).toEqual([{ queue: 'default', change: 'tax', tasks: 1 }]);
+    expect(tree.plan(500)).toEqual(WOKEN);
+    tree.assign(parent, 'w');
+    census.beginRound(600);
+    expect([countBlocked(tree), census.outdatedAt]).toEqual([1, 10_600]);
+    census.beginRound(10_600);
+    expect([countBlocked(tree), census.outdatedAt]).toEqual([0, undefined]);
+  });
+
+  test.each<[string, (tree: FakeTree) => void]>([
+    ['sleeps again', (tree) => suspend(tree, { until: 900 })],
+    ['finishes', (tree) => tree.finish(parent, 'w')],
+  ])('stops counting when it %s', (_, next) => {
+    const tree = handBack();
+    tree.plan(500);
+    tree.assign(parent, 'w');
+    next(tree);
+    tree.read();
+    expect(countBlocked(tree)).toBe(0);
+  });
+
+  test('is counted by a new primary', () => {
+    const tree = handBack();
+    tree.takeOver();
+    tree.read();
+    expect(countBlocked(tree)).toBe(1);
+  });
+});
+
 describe('a suspended task', () => {
   test('is neither backlog nor demand, and counts towards the namespace bound', () => {
     const tree = startParent();

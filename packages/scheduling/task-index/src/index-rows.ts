@@ -263,7 +263,7 @@ export class IndexRows {
       ...(worker && { worker }),
       attempts: columns.attempts[row] as number,
       ...(state === 'waiting' && at > 0 && { notBefore: at }),
-      ...(state === 'waiting' && columns.suspended[row] === 1 && { suspended: true }),
+      ...(state === 'waiting' && columns.suspended[row] !== 0 && { suspended: true }),
       ...(signals && { signals }),
       ...(state === 'running' && at > 0 && { startedAt: at }),
       ...(hasEnded && { finishedAt: at, ...(tookMs >= 0 && { startedAt: at - Math.round(tookMs) }) }),

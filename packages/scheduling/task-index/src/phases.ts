@@ -16,7 +16,7 @@ const [READY, DELAYED, RETRYING, SLEEPING] = [0, 1, 2, 3];
 /** Returns the phase number of a row that is waiting. */
 export function phaseAt({ at, attempts, suspended }: TaskColumns, row: number, now: number): number {
   const isDue = (at[row] as number) <= now;
-  if (suspended[row] === 1) return isDue ? READY : SLEEPING;
+  if (suspended[row] !== 0) return isDue ? READY : SLEEPING;
   if (attempts[row] !== 0) return RETRYING;
   return isDue ? READY : DELAYED;
 }

@@ -1,8 +1,9 @@
-import type { TaskId } from '@reeve/tasks';
+import { HAND_BACK_MS_MAX, type TaskId } from '@reeve/tasks';
 import { readTimestamp, WORDS } from './id-words.ts';
 import type { IndexRows } from './index-rows.ts';
 import { cellMask } from './row-filter.ts';
 import { type RowSpan, splitIntoSpans } from './row-selection.ts';
+import { HANDED_BACK } from './task-columns.ts';
 import { type IndexedState, STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
 /** Number of tasks in each state. */
@@ -16,6 +17,8 @@ export interface OpenTasks {
   /** Waiting tasks that are not due yet. */
   readonly delayed: number;
   readonly running: number;
+  /** How many of all these wait for code with their branch of a `changed()` call, if any do. */
+  readonly handedBack?: number;
   /** When the longest-waiting ready task became due, in milliseconds since the epoch. */
   readonly readySince?: number;
   /** The oldest ready task. */
@@ -33,6 +36,7 @@ export interface Survey {
 /** Arrays indexed by kind. */
 interface Tallies {
   readonly delayed: Uint32Array;
+  readonly handedBack: Uint32Array;
   readonly since: Float64Array;
   readonly oldest: Uint32Array;
 }
@@ -44,7 +48,12 @@ export function surveyRows(rows: IndexRows, now: number): Survey {
   const waiting = cells.tasksBy('kind', cellMask(rows, { state: ['waiting'] }));
   const running = cells.tasksBy('kind', cellMask(rows, { state: ['running'] }));
   const since = new Float64Array(size).fill(Number.POSITIVE_INFINITY);
-  const tallies = { delayed: new Uint32Array(size), since, oldest: new Uint32Array(size) };
+  const tallies = {
+    delayed: new Uint32Array(size),
+    handedBack: new Uint32Array(size),
+    since,
+    oldest: new Uint32Array(size),
+  };
   for (const span of splitIntoSpans(rows.length)) countInto(tallies, rows, { ...span, now });
   const open: OpenTasks[] = [];
   for (let of = 1; of < size; of += 1) {
@@ -53,7 +62,8 @@ export function surveyRows(rows: IndexRows, now: number): Survey {
     if (counted.ready + counted.delayed + counted.running === 0) continue;
     const first =
       counted.ready === 0 ? {} : { readySince: since[of] as number, oldest: rows.idOf(tallies.oldest[of] as number) };
-    open.push({ kind: rows.kinds.at(of) as TaskKind, ...counted, ...first });
+    const handedBack = tallies.handedBack[of] as number;
+    open.push({ kind: rows.kinds.at(of) as TaskKind, ...counted, ...first, ...(handedBack > 0 && { handedBack }) });
   }
   const all = cells.tasksBy('kind').subarray(0, size);
   const kinds = [...all.keys()].flatMap((of) => (all[of] === 0 ? [] : (rows.kinds.at(of) ?? [])));
@@ -61,15 +71,19 @@ export function surveyRows(rows: IndexRows, now: number): Survey {
 }
 
 function countInto(
-  { delayed, since, oldest }: Tallies,
-  { columns: { ids, cell, at }, cells: { state, kind } }: IndexRows,
+  { delayed, handedBack, since, oldest }: Tallies,
+  { columns: { ids, cell, at, suspended }, cells: { state, kind } }: IndexRows,
   { from, to, now }: RowSpan & { readonly now: number },
 ): void {
-  const { waiting } = STATE_NUMBERS;
+  const { waiting, running } = STATE_NUMBERS;
   for (let row = from; row < to; row += 1) {
     const number = cell[row] as number;
-    if (state[number] !== waiting) continue;
+    const isWaiting = state[number] === waiting;
+    if (!isWaiting && state[number] !== running) continue;
     const of = kind[number] as number;
+    if (suspended[row] === HANDED_BACK && (isWaiting || now - (at[row] as number) < HAND_BACK_MS_MAX))
+      handedBack[of] = (handedBack[of] as number) + 1;
+    if (!isWaiting) continue;
     const notBefore = at[row] as number;
     if (notBefore > now) {
       delayed[of] = (delayed[of] as number) + 1;

@@ -21,6 +21,9 @@ const NUMBER_COLUMNS = [
   'spanMs',
 ] as const;
 
+/** The value in `suspended` of a task whose last worker lacked its branch of a `changed()` call. */
+export const HANDED_BACK = 2;
+
 type Column = TaskColumns['ids' | 'childAt' | (typeof NUMBER_COLUMNS)[number]];
 
 /** One typed array per task attribute: 52 bytes per task, and 8 more once any task is a child. */
@@ -35,7 +38,7 @@ export class TaskColumns {
   readonly seen: Uint8Array;
   /** 1 if the task may have changed unnoticed and must be read again. */
   readonly suspect: Uint8Array;
-  /** 1 if the task's retry record says that it is suspended. */
+  /** 1 if the task's retry record says that it is suspended, or `HANDED_BACK`. */
   readonly suspended: Uint8Array;
   readonly attempts: Uint16Array;
   /** The interned concurrency keys, while the task is unfinished. */

@@ -16,6 +16,7 @@ import { findEarliestIdTime, selectRows } from './row-filter.ts';
 import { getDueAt } from './statistics/aggregate.ts';
 import { TaskStatistics } from './statistics/task-statistics.ts';
 import { decodeLink, encodeAnyLink, hasLink } from './tag-text.ts';
+import { HANDED_BACK } from './task-columns.ts';
 import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
 import { UnreadRows, type UnreadTask } from './unread-rows.ts';
@@ -187,7 +188,8 @@ export class TaskIndex {
     this.version += 1;
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts - (record.resumptions ?? 0), ATTEMPTS_MAX);
-    columns.suspended[row] = Number(record.suspended !== undefined);
+    const isHandedBack = record.suspended?.missingChange !== undefined;
+    columns.suspended[row] = isHandedBack ? HANDED_BACK : Number(record.suspended !== undefined);
     const { lastError } = record;
     if (lastError !== undefined && toTaskProgress(record).lastEnd !== 'deferral')
       this.rows.change(row, { cause: this.rows.causeOf(lastError) });

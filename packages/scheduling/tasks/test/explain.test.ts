@@ -21,6 +21,8 @@ const fullOf = (limit: number) => ({
   holders: Array.from({ length: limit }, (_, at) => `task-${at}` as TaskId),
 });
 
+const LACKS_TAX = `the code of the last worker lacked the task's branch of changed("tax"); deploy code that has it, with no new step in front of the call`;
+
 describe('explainWaiting()', () => {
   test.each<[string, WaitingTask, readonly BusyWorker[], string]>([
     ['cancel_requested', { ...plain, cancel: 'requested' }, [idle], 'about to be cancelled'],
@@ -132,11 +134,12 @@ describe('explainWaiting()', () => {
       [idle],
       'starts when the earlier tasks with key serial:a have finished',
     ],
+    ['change_not_deployed', suspended({ until: NOW + 1_000, missingChange: 'tax' }), [idle], LACKS_TAX],
     [
       'change_not_deployed',
-      suspended({ until: NOW + 1_000, missingChange: 'tax' }),
-      [idle],
-      `the code of the last worker lacked the task's branch of changed("tax"); deploy code that has it`,
+      { ...suspended({ until: NOW, missingChange: 'tax' }), isWoken: true },
+      [{ ...idle, record: { ...idle.record, features: ['durable'] } }],
+      LACKS_TAX,
     ],
     ['awaiting_children', suspended({ allOf: [idOf(1)] }), [idle], `awaiting child task ${idOf(1)}`],
     [

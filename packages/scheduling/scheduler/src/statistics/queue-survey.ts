@@ -1,4 +1,10 @@
-import { type BusyWorker, describeMissingWorker, type TaskId, type WaitingReason } from '@reeve/tasks';
+import {
+  type BusyWorker,
+  describeMissingWorker,
+  type MissingChangeCount,
+  type TaskId,
+  type WaitingReason,
+} from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { Gates } from '../gates/gates.ts';
@@ -17,7 +23,7 @@ export interface QueueSurvey {
   running: number;
   /** When the longest-waiting ready task became ready, in milliseconds since the epoch. Paused tasks are excluded. */
   readySince?: number;
-  /** The number of due tasks blocked by each reason. */
+  /** The number of due tasks blocked by each reason. `change_not_deployed` includes those in their backoff. */
   readonly blocked: Map<WaitingReason['code'], number>;
 }
 
@@ -29,6 +35,7 @@ export interface SurveySources {
   /** Whether a live worker is missing from `loads`, because its record has not been read yet. */
   readonly hasUnreadWorkers: boolean;
   readonly lacksResources: (readyQueue: ReadyQueue) => boolean;
+  readonly missingChanges: readonly MissingChangeCount[];
 }
 
 /** Scans every ready and running task, so call it only occasionally. */
@@ -39,6 +46,7 @@ export function surveyQueues({
   gates,
   hasUnreadWorkers,
   lacksResources,
+  missingChanges,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
   const ensureSurvey = (queue: string): QueueSurvey => {
@@ -84,6 +92,7 @@ export function surveyQueues({
   for (const line of gates.blocked.lines())
     for (const { readyQueue, size } of line.sections())
       block(ensureSurvey(readyQueue.requirements.queue), line.code, size);
+  for (const { queue, tasks } of missingChanges) block(ensureSurvey(queue), 'change_not_deployed', tasks);
   return [...found.values()];
 }
 

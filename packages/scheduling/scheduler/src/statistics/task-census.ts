@@ -3,6 +3,7 @@ import {
   type CountedAs,
   classifyWaiting,
   findValue,
+  type MissingChangeCount,
   type PinCount,
   type QueueTallies,
   type RecordResult,
@@ -13,6 +14,7 @@ import {
 } from '@reeve/tasks';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { Counter, Phase, TaskView } from '../cluster/task-view.ts';
+import { HandedBackTasks } from './handed-back-tasks.ts';
 import { PinnedTasks } from './pinned-tasks.ts';
 
 /** A task whose records must be read before it can be counted, as it was when the round began. */
@@ -57,6 +59,7 @@ export class TaskCensus {
   readonly #dueTimes = new Map<TaskView, number>();
   readonly #timers = new TimerHeap<TaskView>((view, at) => this.#dueTimes.get(view) === at);
   readonly #pinned = new PinnedTasks();
+  readonly #handedBack = new HandedBackTasks();
   /** When the last complete round began. */
   #countedAt: number | undefined;
   #inherited: Iterable<TaskView>;
@@ -70,7 +73,14 @@ export class TaskCensus {
 
   /** When the last round becomes outdated. 0 if it is. */
   get outdatedAt(): number | undefined {
-    return this.#hasChanged ? 0 : this.#timers.dueAt;
+    if (this.#hasChanged) return 0;
+    const { dueAt } = this.#handedBack;
+    return dueAt === undefined ? this.#timers.dueAt : Math.min(dueAt, this.#timers.dueAt ?? dueAt);
+  }
+
+  /** The tasks that wait for code with their branch of a `changed()` call. */
+  listMissingChanges(): readonly MissingChangeCount[] {
+    return this.#handedBack.list();
   }
 
   /** The number of changed tasks that the next round would read. */
@@ -93,6 +103,7 @@ export class TaskCensus {
   taskChanged(view: TaskView, before: Phase): void {
     const { phase, counter } = view;
     if (phase === before) return;
+    this.#handedBack.phaseChanged(view);
     if (phase === 'absent' || phase === 'finished') this.#pinned.forget(view);
     if (phase === 'absent') this.#move(view, undefined);
     else if (phase === 'assigned' && counter !== undefined) this.#count(view, counter.queue, { state: 'running' });
@@ -117,8 +128,9 @@ export class TaskCensus {
 
   /** Likewise takes the current retry record of a waiting task. */
   offerRetry(view: TaskView, retry: RetryRecord, now: number): void {
-    if (view.counter !== undefined && !this.#isStopped)
-      this.#count(view, view.counter.queue, classifyWaiting({ retry }, now));
+    if (view.counter === undefined || this.#isStopped) return;
+    this.#handedBack.learn(view, view.counter.queue, retry);
+    this.#count(view, view.counter.queue, classifyWaiting({ retry }, now));
   }
 
   /** Counts a task that has just succeeded, without reading its status. */
@@ -132,6 +144,7 @@ export class TaskCensus {
     this.#inherited = [];
     for (let view = this.#timers.takeDue(now); view !== undefined; view = this.#timers.takeDue(now))
       this.#count(view, (view.counter as Counter).queue, { state: 'ready' });
+    this.#handedBack.expire(now);
     const uncounted = Array.from(this.#unread, toUncounted);
     for (const view of this.#unread) this.#reading.add(view);
     this.#unread.clear();
@@ -148,6 +161,7 @@ export class TaskCensus {
     // A task with a counter has had its current spec read since the round began, or before.
     if (spec?.kind === 'found' && task.view.counter === undefined) this.#pinned.learn(task.view, spec.value);
     if (!this.#reading.has(task.view)) return false;
+    if (task.phase === 'waiting') this.#handedBack.learn(task.view, queue, records.retry);
     const hasChanged = this.#hasChanged;
     if (counted === undefined) this.#move(task.view, this.#findCounter(queue, 'unreadable'));
     else this.#count(task.view, queue, counted);

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { countSlots, type Layout, type TaskId, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
+import { countSlots, describeMissingChange, type Layout, type TaskId, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -93,16 +93,19 @@ export class OverviewReader {
   }
 }
 
-/** A sample could miss the few tasks that are left on an old release. */
+/** A sample could miss the few tasks that are left on an old release, and those that a worker is about to hand back. */
 function withExactStranded(
   reasons: readonly ReasonSummary[],
-  { pins }: CountedQueues,
+  { pins, missingChanges = [] }: CountedQueues,
   workers: readonly WorkerSummary[],
 ): readonly ReasonSummary[] {
   if (pins === undefined) return reasons;
   const stranded = explainStranded(pins, workers).map(({ release: _, ...reason }) => reason);
-  const others = reasons.filter(({ code }) => code !== 'release_not_served');
-  return [...stranded, ...others].slice(0, REASONS_MAX).sort((a, b) => b.tasks - a.tasks);
+  const byChange = new Map<string, number>();
+  for (const { change, tasks } of missingChanges) byChange.set(change, (byChange.get(change) ?? 0) + tasks);
+  const handedBack = Array.from(byChange, ([change, tasks]) => ({ ...describeMissingChange(change), tasks }));
+  const others = reasons.filter(({ code }) => code !== 'release_not_served' && code !== 'change_not_deployed');
+  return [...stranded, ...handedBack, ...others].slice(0, REASONS_MAX).sort((a, b) => b.tasks - a.tasks);
 }
 
 function toTaskCounts({ queues, counts }: CountedQueues, sizes: readonly BucketSize[]): TaskCounts {

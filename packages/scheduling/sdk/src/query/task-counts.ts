@@ -25,7 +25,7 @@ import { type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 const WAIT_MS_MAX = 5_000;
 const POLL_MS = 50;
 
-export interface CountedQueues extends Pick<CountsRecord, 'pins'> {
+export interface CountedQueues extends Pick<CountsRecord, 'pins' | 'missingChanges'> {
   readonly queues: QueueTallies;
   readonly counts: 'exact' | 'estimated';
 }
@@ -36,8 +36,12 @@ export async function countQueues(
   scan: ScanOptions,
   primary: PrimarySummary | undefined,
 ): Promise<CountedQueues> {
-  const { queues, pins } = (await readPublishedCounts(client, scan, primary)) ?? {};
-  return { ...(queues === undefined ? await countSample(client, scan) : { queues, counts: 'exact' }), pins };
+  const { queues, pins, missingChanges } = (await readPublishedCounts(client, scan, primary)) ?? {};
+  return {
+    ...(queues === undefined ? await countSample(client, scan) : { queues, counts: 'exact' }),
+    pins,
+    missingChanges,
+  };
 }
 
 /** Returns undefined without a primary that keeps up. */

@@ -111,7 +111,17 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   // A sleeping task is reported at once, so that an operator can act before it is due.
   const stranded =
     task.spec.pinnedTo === undefined ? undefined : describeMissingRelease(toRequirements(task.spec), workers);
-  return stranded ?? describeWait(task, now) ?? describeDue(task, workers, now);
+  const reason = stranded ?? describeWait(task, now) ?? describeDue(task, workers, now);
+  // A free slot does not help a task that the next worker hands back again.
+  const isInLine = reason.code === 'next_in_line' || reason.code === 'slots_busy';
+  const change = isInLine ? toTaskProgress(task.retry).wake?.missingChange : undefined;
+  return change === undefined ? reason : describeMissingChange(change);
+}
+
+/** Explains the wait of a task that its last worker has handed back. */
+export function describeMissingChange(change: string): WaitingReason {
+  const message = `the code of the last worker lacked the task's branch of changed(${JSON.stringify(change)}); deploy code that has it, with no new step in front of the call`;
+  return { code: 'change_not_deployed', message };
 }
 
 function describeMissingRelease(
@@ -205,10 +215,7 @@ function describeSuspension(
   { until, signals = [], anyOf = [], allOf = [], missingChange }: WakeConditions,
   now: number,
 ): WaitingReason {
-  if (missingChange !== undefined) {
-    const message = `the code of the last worker lacked the task's branch of changed(${JSON.stringify(missingChange)}); deploy code that has it`;
-    return { code: 'change_not_deployed', message };
-  }
+  if (missingChange !== undefined) return describeMissingChange(missingChange);
   const wait = until === undefined ? undefined : formatWait(until - now);
   const timeout = wait === undefined ? '' : `: timeout in ${wait}`;
   if (signals.length > 0) {

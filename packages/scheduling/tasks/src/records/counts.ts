@@ -28,6 +28,16 @@ export type QueueTallies = Map<string, StateTally>;
 /** Stands for the queue of a task whose spec is unreadable. */
 export const UNKNOWN_QUEUE = '';
 
+/** The tasks of one queue that wait for code with their branch of one `changed()` call. */
+export interface MissingChangeCount {
+  readonly queue: string;
+  readonly change: string;
+  readonly tasks: number;
+}
+
+/** A worker without a task's `changed()` call hands the task back after about two seconds. One that keeps it this long has the call. */
+export const HAND_BACK_MS_MAX = 10_000;
+
 /** The primary's task counts, stored in the znode `counts`. */
 export interface CountsRecord {
   /** The term that wrote it. */
@@ -38,6 +48,8 @@ export interface CountsRecord {
   readonly queues?: QueueTallies | undefined;
   /** The unfinished pinned tasks. Absent if they are too many to store, or the primary is of an earlier release. */
   readonly pins?: readonly PinCount[] | undefined;
+  /** The largest groups of tasks that were handed back. Beside `pins`, it is absent only if there are none. */
+  readonly missingChanges?: readonly MissingChangeCount[] | undefined;
 }
 
 /** How a task is counted. With `until`, it becomes `ready` at that time. */
@@ -47,6 +59,8 @@ export interface CountedAs {
 }
 
 const COUNTS_BYTES_MAX = 512 * 1024;
+/** The name of a change may include a loop index, and these groups must not crowd out the pins. */
+const MISSING_CHANGES_MAX = 100;
 
 /** Returns the phase of a waiting task, as the filter `phase` defines it. */
 export function classifyWaiting(
@@ -70,9 +84,13 @@ export function addToTallies(
 }
 
 /** Leaves out the queues, and then the pins, until the record fits. */
-export function encodeCounts({ queues, pins, ...position }: CountsRecord): Buffer {
-  const data = Buffer.from(JSON.stringify({ v: 1, ...position, queues: queues && [...queues], pins }));
-  return data.length <= COUNTS_BYTES_MAX ? data : encodeCounts({ ...position, pins: queues && pins });
+export function encodeCounts({ queues, pins, missingChanges: all = [], ...position }: CountsRecord): Buffer {
+  const missingChanges =
+    all.length === 0 ? undefined : all.toSorted((a, b) => b.tasks - a.tasks).slice(0, MISSING_CHANGES_MAX);
+  const data = Buffer.from(JSON.stringify({ v: 1, ...position, queues: queues && [...queues], pins, missingChanges }));
+  return data.length <= COUNTS_BYTES_MAX
+    ? data
+    : encodeCounts({ ...position, ...(queues && { pins, missingChanges }) });
 }
 
 /** Returns undefined for an unreadable record, which the primary's next write replaces. */
@@ -85,6 +103,7 @@ export function decodeCounts(data: Buffer | null): CountsRecord | undefined {
     zxid: z.number(),
     queues: queues.optional(),
     pins: z.array(pin).optional(),
+    missingChanges: z.array(z.object({ queue: z.string(), change: z.string(), tasks: z.int() })).optional(),
   });
   return record.safeParse(tryParseJson(data)).data;
 }

@@ -350,6 +350,68 @@ test('a durable task that fails before it reaches its child again still reports 
   expect((await reeve.task(pay?.taskId ?? '').finished()).error?.undoFailed).toBe(true);
 });
 
+describe('a step that has timed out', () => {
+  const charge = { task: { handler: 'hang', timeout: 20 } };
+  const bank = { fallbackFor: 'charge', task: act('bank') };
+  const guarded = { ...order.refund, when: { value: { $from: 'charge' }, exists: true } };
+
+  test('gets no new task after the condition of its undo step was not met, unless `from` names it', async () => {
+    const { run, finish, retry } = await start({ steps: { charge, refund: guarded } });
+    const readCharge = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId;
+    await finish();
+    expect((await run.finished()).error?.undoFailed).toBe(true);
+    const first = await readCharge();
+    await retry();
+    expect((await run.finished()).error).toMatchObject({ message: expect.stringContaining('--from charge') });
+    expect(await reeve.tasks.count({ parent: run.taskId })).toBe(1);
+    expect((await reeve.workflows.retry(run.taskId, { from: 'charge' })).notUndone).toMatchObject([{ step: 'charge' }]);
+    await finish();
+    expect(await readCharge()).not.toBe(first);
+  });
+
+  test.each([
+    ['a fallback', { charge, bank }],
+    ['allowFailure', { charge: { ...charge, allowFailure: true } }],
+    ['failuresMax', { charge: { ...charge, each: [1], failuresMax: 1 } }],
+    ['a fallback for its workflow', { charge: nest({ steps: { charge } }), bank }],
+  ])('is undone in spite of %s', async (_, steps) => {
+    const { finish } = await start({ version: 3, steps: { ...steps, refund: order.refund } });
+    expect(await finish()).toEqual(['failed', 'refund(null)']);
+  });
+
+  test.each([
+    ['a handler', act('first')],
+    ['a durable handler', { handler: 'stages' }],
+  ])('differs from %s that has only thrown', async (_, task) => {
+    const replaced = await start({ version: 3, steps: { charge: { task }, bank, refund: order.refund } }, 'first');
+    expect((await replaced.finish()).at(0)).toBe('succeeded');
+    const { run, finish, retry } = await start({ steps: { charge: { task }, refund: guarded } }, 'first');
+    await finish();
+    expect((await run.finished()).error?.undoFailed).toBeUndefined();
+    expect((await retry())[0]).toBe('succeeded');
+  });
+});
+
+test('a fresh retry names an undone step whose task is deleted', async () => {
+  const { run, tags, finish } = await start({ steps: order }, 'ship');
+  await finish();
+  await reeve.tasks.delete({ tags: { ...tags, step: 'ship' } });
+  expect((await run.retry({ fresh: true })).notUndone).toEqual([{ taskId: run.taskId, step: 'ship' }]);
+  await finish();
+});
+
+test('a retry does not say that a step runs again whose fallback was retried by its id', async () => {
+  const steps = { card: { task: act('card') }, bank: { fallbackFor: 'card', task: act('bank') } };
+  const { run, finish } = await start({ version: 3, steps }, 'card', 'bank');
+  await finish();
+  broken.clear();
+  const bank = reeve.task((await reeve.workflows.get(run.taskId)).steps[1]?.taskId ?? '');
+  await bank.retry();
+  await bank.finished();
+  expect((await run.retry()).warning).toBeUndefined();
+  expect(await finish()).toEqual(['succeeded', 'bank']);
+});
+
 describe('a failed undo step', () => {
   const steps = { charge: { task: act('charge') }, ship: order.ship, refund: order.refund };
   const correct = (when: object) => ({ workflow: { steps: { ...steps, refund: { ...order.refund, when } } } });

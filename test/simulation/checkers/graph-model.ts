@@ -12,7 +12,7 @@ import {
   type Test,
   toUndoName,
 } from '../workloads/graph-shape.ts';
-import { hasOpenUndo } from './graph-open-undos.ts';
+import { hasOpenUndo, mayNeedUndo } from './graph-open-undos.ts';
 import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
@@ -198,6 +198,7 @@ export class GraphModel {
         (owner) => startOf(owner) < startOf(run) && endOf(run) < endOf(owner) && owner.status?.outcome !== 'lost',
       );
     if (!latest.every(isSeen) || calls.some((call) => call.isForced && startOf(call) < frame.position)) return false;
+    if (failed.some((run) => mayNeedUndo(node, run as Run) !== 'no')) return false;
     if (node.allowFailure || failed.length <= (node.failuresMax ?? 0)) return true;
     const fallback = findFallback(frame.graph, node);
     const [own, other] = [Math.max(...latest.map(endOf)), fallback && this.listRuns(frame, fallback.name, '').at(-1)];
@@ -262,10 +263,13 @@ export class GraphModel {
     if (present.some((run) => this.#hasFailedUndo(`${frame.path}/${node.name}/`, run))) return [failure];
     // A resumed workflow that fails before the step with the open undo still has it.
     if (!outcomes.includes('succeeded') && hasOpenUndo(node, frame, this.#subject)) return [failure];
-    if (outcomes.filter((outcome) => outcome !== 'succeeded').length > (node.failuresMax ?? 0))
-      return [mayFail(frame.graph, node) ? { ...failure, is: 'allowed' } : failure];
+    const needs = present.filter((run) => !hasSucceeded(run)).map((run) => mayNeedUndo(node, run));
+    if (needs.includes('yes')) return [failure];
+    const doubts = needs.includes('maybe') ? [failure] : [];
+    if (needs.length > (node.failuresMax ?? 0))
+      return mayFail(frame.graph, node) ? [{ ...failure, is: 'allowed' }, ...doubts] : [failure];
     const results = present.map(({ status }) => status?.result ?? null);
-    return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }];
+    return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }, ...doubts];
   }
 
   /** Whether an earlier run has left an undo open inside the step, which may then only resume. */

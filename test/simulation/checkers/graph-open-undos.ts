@@ -19,6 +19,17 @@ interface Undoable {
 
 const hasSucceeded = ({ status }: Run) => status?.outcome === 'succeeded';
 
+/**
+ * Whether a failed run may have had its effect although its step has an undo step, so that its failure is never allowed.
+ * `maybe` if that depends on the steps or shards inside it, or on an earlier run.
+ */
+export function mayNeedUndo({ undo, kind }: GraphNode, run: Run): 'yes' | 'maybe' | 'no' {
+  if (undo === undefined) return 'no';
+  if ((kind !== 'task' && kind !== 'each') || run.isRetry) return 'maybe';
+  const ends = [...(run.status?.history ?? []), run.status?.error];
+  return hasBegun(run) && ends.some((end) => end?.code !== 'handler_failed') ? 'yes' : 'no';
+}
+
 /** Lists them at any depth. @param path the names of the enclosing steps, such as `/b/a` */
 function listUndoables({ nodes }: Graph, path: string, subject: Subject): readonly Undoable[] {
   const read = (key: string) => subject.stepRuns.get(key) ?? [];

@@ -70,11 +70,42 @@ export interface InnerTask {
 
 export interface OpenUndos {
   readonly own: readonly OpenUndo[];
+  /** The other steps with an undo whose task is deleted. An operator may have retried it by its id before that. */
+  readonly unproven: readonly OpenUndo[];
   readonly inside: readonly InnerTask[];
 }
 
 /** For a task that has succeeded, `own` is the work that a later failure would undo. */
 export function findOpenUndos(records: UndoRecords): OpenUndos {
+  const { own, inside } = findRecorded(records);
+  const named = new Set(own.map(({ step }) => step));
+  return { own, inside, unproven: listDeleted(records).filter(({ step }) => !named.has(step)) };
+}
+
+function listDeleted(records: UndoRecords): readonly OpenUndo[] {
+  const { workflow, record, entries, tasks, status } = records;
+  const isDeleted = ({ taskId, joined }: ChildLink) => !joined && !tasks.has(taskId);
+  /** @param histories for each item, its tasks with the newest first */
+  const judge = (step: string, histories: readonly (readonly ChildLink[])[]): OpenUndo[] => {
+    if (!histories.flat().some(isDeleted)) return [];
+    const isLatest = histories.some(([latest]) => latest !== undefined && isDeleted(latest));
+    return [{ step, undo: 'not_run', mayRunAgain: isLatest && status?.outcome !== 'succeeded' }];
+  };
+  if (workflow === undefined)
+    return entries.flatMap((entry) =>
+      judge(entry.name, [listChildKeys(entry).flatMap((key) => record.listTasks(key))]),
+    );
+  return listUndoPairs(workflow).flatMap(({ undoneName }) => {
+    const sinceRun = record.list('reset', undoneName).at(-1)?.run;
+    const keys = [...record.keys].filter((key) => readKeyStep(key) === undoneName);
+    return judge(
+      undoneName,
+      keys.map((key) => record.listTasks(key, sinceRun)),
+    );
+  });
+}
+
+function findRecorded(records: UndoRecords): Omit<OpenUndos, 'unproven'> {
   const { workflow, record, status, tasks, entries } = records;
   const links = record.entries.filter((entry): entry is ChildLink => entry.kind === 'child' && !entry.joined);
   const leftovers = workflow ? listLeftovers(workflow, record) : listLeftoverSteps(entries);
@@ -110,7 +141,7 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
       return undoneAt === undefined || undoneAt === child?.task?.status?.finishedAt ? [] : [{ step, ...LEFT_BEHIND }];
     }
     const state = states.get(toUndoName(step));
-    // An undo that has succeeded here was not needed. For a deleted child, that is all there is to know.
+    // An undo that has succeeded here was not needed.
     if (child !== undefined && !(child.task ? needsUndo(child.task) : child.isSubmitted && state !== 'succeeded'))
       return [];
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
@@ -210,8 +241,15 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks }: UndoRecord
   const sinceRun = record.list('reset', undoneName).at(-1)?.run;
   const listLinks = (one: string) => record.listTasks(one, sinceRun).filter(({ joined }) => !joined);
   const toPast = (link: ChildLink): PastTask => {
-    const { status, run = 0 } = tasks.get(link.taskId) ?? {};
-    return { taskId: link.taskId, run: link.run, submittedIn: readSubmitRun(link), status, wasRetried: run > 0 };
+    const { status, run = 0, wasHarmless } = tasks.get(link.taskId) ?? {};
+    return {
+      taskId: link.taskId,
+      run: link.run,
+      submittedIn: readSubmitRun(link),
+      status,
+      wasRetried: run > 0,
+      wasHarmless,
+    };
   };
   const links = listLinks(key);
   // No undo step has seen what a task has done since an operator retried it by its id.

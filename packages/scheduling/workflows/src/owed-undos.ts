@@ -54,7 +54,7 @@ export function findUndoConflict(check: CorrectionCheck): string | undefined {
   for (const name of failedInside) {
     const isDropped = !Object.hasOwn(corrected.steps, name);
     if (name !== from && (isDropped || resetSteps.includes(name)))
-      return `An undo in the step ${name} did not complete, and the corrected definition would abandon it. Keep that step unchanged. To give up the undo, add ${isDropped ? '--fresh' : `--from ${name}`}.`;
+      return `An undo in the step ${name} has failed or not run, and the corrected definition would abandon it. Keep that step unchanged. To give up the undo, add ${isDropped ? '--fresh' : `--from ${name}`}.`;
   }
   const has = ({ steps }: Workflow, { name, undoneName }: UndoPair) => steps[name]?.undoes === undoneName;
   for (const pair of listUndoPairs(stored)) {

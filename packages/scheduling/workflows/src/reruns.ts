@@ -45,14 +45,24 @@ export interface KeptStep {
 
 /**
  * @param states as the retry finds them
- * @param outer for a nested workflow that resumes: a step before it that runs again, and so precedes all its steps
+ * @param options `outer` is for a nested workflow that resumes: a step before it that runs again, and so precedes all its steps
  */
 export function findKeptSteps(
   workflow: Workflow,
   states: ReadonlyMap<StepName, StepState>,
-  outer?: StepName,
+  {
+    outer,
+    hasSucceeded,
+  }: { readonly outer: StepName | undefined; readonly hasSucceeded: (link: ChildLink) => boolean },
 ): readonly KeptStep[] {
   const dependencies = findDependencies(workflow);
+  // The record does not show yet that an operator has retried a fallback by its id. Its step stays failed.
+  const replaced = new Set<StepName>();
+  for (const [name, { tasks }] of [...states].toReversed()) {
+    const { fallbackFor } = workflow.steps[name] as AnyStep;
+    const isDone = replaced.has(name) || (tasks.length > 0 && tasks.every(hasSucceeded));
+    if (fallbackFor !== undefined && isDone) replaced.add(fallbackFor);
+  }
   /** The first step before each one that runs again, or else the step itself if it does. */
   const causes = new Map<StepName, StepName>();
   const [cleanUps, kept] = [new Set<StepName>(), [] as KeptStep[]];
@@ -65,7 +75,7 @@ export function findKeptSteps(
       cleanUps.add(name);
       continue;
     }
-    if (after !== undefined || !stands) causes.set(name, after ?? name);
+    if (after !== undefined || !(stands || replaced.has(name))) causes.set(name, after ?? name);
     const kind = isSignalStep(step) ? 'signal' : 'step';
     const isSleep = isWaitStep(step) && kind !== 'signal';
     if (after !== undefined && !isSleep && (stands || tasks.length > 0))

@@ -1,6 +1,6 @@
 /* Decides what a failed workflow undoes, and what its retry runs again. */
 
-import type { TaskId, TaskStatus } from '@reeve/tasks';
+import { mayHaveHadEffect, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { isConditionMet, listOperands } from './condition.ts';
 import { findDependencies, listPaths, sortTopologically, withDefaultPayload } from './dependencies.ts';
 import { hasFailedUndo } from './failed-undos.ts';
@@ -27,6 +27,8 @@ export interface PastTask {
   /** Undefined while it is unfinished. */
   readonly status: TaskStatus | undefined;
   readonly wasRetried: boolean;
+  /** Whether its runs before that retry are known to have had no effect. */
+  readonly wasHarmless?: boolean | undefined;
 }
 
 /** The tasks of a step or item, and those that earlier runs have submitted to undo it. Both lists are newest first. */
@@ -85,12 +87,13 @@ export function findUndoState({ tasks, undos, pair }: UndoHistory): UndoState {
 }
 
 /**
- * Whether a task has no result, and the condition of its undo step excludes it. A retry asks before any step has run, so the
- * condition may read only that task. The undo of a result is never called off, because its step runs again.
+ * Whether a task has only thrown, and the condition of its undo step excludes it. A retry asks before any step has run, so the
+ * condition may read only that task. The undo of an effect is never called off, because its step runs again.
  */
 function needsNoUndo(pair: UndoPair, task: PastTask | undefined): boolean {
   const { step, undoneName } = pair;
-  if (step.when === undefined || task?.status === undefined || task.status.outcome === 'succeeded') return false;
+  if (step.when === undefined || task?.status === undefined) return false;
+  if (mayHaveHadEffect({ ...task, run: task.wasRetried ? 1 : 0 })) return false;
   const isOwn = (path: string) => pathRoot(path) === undoneName || path.startsWith(`steps.${undoneName}.`);
   if (!listPaths(listOperands(step.when)).every(isOwn)) return false;
   try {
@@ -124,6 +127,18 @@ export function buildUndoScope(pair: UndoPair, task: UndoneTask, workflowScope: 
   const steps = new Map(workflowScope.steps).set(undoneName, toOutcome(undone, task));
   const scope = { ...workflowScope, steps, undone: undoneName, item: task.item?.value };
   return step.when === undefined || isConditionMet(step.when, scope) ? scope : undefined;
+}
+
+/** Whether the task has a result on which the condition of its undo step can decide. */
+export function hasStepResult(step: Step, status: TaskStatus): boolean {
+  if (status.outcome !== 'succeeded') return false;
+  try {
+    toStepResult(step, status.result);
+    return true;
+  } catch (error) {
+    if (error instanceof StepError) return false;
+    throw error;
+  }
 }
 
 function toOutcome(step: Step, { taskId, status }: UndoneTask): StepOutcome {

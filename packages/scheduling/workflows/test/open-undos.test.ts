@@ -14,9 +14,9 @@ type Task = NonNullable<ReturnType<UndoRecords['tasks']['get']>>;
 
 /**
  * `gone`: no action repeats anything. `open`: a fallback is blocked, a resume keeps the work, and a retry that starts it over
- * warns or is left out. `repeated`: a resume warns too.
+ * warns or is left out. `repeated`: a resume warns too. `unproven`: retries warn, and nothing is blocked.
  */
-type Verdict = 'gone' | 'open' | 'repeated';
+type Verdict = 'gone' | 'unproven' | 'open' | 'repeated';
 
 const [WORK, UNDO, LATER] = ['work', 'undo', 'later'] as unknown as [TaskId, TaskId, TaskId];
 const PARENT_END = 10;
@@ -75,8 +75,8 @@ function find({ workflow, entries = [], links = [], tasks = {}, end: code = THRE
 }
 
 function judge(family: Family): Verdict {
-  const { own } = find(family);
-  if (own.length === 0) return 'gone';
+  const { own, unproven } = find(family);
+  if (own.length === 0) return unproven.length === 0 ? 'gone' : 'unproven';
   return own.some(({ mayRunAgain }) => mayRunAgain) ? 'repeated' : 'open';
 }
 
@@ -128,10 +128,18 @@ describe('findOpenUndos()', () => {
     ['succeeded again by id', 'succeeded', 'repeated', retried(ran('ok'))],
     ['succeeded again by id', 'succeeded in an earlier run', 'repeated', retried(ran('ok'))],
     ['is deleted', 'never ran', 'open', undefined],
-    ['is deleted', 'was not needed', 'gone', undefined],
-    ['is deleted', 'succeeded', 'gone', undefined],
+    ['is deleted', 'was not needed', 'unproven', undefined],
+    ['is deleted', 'succeeded', 'unproven', undefined],
   ])('a child that %s, and whose undo %s, is %s', (_, state, verdict, work) => {
     expect(judge({ entries: undos[state], links: [link('a', WORK)], tasks: { work } })).toBe(verdict);
+  });
+
+  test.each<[string, Verdict]>([
+    ['pay exited with code 7', 'gone'],
+    ['pay was killed by SIGKILL', 'open'],
+  ])('a command that ended as "%s" is %s', (message, verdict) => {
+    const work = { ...ran(), status: { ...toStatus('command_failed'), error: { code: 'command_failed', message } } };
+    expect(judge({ entries: undos['never ran'], links: [link('a', WORK)], tasks: { work } })).toBe(verdict);
   });
 
   const task = { handler: 'h' };
@@ -158,7 +166,7 @@ describe('findOpenUndos()', () => {
         { work: retried(ran('ok')), undo: ran('ok'), later: ran() },
       ],
       ['was deleted without an undo', 'repeated', [own], {}],
-      ['was deleted with its undo', 'gone', isUndone, {}],
+      ['was deleted with its undo', 'unproven', isUndone, {}],
       ['was deleted with its failed undo', 'open', [own, undone, end('u', 'failed')], {}],
       ['was started over', 'repeated', [{ kind: 'leftover', step: 'a', run: 1 }], {}],
     ])('that %s is %s', (_, verdict, links, tasks = {}) => {

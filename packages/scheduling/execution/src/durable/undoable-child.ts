@@ -142,7 +142,7 @@ export async function awaitChildToUndo(
   const findOpenUndo = async () => (await submitter.call({ do: 'has_open_undo', taskId, isAtEnd: true })) === true;
   const isParent = child !== undefined && child.kind !== 'plain';
   const hasOpenUndo = status?.error?.undoFailed || (isParent && (await suspender.work(findOpenUndo)));
-  const doubt = hasOpenUndo ? 'has an undo that did not complete' : describeDoubt(entry, child);
+  const doubt = hasOpenUndo ? 'has an undo that has failed or not run' : describeDoubt(entry, child);
   const now = journal.now();
   const record = { name: toUndoName(entry.name), kind: 'step', startedAt: now, finishedAt: now } as const;
   // Without `undoes`, the child does not count as undone, so a manual retry resumes it.

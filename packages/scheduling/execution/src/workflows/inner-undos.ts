@@ -89,6 +89,6 @@ export class InnerUndos {
 
 function toFailure({ key, taskId }: ChildLink, action: string): TaskFailure {
   const name = readKeyStep(key);
-  const message = `It cannot ${action}, because an undo in its task ${taskId} did not complete. Reverse that work yourself, and retry with --from ${name}.`;
+  const message = `It cannot ${action}, because an undo in its task ${taskId} has failed or not run. Reverse that work yourself, and retry with --from ${name}.`;
   return { ...failedToStart(name, message), undoFailed: true };
 }

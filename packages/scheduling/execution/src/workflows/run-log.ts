@@ -15,6 +15,13 @@ export interface TaskFailure {
   readonly isStopped?: boolean;
   /** Set if the task has left work half reversed, so that no key of its step lets the workflow continue. */
   readonly undoFailed?: true;
+  /** Set if the task may have had its effect and has an undo step, which runs only if the workflow fails. */
+  readonly needsUndo?: true;
+}
+
+/** Whether the failure ends the workflow in spite of `allowFailure`, a fallback or `failuresMax`. */
+export function leavesWork({ undoFailed, needsUndo }: TaskFailure): boolean {
+  return undoFailed === true || needsUndo === true;
 }
 
 export function failedToStart(key: string, message: string): TaskFailure {
@@ -104,7 +111,7 @@ export class RunLog {
 
   /** Records a failure that a replay could not read from a task of the workflow. */
   saveFailure(failure: TaskFailure): TaskFailure {
-    const { diagnostics, message, ...rest } = failure;
+    const { diagnostics, message, needsUndo: _, ...rest } = failure;
     const step = readKeyStep(failure.key);
     const details = this.hasFailure(step)
       ? { message: message.slice(0, MESSAGE_CHARACTERS_MAX) }

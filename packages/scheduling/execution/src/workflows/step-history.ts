@@ -36,6 +36,11 @@ export class StepHistory {
     return (await this.#requester.request({ do: 'has_open_undo', taskId, ...options })) === true;
   }
 
+  /** False only if the records prove that a finished task has left nothing in place. */
+  async mayHaveEffect(taskId: TaskId): Promise<boolean> {
+    return (await this.#requester.request({ do: 'may_have_effect', taskId })) !== false;
+  }
+
   /** Whether a step of this workflow has submitted the task. */
   isOwn(taskId: TaskId): boolean {
     return this.#runLog.record.listLinksTo(taskId).some(({ joined }) => !joined);
@@ -82,7 +87,14 @@ export class StepHistory {
       const [taskId, submittedIn] = [link.taskId, readSubmitRun(link)];
       // The primary may have yet to resume it.
       const status = task.run < (link.taskRun ?? 0) ? undefined : task.status;
-      past.push({ taskId, submittedIn, run: link.run, status, wasRetried: task.run > 0 });
+      past.push({
+        taskId,
+        submittedIn,
+        run: link.run,
+        status,
+        wasRetried: task.run > 0,
+        wasHarmless: task.wasHarmless,
+      });
     }
     return past.sort((a, b) => b.run - a.run);
   }

@@ -364,7 +364,7 @@ function cancelPending(pending: PendingTask): void {
 /** A new task would repeat the work that the open undo has left in place. */
 function toBlocked(task: FinishedTask, from: string): FinishedTask {
   const status = withOpenUndo(task.status);
-  const message = `It cannot start over with another payload, because an undo in it did not complete. Reverse that work yourself, and retry with --from ${from}.`;
+  const message = `It cannot start over with another payload, because an undo in it has failed or not run. Reverse that work yourself, and retry with --from ${from}.`;
   return {
     ...task,
     isBlocked: true,

@@ -1,4 +1,4 @@
-import { readSubmitRun, type StepFailure, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { mayHaveHadEffect, readSubmitRun, type StepFailure, type TaskId, type TaskStatus } from '@reeve/tasks';
 import {
   ANY_RUN,
   buildTask,
@@ -6,6 +6,7 @@ import {
   digestValue,
   failuresAllowed,
   findUndoState,
+  hasStepResult,
   type Item,
   isWaitStep,
   listUndoKeys,
@@ -62,6 +63,8 @@ export class UndoSteps {
   readonly #failedAgain = new Map<StepName, readonly TaskFailure[]>();
   /** By the undone step: an undo that an earlier run could not start. */
   readonly #unstarted = new Map<StepName, StepFailure>();
+  /** By the undone step: such an undo of a task without a result, whose effect a new task may repeat. */
+  readonly #inDoubt = new Map<StepName, StepFailure>();
 
   constructor(options: UndoStepsOptions) {
     this.#options = options;
@@ -147,10 +150,24 @@ export class UndoSteps {
       for (const failure of listUnstartedUndos(pair, record)) {
         const later = await tasks.history.listPast({ key: failure.key, sinceRun: failure.run }, record.run - 1);
         if (later.some(mayHaveBegun)) continue;
-        this.#unstarted.set(pair.undoneName, failure);
+        if (!this.#unstarted.has(pair.undoneName)) this.#unstarted.set(pair.undoneName, failure);
+        if (!(await this.#wouldRepeat(pair, failure))) continue;
+        this.#inDoubt.set(pair.undoneName, failure);
         break;
       }
     }
+  }
+
+  /** Whether the task that an undo was due for may have had its effect, and can be neither kept nor resumed. */
+  async #wouldRepeat({ name, undoneName, undone }: UndoPair, { key, run }: StepFailure): Promise<boolean> {
+    const { runLog, tasks } = this.#options;
+    const links = runLog.record.listTasks(undoneName + key.slice(name.length));
+    const link = links.find((one) => readSubmitRun(one) <= run);
+    if (link === undefined) return false;
+    const task = await tasks.history.read(link.taskId);
+    if (task === undefined) return true;
+    if (task.status === undefined || hasStepResult(undone, task.status)) return false;
+    return (task.kind === 'plain' || task.status.outcome === 'succeeded') && mayHaveHadEffect(task);
   }
 
   /** The last undo of an item may succeed only after its run has ended. The step can then have another list. */
@@ -173,7 +190,8 @@ export class UndoSteps {
   /** Returns why the run cannot go on: the work of a step is neither in place nor gone. */
   findIncomplete(name: StepName): TaskFailure | undefined {
     const [undo] = this.#failedAgain.get(name) ?? [];
-    if (undo === undefined) return undefined;
+    const unstarted = this.#inDoubt.get(name);
+    if (undo === undefined) return unstarted && toAbandoned(name, unstarted);
     const task = undo.taskId === undefined ? '' : ` (task ${undo.taskId})`;
     const message = `Cannot run it again, because its undo step ${undo.key}${task} has not succeeded: ${undo.message}. To run it regardless, retry with --from ${name}.`;
     return failedToStart(name, message);
@@ -184,8 +202,7 @@ export class UndoSteps {
     const undo = this.#unstarted.get(name);
     if (undo === undefined || skip === 'upstream_failed') return undefined;
     if ((skip === undefined || skip === 'stopped') && this.#options.runs.since(name) <= undo.run) return undefined;
-    const message = `Its earlier work is still in place, because its undo step ${undo.key} could not start: ${undo.message} Reverse that work yourself, and retry with --from ${name}.`;
-    return failedToStart(name, message);
+    return toAbandoned(name, undo);
   }
 
   async #complete(pair: UndoPair, { key, undoneKey, sinceRun }: UndoKeys): Promise<TaskUndo> {
@@ -261,7 +278,12 @@ export class UndoSteps {
     const status = await tasks.awaitPast(standing);
     if (!mayHaveBegun({ ...standing, status })) return { kind: 'absent' };
     const scope = buildUndoScope(pair, { taskId: standing.taskId, status, item }, this.#options.scope);
-    if (scope === undefined) return { kind: 'kept' };
+    if (scope === undefined) {
+      const isDecided = hasStepResult(pair.undone, status) || !(await tasks.history.mayHaveEffect(standing.taskId));
+      if (isDecided) return { kind: 'kept' };
+      const message = `Its condition is not met, but task ${standing.taskId} has no result and may have had its effect.`;
+      return failedToStart(key, message);
+    }
     const undo = await tasks.run({
       key,
       sinceRun: runLog.record.run,
@@ -296,6 +318,11 @@ export class UndoSteps {
       return failedToStart(key, describeThrown(error));
     }
   }
+}
+
+function toAbandoned(name: StepName, undo: StepFailure): TaskFailure {
+  const message = `Its earlier work is still in place, because its undo step ${undo.key} could not start: ${undo.message} Reverse that work yourself, and retry with --from ${name}.`;
+  return failedToStart(name, message);
 }
 
 function toTaskUndo(key: string, taskId: TaskId, { outcome, error, attempts }: TaskStatus): TaskUndo {

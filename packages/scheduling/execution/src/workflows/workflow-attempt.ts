@@ -51,7 +51,7 @@ import { fanOut } from './fan-out.ts';
 import { IdleTasks } from './idle-tasks.ts';
 import { InnerUndos } from './inner-undos.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
-import { failedToStart, RunLog, type TaskFailure } from './run-log.ts';
+import { failedToStart, leavesWork, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
@@ -164,7 +164,7 @@ export class WorkflowAttempt {
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
     const inner = this.#innerUndos.steps.filter((name) => name !== named);
     const remarks = [
-      ...(inner.length > 0 ? [`(an undo did not complete in ${formatLeftovers(inner)})`] : []),
+      ...(inner.length > 0 ? [`(an undo has failed or not run in ${formatLeftovers(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
       ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
     ];
@@ -426,7 +426,7 @@ export class WorkflowAttempt {
         const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
         if (outcome.kind === 'failed') failures.push(outcome);
         if (failures.length > failuresMax && !mayFail) this.#applyFailurePolicy(failures[0]);
-        else if (outcome.kind === 'failed' && outcome.undoFailed) this.#applyFailurePolicy(outcome);
+        else if (outcome.kind === 'failed' && leavesWork(outcome)) this.#applyFailurePolicy(outcome);
         finished += 1;
         this.#reportProgress(name, `${name} ${finished} of ${items.length}`);
         return outcome;
@@ -436,7 +436,7 @@ export class WorkflowAttempt {
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
     // The primary can stop an item before this worker learns of the workflow's cancellation.
     const hasTooMany = failures.length > failuresMax && (!mayFail || finished === items.length);
-    const hasFailed = hasTooMany || failures.some(({ undoFailed }) => undoFailed);
+    const hasFailed = hasTooMany || failures.some(leavesWork);
     if (hasFailed || (stopped > 0 && !this.isHalted)) return { ...this.#failStep(name, failures), started };
     finished -= stopped;
     if (finished === items.length) {
@@ -502,16 +502,20 @@ export class WorkflowAttempt {
     // The work of a joined task belongs to its submitter.
     const undoFailed = !isJoined && hasFailedUndo('work', status);
     this.#innerUndos.note(key, { undoFailed });
-    const failure = (message: string): TaskFailure => {
+    const failure = async (message: string): Promise<TaskFailure> => {
+      // An earlier run has built on a tolerated failure, and may have undone it since.
+      const mayPass = toleratedIn === undefined && (this.#state.rules.mayFail(name) || step.failuresMax !== undefined);
+      const needsUndo = mayPass && this.#undos.isUndoable(name) && (await this.#tasks.history.mayHaveEffect(taskId));
       const failed: TaskFailure = {
         kind: 'failed',
         key,
         taskId,
-        message,
+        message: needsUndo ? `${message} (it may have had its effect, so the failure is not allowed)` : message,
         started: status.attempts > 0,
         diagnostics: { ...diagnostics, error: message },
         isStopped: !isJoined && findCanceller(status) === 'parent',
         ...(undoFailed && { undoFailed }),
+        ...(needsUndo && { needsUndo }),
       };
       return isBlocked || (isJoined && run > (toleratedIn ?? ANY_RUN)) ? this.#runLog.saveFailure(failed) : failed;
     };
@@ -587,14 +591,14 @@ export class WorkflowAttempt {
   }
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
-    const first = failures.find(({ undoFailed }) => undoFailed) ?? failures[0];
+    const first = failures.find(({ undoFailed }) => undoFailed) ?? failures.find(leavesWork) ?? failures[0];
     // Its clean-up steps run again, as after a task that has failed again.
     if (!this.#toleratedIn.has(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
     if (first !== undefined) this.#recordError(name, first.message);
     const isAllowed =
-      this.#state.rules.mayFail(name) && !failures.some(({ isStopped, undoFailed }) => isStopped || undoFailed);
+      this.#state.rules.mayFail(name) && !failures.some((failure) => failure.isStopped || leavesWork(failure));
     if (!isAllowed) this.#applyFailurePolicy(first);
     return { kind: 'failed', started: first?.started === true, isAllowed, diagnostics: first?.diagnostics };
   }

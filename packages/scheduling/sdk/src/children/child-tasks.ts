@@ -16,6 +16,7 @@ import {
   type TaskStatus,
   type TraceContext,
   withOpenUndo,
+  mayHaveHadEffect,
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
@@ -166,6 +167,8 @@ export class ChildTasks {
         return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
       case 'read_step':
         return this.#readStep(request.taskId, signal);
+      case 'may_have_effect':
+        return this.#mayHaveEffect(request.taskId, signal);
       case 'has_open_undo':
         return this.#hasOpenUndo(request, signal);
       case 'list_stopping':
@@ -222,6 +225,20 @@ export class ChildTasks {
     const { kind, run, spec, wasHarmless } = task;
     const status = task.status?.resultBlob === undefined ? task.status : await this.#loadResult(task.status, signal);
     return { kind, run, wasHarmless, status, keyHash: spec.unique?.hash };
+  }
+
+  #mayHaveEffect(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
+    const toTarget = shareScan(this.#handles);
+    return this.#connection.run(
+      async (client, request) => {
+        const target = toTarget(client);
+        const task = await readFamilyTask(target, taskId, request);
+        if (task?.status === undefined || task.status.outcome === 'succeeded') return true;
+        if (task.kind === 'plain') return mayHaveHadEffect(task);
+        return !(await new FamilyStore(target).canStartOver(task, request));
+      },
+      { signal, timeoutMs: Number.POSITIVE_INFINITY },
+    );
   }
 
   #hasOpenUndo({ taskId, isAtEnd }: { taskId: TaskId; isAtEnd?: true }, signal: AbortSignal): Promise<boolean> {

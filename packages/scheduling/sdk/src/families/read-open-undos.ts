@@ -24,7 +24,7 @@ export interface FoundUndo extends OpenUndo {
   readonly taskId: TaskId;
   /** The links that lead from the root to that task. */
   readonly line: readonly ChildLink[];
-  /** False if that task, or one above it, has succeeded. */
+  /** False if that task, or one above it, has succeeded, or if only a deletion leaves the work in doubt. */
   readonly isDue: boolean;
 }
 
@@ -63,9 +63,12 @@ export async function readOpenUndos(
     const [below, first] = [[] as Member[][], found.length];
     await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line, ...above }]) => {
       const records = await readRecords(target, task, request);
-      const { own, inside } = findOpenUndos(records);
+      const { own, unproven, inside } = findOpenUndos(records);
       const inherited = { isDue: above.isDue, ...(above.mayRunAgain && { mayRunAgain: true }) };
-      found[first + at] = own.map((undo) => ({ ...undo, ...inherited, taskId: task.taskId, line }));
+      // A deletion concerns only retries. It must not change the branch that a replay takes.
+      const doubts = succeeded === undefined ? [] : unproven.map((undo) => ({ ...undo, ...inherited, isDue: false }));
+      const undos = [...own.map((undo) => ({ ...undo, ...inherited })), ...doubts];
+      found[first + at] = undos.map((undo) => ({ ...undo, taskId: task.taskId, line }));
       below[at] = inside.flatMap(({ link, ...inner }) => {
         const child = records.tasks.get(link.taskId) as FamilyTask;
         const isDue = above.isDue && inner.isDue && hasEnded(child, task);

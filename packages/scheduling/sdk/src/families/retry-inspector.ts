@@ -361,7 +361,8 @@ export class RetryInspector {
           afterRetriesById.get(name)?.isReached === false &&
           state.tasks.some(({ taskId }) => hasRunOnce(tasks.get(taskId))),
       ) ?? [];
-    const keptSteps = findKeptSteps(corrected ?? stored, states, after);
+    const hasSucceeded = ({ taskId }: ChildLink) => tasks.get(taskId)?.status?.outcome === 'succeeded';
+    const keptSteps = findKeptSteps(corrected ?? stored, states, { outer: after, hasSucceeded });
     const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
     const children = [...states].flatMap(([name, state]) => {
       const by = state.isReached ? ('workflow' as const) : ('maybe' as const);

@@ -27,9 +27,14 @@ export interface TaskRuns {
 export function mayHaveHadEffect({ status, run, wasHarmless = false }: TaskRuns): boolean {
   if (status === undefined || status.outcome === 'succeeded' || (run > 0 && !wasHarmless)) return true;
   const { attempts, deferrals = 0, resumptions = 0, history = [], error } = status;
-  const ends = [...history, { attempt: attempts, code: error?.code }];
-  const thrown = new Set(ends.flatMap(({ attempt, code }) => (HARMLESS_CODES.has(code) ? attempt : [])));
+  const ends = [...history, { attempt: attempts, ...error }];
+  const thrown = new Set(ends.flatMap((end) => (hasThrown(end) ? end.attempt : [])));
   return thrown.size + deferrals + resumptions < attempts;
+}
+
+/** A command throws by exiting. One that a signal has killed was interrupted. */
+function hasThrown({ code, message = '' }: { readonly code?: string; readonly message?: string | undefined }): boolean {
+  return HARMLESS_CODES.has(code) || (code === 'command_failed' && / exited with code \d+$/.test(message));
 }
 
 /** Whether a step has had, or may have had, an effect that is not undone, or a wait has received a signal. Ignores children. */

@@ -87,16 +87,16 @@ export function withFailedUndos(error: TaskError, entries: readonly JournalEntry
   if (first === undefined) return error;
   const child = `child ${JSON.stringify(first.childKey)} (task ${first.taskId})`;
   const more = others.length === 0 ? '' : ` and in ${others.length} more`;
-  return { ...error, message: `${error.message}; an undo in ${child}${more} did not complete`, undoFailed: true };
+  return { ...error, message: `${error.message}; an undo in ${child}${more} has failed or not run`, undoFailed: true };
 }
 
-/** Returns the status of a child as its parent has to see it, if the child's records show an undo that did not complete. */
+/** Returns the status of a child as its parent has to see it, if the child's records show an open undo. */
 export function withOpenUndo(status: TaskStatus): TaskStatus {
   const { outcome, error = { code: outcome, message: outcome } } = status;
   if ('undoFailed' in error) return status;
   return {
     ...status,
-    error: { ...error, message: `${error.message}; an undo in it did not complete`, undoFailed: true },
+    error: { ...error, message: `${error.message}; an undo in it has failed or not run`, undoFailed: true },
   };
 }
 

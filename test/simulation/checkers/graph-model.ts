@@ -12,7 +12,7 @@ import {
   type Test,
   toUndoName,
 } from '../workloads/graph-shape.ts';
-import { hasOpenUndo, mayNeedUndo } from './graph-open-undos.ts';
+import { hasOpenUndo, isInDoubt, mayNeedUndo } from './graph-open-undos.ts';
 import { endOf, hasBegun, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
@@ -272,8 +272,9 @@ export class GraphModel {
     return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }, ...doubts];
   }
 
-  /** Whether an earlier run has left an undo open inside the step, which may then only resume. */
+  /** Whether an earlier run has left an undo open inside the step, which may then only resume, or a condition has skipped its own. */
   owesUndo(frame: Frame, node: GraphNode): boolean {
+    if (isInDoubt(node, this.#findOwnerStart(frame) + 1, this.#subject)) return true;
     const { path } = frame;
     // A forced cancellation reaches a nested workflow after its owner has ended, and perhaps after the retry.
     return [this.#findOwnerStart(frame), frame.position].some((position) =>

@@ -4,13 +4,23 @@
  */
 
 import { type Graph, type GraphNode, toUndoName } from '../workloads/graph-shape.ts';
-import { endOf, findLatest, hasBegun, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import {
+  endOf,
+  findLatest,
+  hasBegun,
+  hasStarted,
+  isForcedOrLost,
+  type Subject,
+  startOf,
+  startsWithin,
+} from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 /** A step that has an undo step, or one of its items. */
 interface Undoable {
   readonly key: string;
   readonly step: string;
+  readonly node: GraphNode;
   readonly work: readonly Run[];
   readonly undos: readonly Run[];
   /** The runs of the workflow that the step belongs to. */
@@ -33,20 +43,25 @@ export function mayNeedUndo({ undo, kind }: GraphNode, run: Run): 'yes' | 'maybe
 /** Lists them at any depth. @param path the names of the enclosing steps, such as `/b/a` */
 function listUndoables({ nodes }: Graph, path: string, subject: Subject): readonly Undoable[] {
   const read = (key: string) => subject.stepRuns.get(key) ?? [];
-  return nodes.flatMap(({ name, kind, undo, inner }) => [
-    ...(undo === undefined ? [] : kind === 'each' ? ['0', '1'] : ['']).map((item) => ({
-      key: `${path}/${name}#${item}`,
-      step: name,
-      work: read(`${path}/${name}#${item}`),
-      undos: read(`${path}/${toUndoName(name)}#${item}`),
-      owners: read(`${path}#`),
-    })),
-    ...(inner ? listUndoables(inner, `${path}/${name}`, subject) : []),
-  ]);
+  return nodes.flatMap((node) => {
+    const { name, kind, undo, inner } = node;
+    return [
+      ...(undo === undefined ? [] : kind === 'each' ? ['0', '1'] : ['']).map((item) => ({
+        key: `${path}/${name}#${item}`,
+        step: name,
+        node,
+        work: read(`${path}/${name}#${item}`),
+        undos: read(`${path}/${toUndoName(name)}#${item}`),
+        owners: read(`${path}#`),
+      })),
+      ...(inner ? listUndoables(inner, `${path}/${name}`, subject) : []),
+    ];
+  });
 }
 
 /** Whether the undo of this run was due by a position, and had not succeeded. The success of its workflow calls it off. */
-function isOpen({ undos, owners }: Undoable, run: Run, position: number): boolean {
+function isOpen({ node, undos, owners }: Undoable, run: Run, position: number): boolean {
+  if (node.isGuarded && !hasSucceeded(run) && mayNeedUndo(node, run) === 'no') return false;
   const endsWithin = (one: Run) => startOf(run) < endOf(one) && endOf(one) < position;
   const ended = owners.filter((owner) => endsWithin(owner) || owner === findLatest(owners, startOf(run)));
   const isDue = ended.some((owner) => endOf(owner) < position) && !ended.some(hasSucceeded);
@@ -76,6 +91,26 @@ export function hasOpenUndo(
   });
 }
 
+/**
+ * Whether the condition of an undo step has met a task without a result that may have had its effect. Every run then fails,
+ * until `--from` names the step. Only the steps of the outermost workflow have such conditions.
+ */
+export function isInDoubt(node: GraphNode, position: number, subject: Subject): boolean {
+  const { root, calls, stepRuns } = subject;
+  const run = node.isGuarded ? findLatest(stepRuns.get(`/${node.name}#`) ?? [], position) : undefined;
+  if (run === undefined || hasSucceeded(run) || mayNeedUndo(node, run) !== 'yes') return false;
+  const restarts = root.runs.filter(startsWithin(startOf(run), position)).map((one) => {
+    const call = calls.findLast((other) => other.method === 'retry' && startOf(other) < startOf(one));
+    return { position: startOf(one), from: call?.isFresh ? node.name : call?.fromStep };
+  });
+  if (restarts.some(({ from }) => from === node.name)) return false;
+  // After `--from` with an earlier step, the undo step leaves this task alone.
+  const until = Math.min(position, ...restarts.flatMap((one) => (one.from === undefined ? [] : one.position)));
+  return root.runs.some(
+    (one) => endOf(run) < endOf(one) && endOf(one) <= until && hasStarted(one) && !isForcedOrLost(one, subject),
+  );
+}
+
 /** Such work gets a new task only after a retry that has named it, or that was asked to pass it. */
 export function* checkOpenUndos(graph: Graph, subject: Subject): Generator<string> {
   const retries = subject.calls.filter(({ method, error }) => method === 'retry' && error === undefined);
@@ -84,6 +119,8 @@ export function* checkOpenUndos(graph: Graph, subject: Subject): Generator<strin
     const work = undoable.work.filter(hasBegun);
     for (const [at, run] of work.entries()) {
       const previous = work[at - 1];
+      if (isInDoubt(undoable.node, startOf(run), subject))
+        yield `${key} ran again after a condition had skipped its undo`;
       if (previous === undefined || run.isRetry || !isOpen(undoable, previous, startOf(run))) continue;
       // A nested workflow can submit a step after the retry, before the forced cancellation has reached it.
       const calls = retries.filter(startsWithin(startOf(previous), startOf(run)));

@@ -9,6 +9,8 @@ import type { Run } from './task.ts';
 interface Pair {
   readonly name: string;
   readonly work: readonly Run[];
+  /** Whether only a task with a result is undone. */
+  readonly isGuarded: boolean;
   readonly undos: readonly Run[];
   /** The runs of the workflow that the step belongs to. */
   readonly owners: readonly Run[];
@@ -70,6 +72,7 @@ function* listPairs(
       yield {
         name: `${path}/${node.name}#${item}`,
         work: read(node.name, item),
+        isGuarded: node.isGuarded === true,
         undos: read(toUndoName(node.name), item),
         owners: stepRuns.get(`${path}#`) ?? [],
         laterUndos: later.flatMap((other) => listItems(other).flatMap((one) => read(toUndoName(other.name), one))),
@@ -117,13 +120,17 @@ function* checkSucceededRuns({ name, undos, owners, wasPassed }: Pair): Generato
   }
 }
 
-function* checkFailedRuns({ name, work, undos, owners, wasReset }: Pair, { root, calls }: Subject): Generator<string> {
+function* checkFailedRuns(
+  { name, isGuarded, work, undos, owners, wasReset }: Pair,
+  { root, calls }: Subject,
+): Generator<string> {
   for (const owner of owners.filter(hasBegun)) {
     const { outcome } = owner.status ?? {};
     const from = startOf(findLatest(root.runs, startOf(owner) + 1) as Run);
     const isForced = calls.some((call) => call.isForced && startsWithin(from, endOf(owner))(call));
     const done = findLatest(work.filter(hasBegun), endOf(owner));
     if ((outcome !== 'failed' && outcome !== 'cancelled') || isForced || done === undefined) continue;
+    if (isGuarded && done.status?.outcome !== 'succeeded') continue;
     const undo = undos.findLast(startsWithin(startOf(done), endOf(owner)));
     if (undo === undefined && !wasReset(startOf(done), endOf(owner)))
       yield `${name} was not undone in a ${outcome} run`;

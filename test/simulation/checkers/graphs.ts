@@ -14,7 +14,7 @@ import {
 import { checkApprovals } from './graph-approvals.ts';
 import { checkCleanUps } from './graph-clean-ups.ts';
 import { GraphModel, listItems } from './graph-model.ts';
-import { checkOpenUndos, hasOpenUndo } from './graph-open-undos.ts';
+import { checkOpenUndos, hasOpenUndo, isInDoubt } from './graph-open-undos.ts';
 import {
   endOf,
   type Subject as Family,
@@ -215,7 +215,9 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
   const started = units.flatMap(({ runs }) => runs.filter(isDuring));
   if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
   // A step with an open undo inside that cannot resume fails every run until `--from` names it.
-  const blocked = subject.graph.nodes.filter((node) => hasOpenUndo(node, { path: '', position: to }, subject));
+  const blocked = subject.graph.nodes.filter(
+    (node) => hasOpenUndo(node, { path: '', position: to }, subject) || isInDoubt(node, to, subject),
+  );
   const isBlocked = blocked.length > 0;
   if (isBlocked && (outcome === 'succeeded' || (hasStarted(run) && !error?.undoFailed)))
     yield `run ${number} ${outcome} without reporting the open undo in ${blocked[0]?.name}`;

@@ -26,6 +26,8 @@ export interface GraphNode {
   readonly inner?: Graph;
   /** Its undo step, which is named by `toUndoName`. */
   readonly undo?: Pick<GraphNode, 'ms' | 'failingRuns'>;
+  /** Whether its undo step has the condition that its result exists. */
+  readonly isGuarded?: boolean;
   readonly afterAny?: readonly string[];
   readonly fallbackFor?: string;
   readonly allowFailure?: true;

@@ -34,7 +34,10 @@ export function generateGraph(shape: number): Graph {
     const branching = { ...rest, nodes: shape % 2 === 0 ? [...nodes, { ...LAST, ms: 600, failingRuns: 1 }] : nodes };
     return shape % 3 === 0 ? addUndoSteps(branching, random) : branching;
   }
-  if (shape >= UNDO_SHAPES_FROM) return addUndoSteps(graph, random);
+  if (shape >= UNDO_SHAPES_FROM) {
+    const undoable = addUndoSteps(graph, random);
+    return shape % 4 === 2 ? addGuards(undoable) : undoable;
+  }
   const plain = graph.nodes.filter(({ run }) => run === 'succeeded');
   const [refused, skipped] = [random.pick(plain), random.pick(plain)];
   const nodes = graph.nodes.map((node): GraphNode => {
@@ -54,6 +57,11 @@ function addUndoSteps(graph: Graph, random: SeededRandom): Graph {
     return !isWait(node) && random.happens(0.6) ? { ...withoutUnique(nested), undo } : nested;
   });
   return { ...graph, nodes };
+}
+
+function addGuards(graph: Graph): Graph {
+  const isGuarded = ({ undo, kind, run }: GraphNode) => undo !== undefined && kind === 'task' && run === 'succeeded';
+  return { ...graph, nodes: graph.nodes.map((node) => (isGuarded(node) ? { ...node, isGuarded: true } : node)) };
 }
 
 /** A submit rejects a deduplication key in a step that has an undo step. */
@@ -91,13 +99,16 @@ export function toWorkflow({ onFailure, version, nodes }: Graph, path: string): 
     const given = Object.fromEntries(flow.filter(([, value]) => value !== undefined));
     return [name, { ...(after.length > 0 && { after, run }), ...given, ...toStep(node, `${path}/${name}`) }];
   });
-  const undoSteps = nodes.flatMap(({ name, kind, undo }) => {
+  const undoSteps = nodes.flatMap(({ name, kind, undo, isGuarded }) => {
+    const guard = isGuarded && { when: { value: { $from: name }, exists: true } };
     const payload = {
       ...undo,
       node: `${path}/${toUndoName(name)}`,
       ...(kind === 'each' && { part: { $from: 'item' } }),
     };
-    return undo === undefined ? [] : [[toUndoName(name), { undoes: name, task: { handler: 'work', payload } }]];
+    return undo === undefined
+      ? []
+      : [[toUndoName(name), { undoes: name, ...guard, task: { handler: 'work', payload } }]];
   });
   return { ...(version && { version }), onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
 }

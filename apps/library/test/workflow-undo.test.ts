@@ -351,7 +351,7 @@ test('a durable task that fails before it reaches its child again still reports 
 });
 
 describe('a step that has timed out', () => {
-  const charge = { task: { handler: 'hang', timeout: 20 } };
+  const charge = { task: { handler: 'hang', timeoutMs: 50 } };
   const bank = { fallbackFor: 'charge', task: act('bank') };
   const guarded = { ...order.refund, when: { value: { $from: 'charge' }, exists: true } };
 

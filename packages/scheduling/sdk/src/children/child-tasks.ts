@@ -9,6 +9,7 @@ import {
   type FamilyRecord,
   isWorkflow,
   Layout,
+  mayHaveHadEffect,
   type RecordPage,
   type ScheduleTick,
   type Shard,
@@ -16,7 +17,6 @@ import {
   type TaskStatus,
   type TraceContext,
   withOpenUndo,
-  mayHaveHadEffect,
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';

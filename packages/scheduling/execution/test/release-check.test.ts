@@ -170,6 +170,25 @@ describe('ReportBuilder', () => {
     ]);
   });
 
+  test.each([
+    ['pinned', 'are pinned to the release "v1"', 'are pinned to the release "v2"'],
+    ['pinned', 'are pinned to the release "0a1b2c3d"', 'are pinned to the release "4e5f6a7b"'],
+    ['change_missing', 'would wait at changed("tax-1")', 'would wait at changed("tax-2")'],
+  ] as const)('keeps the names of releases and changes apart: %s, %s', (kind, first, second) => {
+    const builder = new ReportBuilder();
+    for (let n = 0; n < 5; n += 1) builder.add(task(n), toVerdict(kind, n < 3 ? first : second));
+    expect(builder.build().handlers[0]?.groups).toMatchObject([
+      { count: 3, message: first },
+      { count: 2, message: second },
+    ]);
+  });
+
+  test('names no release for the pinned tasks beyond the limit of groups', () => {
+    const builder = new ReportBuilder();
+    for (let n = 0; n < 25; n += 1) builder.add(task(n), toVerdict('pinned', `are pinned to the release "v${n}"`));
+    expect(builder.build().handlers[0]?.groups[0]).toMatchObject({ count: 5, message: 'are pinned to other releases' });
+  });
+
   test('bounds the groups of a handler, and loses no task', () => {
     const builder = new ReportBuilder();
     for (let n = 1; n <= 100; n += 1) builder.add(task(n), toUnchecked('x'.repeat(n)));

@@ -60,7 +60,8 @@ function toHandlerReport(handler: string, unsorted: readonly Group[]): HandlerRe
 
 function toGroup({ verdict: { kind, message }, count, examples, isMixed }: Group): ReleaseGroup {
   const text = count === 1 ? message.replace(/^\w+/, (verb) => SINGULARS[verb] ?? verb) : message;
-  return { kind, severity: SEVERITIES[kind], message: isMixed ? `${text} (or similar)` : text, count, examples };
+  const mixedText = kind === 'pinned' ? 'are pinned to other releases' : `${text} (or similar)`;
+  return { kind, severity: SEVERITIES[kind], message: isMixed ? mixedText : text, count, examples };
 }
 
 function sumCounts(groups: readonly ReleaseGroup[]): number {

@@ -31,6 +31,8 @@ export const SEVERITIES: Readonly<Record<ReleaseGroupKind, ReleaseSeverity>> = {
 };
 
 const DETAIL_CHARACTERS_MAX = 300;
+/** These name a release or a change, where "v1" and "v2" are different things. */
+const EXACT_KINDS: ReadonlySet<ReleaseGroupKind> = new Set(['pinned', 'change_missing']);
 
 /** @param detail may be an error message of any length, with several lines */
 export function toVerdict(kind: ReleaseGroupKind, message: string, detail?: string): Verdict {
@@ -49,5 +51,6 @@ export function toRefusedPayload(problem: string): Verdict {
 
 /** Equal for verdicts that differ only in numbers and ids, such as those about the steps of a loop. */
 export function toGroupKey({ kind, message }: Verdict): string {
+  if (EXACT_KINDS.has(kind)) return `${kind} ${message}`;
   return `${kind} ${message.replaceAll(/\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|\b[\da-f]{8,}\b|\d+/gi, '#')}`;
 }

@@ -227,7 +227,12 @@ test('a bulk retry with fromRelease repairs each task from its first step of tha
   await bad.drain();
   const fixed = await deploy('v3');
   atTestEnd(() => fixed.stop());
-  expect(await reeve.tasks.retry({}, { fromRelease: 'v2' })).toMatchObject({ tasks: 2, done: 2 });
+  const warning =
+    'These steps have completed, and run again without being undone: "price" (2 tasks), "quote" (1 task).';
+  expect(await reeve.tasks.retry({}, { fromRelease: 'v2', dryRun: true })).toMatchObject({ tasks: 2, warning });
+  const fromPrice = await reeve.tasks.retry({ queue: 'repair' }, { from: 'price', dryRun: true });
+  expect(fromPrice.warning).toContain('undone: "price" (3 tasks).');
+  expect(await reeve.tasks.retry({}, { fromRelease: 'v2' })).toMatchObject({ tasks: 2, done: 2, warning });
   await Promise.all([old.result(), recent.result()]);
   expect(['old', 'recent', 'other'].map(listEffects)).toEqual([
     'quote price price',
@@ -402,7 +407,8 @@ test('fromRelease does not count the children that an earlier repair has replace
   await bad.drain();
   await deployShop(queue, 'fixed');
   const repair = () => reeve.tasks.retry({ queue, state: ['succeeded', 'failed'] }, { fromRelease: 'bad' });
-  expect(await repair()).toMatchObject({ done: 1, leftOut: { children: 1 } });
+  const warning = expect.stringMatching(/submitted again, which repeats their work: "\w+" \(1 task\)/);
+  expect(await repair()).toMatchObject({ done: 1, leftOut: { children: 1 }, warning });
   await task.result();
   expect(await repair()).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
 });

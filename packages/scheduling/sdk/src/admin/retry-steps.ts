@@ -6,6 +6,7 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
 import type { Risks } from '../families/retry-inspector.ts';
 import { listStartNames, unknownStartError } from '../families/retry-start.ts';
+import { NameTally } from './name-tally.ts';
 
 const TASKS_PER_READ = 1_000;
 /** A stored journal has up to 10 MiB, and none is kept after its search. */
@@ -26,6 +27,10 @@ export class RewindSearch {
   readonly #session: ReeveSession;
   readonly #start: RetryStart;
   readonly #matched = new Set<TaskId>();
+  /** The completed steps that run again in the family of a selected task. */
+  readonly #completed = new NameTally();
+  /** The handlers of the children that are submitted again in the family of a selected task. */
+  readonly #resubmitted = new NameTally();
   /** For a selected task, the waits in its family whose signals are discarded. */
   readonly #awaitedAgain = new Map<TaskId, readonly string[]>();
   /** For a selected task, an unfinished descendant that would have to run again. */
@@ -81,7 +86,7 @@ export class RewindSearch {
     this.#workflows = [...workflows].map(([taskId, step]) => (step === undefined ? taskId : toPlace(step, taskId)));
   }
 
-  /** Names the tasks that will need an operator. */
+  /** Names the work that runs again, and the tasks that will need an operator. */
   async findWarning(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<string | undefined> {
     const waits = [...this.#awaitedAgain].flatMap(([taskId, names]) => (isRetried(taskId) ? names : []));
     const blocked = [...this.#unfinished].flatMap(([taskId, child]) =>
@@ -93,7 +98,10 @@ export class RewindSearch {
     const notUndone = [...new Set(this.#notUndone.values())];
     const revived = [...this.revived].map(([taskId, child]) => `${taskId} (child ${child})`);
     const workflows = this.#workflows;
+    const [completed, resubmitted] = [this.#completed.describe(isRetried), this.#resubmitted.describe(isRetried)];
     const sentences = [
+      completed && `These steps have completed, and run again without being undone: ${completed}.`,
+      resubmitted && `Children with these handlers are submitted again, which repeats their work: ${resubmitted}.`,
       workflows.length > 0 &&
         `This retry does not repair workflows, and ${workflows.length === 1 ? '1 has' : `${workflows.length} have`} had steps on the release, first: ${toList(workflows)}. Repair each with "reeve tasks retry ID --from STEP".`,
       notUndone.length > 0 &&
@@ -117,11 +125,20 @@ export class RewindSearch {
   #add(rewind: Rewind): void {
     const { taskId, spec, znode } = rewind.task;
     this.#matched.add(taskId);
-    const waits = listRewinds(rewind).flatMap(({ task, awaitedAgain }) =>
+    const rewinds = listRewinds(rewind);
+    this.#completed.add(
+      taskId,
+      rewinds.flatMap(({ completed }) => completed),
+    );
+    this.#resubmitted.add(
+      taskId,
+      rewinds.flatMap(({ childHandlers }) => childHandlers),
+    );
+    const waits = rewinds.flatMap(({ task, awaitedAgain }) =>
       awaitedAgain.map(({ step }) => toPlace(step, task.taskId)),
     );
     if (waits.length > 0) this.#awaitedAgain.set(taskId, waits.slice(0, NAMED_MAX + 1));
-    const cancelled = listRewinds(rewind).find(({ cancelledChild }) => cancelledChild)?.cancelledChild;
+    const cancelled = rewinds.find(({ cancelledChild }) => cancelledChild)?.cancelledChild;
     if (cancelled !== undefined && 'release' in this.#start) this.revived.set(taskId, cancelled);
     const obstacle = findBlocked(rewind)?.obstacle;
     if (typeof obstacle === 'object') this.#unfinished.set(taskId, obstacle.unfinished);

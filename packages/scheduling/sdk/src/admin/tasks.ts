@@ -94,7 +94,7 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };
-  /** For a retry with `from` or `fromRelease`: names the clean-ups that have run, the signals that it keeps or discards, and the tasks that it cannot retry. */
+  /** For a retry with `from` or `fromRelease`: names the completed steps that run again, the clean-ups that have run, the signals that it keeps or discards, and the tasks that it cannot retry. */
   readonly warning?: string;
 }
 

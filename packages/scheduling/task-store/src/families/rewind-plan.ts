@@ -10,6 +10,7 @@ import {
   findRetryStep,
   INTERRUPTION_ENTRY,
   isSettledChild,
+  type JournalEntry,
   listDiscardedWaits,
   listOwnTasks,
   NOTICE_QUEUE,
@@ -18,6 +19,7 @@ import {
   type TaskId,
   toRetryLabel,
 } from '@reeve/tasks';
+import { listRetrySteps, toStepLabel, toUndoName } from '@reeve/tasks/journal';
 import { readJournalZnodes } from '../read-journal.ts';
 import type { AdoptionTarget } from './adoption.ts';
 import { type Family, FamilyStore } from './family-store.ts';
@@ -33,8 +35,12 @@ export interface Rewind extends RewindPoint {
   readonly label: string | undefined;
   /** The names of the journal entries from `step` on. */
   readonly discarded: readonly string[];
+  /** The discarded steps that have succeeded and were not undone. */
+  readonly completed: readonly string[];
   /** The children that are submitted again as new tasks. */
   readonly children: readonly TaskId[];
+  /** The handlers of those children. */
+  readonly childHandlers: readonly string[];
   /** The earlier children with work of the release. They are retried under their ids, each from its own point. */
   readonly repairs: readonly Rewind[];
   /** A child that an operator or an application has cancelled, and that the retry would run again. */
@@ -105,7 +111,9 @@ export async function planRewind(
     ...point,
     label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toRetryLabel(first),
     discarded: znodes.flatMap(({ entry, czxid }) => (czxid >= zxid ? entry.name : [])),
+    completed: first === undefined ? [] : listCompleted(entries, first),
     children: after.map((child) => child.taskId),
+    childHandlers: after.map(({ spec: { work } }) => (work.kind === 'handler' ? work.handler : work.kind)),
     repairs,
     cancelledChild,
     entries: toEntries(family, { after, repairs, firstRun: record.firstRun }),
@@ -141,7 +149,9 @@ function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WA
     release,
     label: undefined,
     discarded: [],
+    completed: [],
     children: [],
+    childHandlers: [],
     repairs: [],
     cancelledChild: undefined,
     entries: [],
@@ -149,6 +159,16 @@ function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WA
     awaitedAgain: waits.awaitedAgain.map(({ name, signal }) => ({ step: name, signals: [signal.name] })),
     obstacle: undefined,
   };
+}
+
+function listCompleted(entries: readonly JournalEntry[], first: JournalEntry): readonly string[] {
+  const succeeded = entries.filter(({ state }) => state === 'succeeded');
+  const names = new Set(succeeded.map(({ name }) => name));
+  const undone = new Set(succeeded.flatMap(({ undoes }) => undoes ?? []));
+  return listRetrySteps(entries.slice(entries.indexOf(first)))
+    .filter(({ kind, state, undoes }) => kind === 'step' && state === 'succeeded' && undoes === undefined)
+    .filter(({ name }) => !undone.has(name) && !names.has(toUndoName(name)))
+    .map(({ name }) => toStepLabel(name));
 }
 
 /** Splits the children, in the order of their links, at the first one that was submitted after a transaction. */

@@ -11,7 +11,7 @@ import { FakeRecord } from './fake-record.ts';
 
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
 
-/** `lasts` and `waits` finish only when cancelled; `waits` never starts. */
+/** `fails` throws, and so has no effect. `lasts` and `waits` finish only when cancelled; `waits` never starts. */
 type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks' | 'refused';
 
 type Left = readonly [run: number, key: string, state: TaskStatus['outcome'] | 'running'];
@@ -86,6 +86,7 @@ class World {
     if (answer !== undefined) return answer;
     const { taskId } = request as { taskId: TaskId };
     if (request.do === 'read_step') return { kind: 'done', value: this.left.get(taskId) };
+    if (request.do === 'may_have_effect') return { kind: 'done', value: this.#fates[taskId] !== 'fails' };
     if (request.do === 'list_stopping') return { kind: 'done', value: [] };
     if (request.do === 'resume_step') {
       this.record.entries.push(...request.entries);
@@ -524,6 +525,7 @@ describe('the retry of a workflow whose fallback was not undone', () => {
     for (const key of ['card', 'ship']) world.left.set(key, { kind: 'plain', run: 0, status: status('failed') });
     for (const key of ['wallet', 'void']) world.left.set(key, { kind: 'plain', run: 0, status: status('succeeded') });
     await world.begin({ version: 3, steps }).outcome;
+    expect(world.asked).toContain('wallet');
 
     const retry = Object.assign(new World({ refund: 'refused' }), {
       record: world.record,

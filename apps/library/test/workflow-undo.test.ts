@@ -314,10 +314,11 @@ describe('an undo that a forced cancellation has skipped', () => {
     await run.finished();
   });
 
-  test('is named by the retry that gives the interrupted step a new task', async () => {
-    const { run, tags, hanging } = await start({
-      steps: { charge: { task: { handler: 'hang' } }, refund: order.refund },
-    });
+  test.each([
+    ['itself', { task: { handler: 'hang' } }],
+    ['in a nested workflow', nest({ steps: { pay: { task: { handler: 'hang' } } } })],
+  ])('is named by the retry that gives the interrupted step a new task: %s', async (_, charge) => {
+    const { run, tags, hanging } = await start({ steps: { charge, refund: order.refund } });
     await hanging;
     await run.cancel({ force: true });
     await run.finished();
@@ -367,6 +368,28 @@ describe('a step that has timed out', () => {
     expect((await reeve.workflows.retry(run.taskId, { from: 'charge' })).notUndone).toMatchObject([{ step: 'charge' }]);
     await finish();
     expect(await readCharge()).not.toBe(first);
+  });
+
+  test.each([
+    ['by itself', charge],
+    ['in a nested workflow', nest({ steps: { charge } })],
+  ])('%s stops retries until a corrected undo step has run', async (_, step) => {
+    const { run, finish, retry } = await start({ steps: { charge: step, refund: guarded } });
+    await finish();
+    await retry();
+    expect((await run.finished()).error?.message).toContain('--from charge');
+    const workflow = { steps: { charge: step, refund: order.refund } };
+    expect(await retry({ workflow })).toEqual(['failed', 'refund(null)']);
+    const { error } = await run.finished();
+    expect(error?.message).toContain('this run has undone it');
+    expect(JSON.stringify(error)).not.toContain('still in place');
+  });
+
+  test('differs from a nested workflow whose steps have succeeded or thrown, which resumes', async () => {
+    const inner = nest({ steps: { reserve: order.reserve, mail: order.mail } });
+    const { finish, retry } = await start({ steps: { charge: inner, refund: guarded } }, 'mail');
+    await finish();
+    expect(await retry()).toEqual(['succeeded', 'mail']);
   });
 
   test.each([

@@ -43,6 +43,8 @@ export interface UndoRecords extends Pick<StoredTask, 'status' | 'finishedZxid'>
   readonly record: FamilyRecord;
   /** The tasks that it has submitted, without those that are deleted. */
   readonly tasks: ReadonlyMap<TaskId, StoredTask>;
+  /** The workflow and durable tasks of steps with an undo step whose resumption may repeat interrupted work. */
+  readonly interrupted: ReadonlySet<TaskId>;
 }
 
 /** A step that has had, or may have had, its effect, and whose undo has not succeeded. */
@@ -219,8 +221,9 @@ function listOfWorkflow(workflow: Workflow, records: UndoRecords): readonly Open
       task ? task.status?.outcome === 'succeeded' : undo === 'not_run' && hasEnded,
     );
     if (items.length === 0 || (hasSucceeded && !hasResult)) return [];
-    const getsNewTask = ({ undo, task, isReplaced }: OpenItem) => {
-      const isKept = task !== undefined && (task.kind !== 'plain' || task.status?.outcome === 'succeeded');
+    const getsNewTask = ({ undo, task, isReplaced, isInterrupted }: OpenItem) => {
+      const resumesSafely = task !== undefined && task.kind !== 'plain' && !isInterrupted;
+      const isKept = resumesSafely || task?.status?.outcome === 'succeeded';
       return undo === 'not_run' && (repeated.has(step) || isReplaced === true || !isKept);
     };
     const undo = items.every((item) => item.undo === 'incomplete') ? 'incomplete' : 'not_run';
@@ -234,9 +237,11 @@ interface OpenItem extends Pick<OpenUndo, 'undo'> {
   readonly task?: StoredTask | undefined;
   /** Whether the workflow has gone on to a later task. */
   readonly isReplaced?: boolean;
+  /** Whether resuming the task may repeat work inside it. */
+  readonly isInterrupted?: boolean;
 }
 
-function findOpenItem(pair: UndoPair, key: string, { record, tasks }: UndoRecords): OpenItem | undefined {
+function findOpenItem(pair: UndoPair, key: string, { record, tasks, interrupted }: UndoRecords): OpenItem | undefined {
   const { name, undoneName } = pair;
   const sinceRun = record.list('reset', undoneName).at(-1)?.run;
   const listLinks = (one: string) => record.listTasks(one, sinceRun).filter(({ joined }) => !joined);
@@ -255,10 +260,15 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks }: UndoRecord
   // No undo step has seen what a task has done since an operator retried it by its id.
   const retried = links.find(({ taskId, taskRun = 0 }) => {
     const task = tasks.get(taskId);
-    return task !== undefined && task.run > taskRun && needsUndo(task);
+    return task !== undefined && task.run > taskRun && (needsUndo(task) || interrupted.has(taskId));
   });
   if (retried !== undefined)
-    return { undo: 'not_run', task: tasks.get(retried.taskId), isReplaced: retried !== links[0] };
+    return {
+      undo: 'not_run',
+      task: tasks.get(retried.taskId),
+      isReplaced: retried !== links[0],
+      isInterrupted: interrupted.has(retried.taskId),
+    };
   const undos = listLinks(name + key.slice(undoneName.length)).filter(({ taskId }) => tasks.has(taskId));
   const { standing, incomplete } = findUndoState({ pair, tasks: links.map(toPast), undos: undos.map(toPast) });
   if (incomplete !== undefined) return { undo: 'incomplete' };
@@ -268,7 +278,7 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks }: UndoRecord
   // The undo step could not start, or its task is deleted.
   if (state === 'failed') return { undo: 'incomplete' };
   const isSettled = state === 'condition' || state === 'succeeded' || (state === 'not_needed' && task === undefined);
-  return isSettled ? undefined : { undo: 'not_run', task };
+  return isSettled ? undefined : { undo: 'not_run', task, isInterrupted: interrupted.has(standing.taskId) };
 }
 
 /** The steps after one with a task that an operator has retried by its id since the workflow last read it. */

@@ -58,10 +58,11 @@ interface Family {
   readonly entries?: readonly JournalEntry[];
   readonly links?: readonly FamilyEntry[];
   readonly tasks?: Readonly<Record<string, Task | undefined>>;
+  readonly interrupted?: readonly TaskId[];
   readonly end?: string;
 }
 
-function find({ workflow, entries = [], links = [], tasks = {}, end: code = THREW }: Family) {
+function find({ workflow, entries = [], links = [], tasks = {}, interrupted = [], end: code = THREW }: Family) {
   const stored = Object.entries(tasks).flatMap(([id, task]) => (task ? [[id as TaskId, task] as const] : []));
   const record = new FamilyRecord({ run: Math.max(0, ...links.map(({ run }) => run)) }, links);
   return findOpenUndos({
@@ -69,6 +70,7 @@ function find({ workflow, entries = [], links = [], tasks = {}, end: code = THRE
     entries,
     record,
     tasks: new Map(stored),
+    interrupted: new Set(interrupted),
     status: toStatus(code),
     finishedZxid: PARENT_END,
   });
@@ -171,6 +173,15 @@ describe('findOpenUndos()', () => {
       ['was started over', 'repeated', [{ kind: 'leftover', step: 'a', run: 1 }], {}],
     ])('that %s is %s', (_, verdict, links, tasks = {}) => {
       expect(judge({ workflow, links, tasks })).toBe(verdict);
+    });
+
+    test.each<[string, Verdict, Verdict, readonly FamilyEntry[], Task]>([
+      ['failed', 'open', 'repeated', [own], ran(THREW)],
+      ['was undone', 'gone', 'gone', isUndone, ran(THREW)],
+      ['failed by id after its undo', 'gone', 'repeated', isUndone, retried(ran(THREW))],
+    ])('that is durable and %s is %s, or %s if work in it was interrupted', (_, safe, inDoubt, links, work) => {
+      const family = { workflow, links, tasks: { work: durable(work), undo: ran('ok') } };
+      expect([judge(family), judge({ ...family, interrupted: [WORK] })]).toEqual([safe, inDoubt]);
     });
   });
 

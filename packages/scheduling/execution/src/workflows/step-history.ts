@@ -41,6 +41,11 @@ export class StepHistory {
     return (await this.#requester.request({ do: 'may_have_effect', taskId })) !== false;
   }
 
+  /** False only if the records prove that resuming a finished task repeats no work, at any depth. */
+  async wasInterrupted(taskId: TaskId): Promise<boolean> {
+    return (await this.#requester.request({ do: 'was_interrupted', taskId })) !== false;
+  }
+
   /** Whether a step of this workflow has submitted the task. */
   isOwn(taskId: TaskId): boolean {
     return this.#runLog.record.listLinksTo(taskId).some(({ joined }) => !joined);

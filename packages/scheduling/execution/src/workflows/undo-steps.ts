@@ -65,6 +65,8 @@ export class UndoSteps {
   readonly #unstarted = new Map<StepName, StepFailure>();
   /** By the undone step: such an undo of a task without a result, whose effect a new task may repeat. */
   readonly #inDoubt = new Map<StepName, StepFailure>();
+  /** The steps that this run has undone. */
+  readonly #undone = new Set<StepName>();
 
   constructor(options: UndoStepsOptions) {
     this.#options = options;
@@ -158,7 +160,7 @@ export class UndoSteps {
     }
   }
 
-  /** Whether the task that an undo was due for may have had its effect, and can be neither kept nor resumed. */
+  /** Whether the task that an undo was due for may have had its effect, and can be neither kept nor safely resumed. */
   async #wouldRepeat({ name, undoneName, undone }: UndoPair, { key, run }: StepFailure): Promise<boolean> {
     const { runLog, tasks } = this.#options;
     const links = runLog.record.listTasks(undoneName + key.slice(name.length));
@@ -167,7 +169,10 @@ export class UndoSteps {
     const task = await tasks.history.read(link.taskId);
     if (task === undefined) return true;
     if (task.status === undefined || hasStepResult(undone, task.status)) return false;
-    return (task.kind === 'plain' || task.status.outcome === 'succeeded') && mayHaveHadEffect(task);
+    if (task.kind === 'plain' || task.status.outcome === 'succeeded') return mayHaveHadEffect(task);
+    // A replay keeps the decision of the attempt that has resumed the task.
+    const isResumed = link.run === runLog.record.run && !link.retried;
+    return !isResumed && tasks.history.wasInterrupted(link.taskId);
   }
 
   /** The last undo of an item may succeed only after its run has ended. The step can then have another list. */
@@ -205,6 +210,17 @@ export class UndoSteps {
     return toAbandoned(name, undo);
   }
 
+  /** Returns what to report instead of a failure over work in place, if this run has undone that work since. */
+  findReversed({ key, message }: TaskFailure): TaskFailure | undefined {
+    if (!this.#undone.has(key)) return undefined;
+    const undos = [this.#inDoubt.get(key), this.#unstarted.get(key)];
+    if (!undos.some((undo) => undo !== undefined && toAbandoned(key, undo).message === message)) return undefined;
+    return failedToStart(
+      key,
+      'Its earlier work had to be undone first, and this run has undone it. Retry again to go on.',
+    );
+  }
+
   async #complete(pair: UndoPair, { key, undoneKey, sinceRun }: UndoKeys): Promise<TaskUndo> {
     const { tasks, runLog } = this.#options;
     const undos = await tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
@@ -236,6 +252,7 @@ export class UndoSteps {
     const has = (kind: TaskUndo['kind']) => undos.some((undo) => undo.kind === kind);
     if (failures.length > 0)
       return { failures, outcome: { kind: 'failed', started: failures.some(({ started }) => started) } };
+    if (has('undone') && !has('kept')) this.#undone.add(pair.undoneName);
     if (has('undone')) return { failures, outcome: { kind: 'succeeded' } };
     return { failures, outcome: { kind: 'skipped', why: has('kept') ? 'condition' : 'not_needed' } };
   }

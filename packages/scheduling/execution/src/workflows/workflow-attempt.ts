@@ -157,8 +157,12 @@ export class WorkflowAttempt {
     const [undoFailure] = result.kind === 'succeeded' ? [] : await this.#undo();
     await this.#runLog.close();
     if (result.kind === 'succeeded') return result;
+    const reversed = this.#firstFailure && this.#undos.findReversed(this.#firstFailure);
     // A cancellation may have arrived meanwhile.
-    const error = this.#cancelCause ?? result.error;
+    const error = this.#cancelCause ?? {
+      ...result.error,
+      ...(reversed && { message: `step ${formatFailure(reversed)}` }),
+    };
     const leftovers = listLeftovers(this.#options.run.workflow, this.#runLog.record);
     const named =
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';

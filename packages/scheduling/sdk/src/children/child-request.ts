@@ -41,6 +41,8 @@ export type ChildRequest =
   | { readonly do: 'read_step'; readonly taskId: TaskId }
   /** Answers whether a finished task has had, or may have had, an effect that it has not reversed itself. */
   | { readonly do: 'may_have_effect'; readonly taskId: TaskId }
+  /** Answers whether resuming the task may repeat work that was interrupted in it. */
+  | { readonly do: 'was_interrupted'; readonly taskId: TaskId }
   /** Answers whether a finished task has an undo that failed or never ran, at any depth. See `hasOpenUndo`. */
   | { readonly do: 'has_open_undo'; readonly taskId: TaskId; readonly isAtEnd?: true }
   /** Answers the ids of the descendants that are still being cancelled with a finished task. */

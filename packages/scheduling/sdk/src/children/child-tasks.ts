@@ -20,7 +20,7 @@ import {
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
-import { hasOpenUndo } from '../families/read-open-undos.ts';
+import { hasOpenUndo, wasInterrupted } from '../families/read-open-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -167,6 +167,8 @@ export class ChildTasks {
         return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
       case 'read_step':
         return this.#readStep(request.taskId, signal);
+      case 'was_interrupted':
+        return this.#wasInterrupted(request.taskId, signal);
       case 'may_have_effect':
         return this.#mayHaveEffect(request.taskId, signal);
       case 'has_open_undo':
@@ -236,6 +238,17 @@ export class ChildTasks {
         if (task?.status === undefined || task.status.outcome === 'succeeded') return true;
         if (task.kind === 'plain') return mayHaveHadEffect(task);
         return !(await new FamilyStore(target).canStartOver(task, request));
+      },
+      { signal, timeoutMs: Number.POSITIVE_INFINITY },
+    );
+  }
+
+  #wasInterrupted(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
+    const { layout } = this.#handles;
+    return this.#connection.run(
+      async (client, request) => {
+        const task = await readFamilyTask({ client, layout }, taskId, request);
+        return task === undefined || wasInterrupted({ client, layout }, task, request);
       },
       { signal, timeoutMs: Number.POSITIVE_INFINITY },
     );

@@ -8,7 +8,7 @@ import {
   readStoredRecord,
   toFamily,
 } from '@reeve/task-store';
-import { type ChildLink, type Layout, RecordError, type TaskId } from '@reeve/tasks';
+import { type ChildLink, hasStandingWork, type Layout, mayHaveHadEffect, RecordError, type TaskId } from '@reeve/tasks';
 import type { OpenUndo } from '@reeve/workflows';
 
 /** A stored journal has up to 10 MiB. */
@@ -85,6 +85,32 @@ export async function readOpenUndos(
   return found.flat();
 }
 
+/**
+ * Whether resuming a task may repeat work at any depth. It does not only if the records show that each task and durable step in
+ * it has succeeded or has only thrown.
+ */
+export async function wasInterrupted(target: Target, root: FamilyTask, request: RequestOptions): Promise<boolean> {
+  // Deleting and resubmitting ids can form a cycle.
+  const members = new Map([[root.taskId, root]]);
+  for (const task of members.values()) {
+    if (task.status?.outcome === 'succeeded') continue;
+    if (task.kind === 'plain') {
+      if (mayHaveHadEffect(task)) return true;
+      continue;
+    }
+    const entries = task.kind === 'durable' ? await readEntries(target, task.taskId, request) : [];
+    if (hasStandingWork(entries.filter(({ state, undoes }) => state !== 'succeeded' || undoes !== undefined)))
+      return true;
+    const stored = await readStoredRecord(target, task, request);
+    const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
+    const own = [...new Set(children)].filter((taskId) => record.listLinksTo(taskId).some(({ joined }) => !joined));
+    const found = await readFamilyOutlines(target, own, request);
+    if (found.length < own.length) return true;
+    for (const child of found) members.set(child.taskId, child);
+  }
+  return false;
+}
+
 /** A child that is still running undoes its own steps, unless the forced cancellation of its parent is about to reach it. */
 function hasEnded({ status, spec }: FamilyTask, parent: FamilyTask): boolean {
   const isForced = parent.status === undefined || parent.status.cancellation?.force === true;
@@ -97,7 +123,7 @@ function hasOutlived({ finishedZxid = Number.POSITIVE_INFINITY }: FamilyTask, pa
 
 /** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
 async function readRecords(target: Target, task: FamilyTask, request: RequestOptions) {
-  const { readStoredRun } = await import('@reeve/workflows');
+  const { listUndoPairs, readKeyStep, readStoredRun } = await import('@reeve/workflows');
   const { taskId, kind, status, finishedZxid } = task;
   const [stored, whole, journal] = await Promise.all([
     readStoredRecord(target, task, request),
@@ -108,10 +134,17 @@ async function readRecords(target: Target, task: FamilyTask, request: RequestOpt
   const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
   const tasks = await readFamilyOutlines(target, children, request);
   const workflow = whole && readStoredRun(whole.spec.work)?.workflow;
+  const undoable = new Set(workflow ? listUndoPairs(workflow).map(({ undoneName }) => undoneName) : []);
+  const interrupted = new Set<TaskId>();
+  const nested = tasks.filter(
+    (one) => one.kind !== 'plain' && record.listLinksTo(one.taskId).some(({ key }) => undoable.has(readKeyStep(key))),
+  );
+  for (const one of nested) if (await wasInterrupted(target, one, request)) interrupted.add(one.taskId);
   return {
     status,
     finishedZxid,
     workflow,
+    interrupted,
     entries: journal,
     record,
     tasks: new Map(tasks.map((one) => [one.taskId, one])),

@@ -62,7 +62,7 @@ export interface OpenUndo {
 }
 
 /** A workflow or durable task below, whose work in place counts as that of its parent. */
-export interface InnerTask {
+interface InnerTask {
   readonly link: ChildLink;
   /** False if it has succeeded: its work is in place by design, and matters only to a retry that starts it over. */
   readonly isDue: boolean;

@@ -3,6 +3,7 @@ import {
   adminLibraries,
   atTestEnd,
   type EngineProcess,
+  eventuallyPasses,
   fourLetterWord,
   freePort,
   RawClient,
@@ -156,7 +157,10 @@ describe('a four-letter word', () => {
           .replace(/127\.0\.0\.1:\d+/g, 'client')
           .replace(/0x[0-9a-f]+/g, '0x')
           .replace(/-?\d+(\.\d+)?/g, (figure) => (figure.includes('.') ? 'fraction' : 'figure'));
-      expect(new Set((await form(ours)).split('\n'))).toEqual(new Set((await form(apache)).split('\n')));
+      // ZooKeeper's dump can miss a session that a ping moves to another expiry time meanwhile.
+      await eventuallyPasses(async () =>
+        expect(new Set((await form(ours)).split('\n'))).toEqual(new Set((await form(apache)).split('\n'))),
+      );
     },
   );
 });

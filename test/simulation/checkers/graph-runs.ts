@@ -20,9 +20,12 @@ export const startOf = ({ start }: Run | Call) => start.position;
 export const endOf = (run: Run) => run.end?.position ?? Number.POSITIVE_INFINITY;
 export const hasBegun = ({ status, claims }: Run) => (status?.attempts ?? claims.length) > 0;
 /** A cancellation that reaches the worker together with the assignment ends a workflow before it starts. */
-export const hasStarted = (run: Run) =>
-  hasBegun(run) &&
-  !(run.status?.outcome === 'cancelled' && run.status.attempts === 1 && run.status.startedAt === undefined);
+export function hasStarted(run: Run): boolean {
+  const { outcome, attempts, startedAt, history = [] } = run.status ?? {};
+  // A run that is cancelled while it waits after a drain has the start of its attempt only in its history.
+  const isUnstarted = (startedAt ?? history[0]?.startedAt) === undefined;
+  return hasBegun(run) && !(outcome === 'cancelled' && attempts === 1 && isUnstarted);
+}
 export const findLatest = (runs: readonly Run[], before: number) => runs.findLast((run) => startOf(run) < before);
 export const startsWithin = (from: number, to: number) => (one: Run | Call) => from < startOf(one) && startOf(one) < to;
 

@@ -244,7 +244,7 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
   }
 }
 
-/** Whether this run has retried the undo of the unit's step in vain. The step then cannot run again, even as a clean-up. */
+/** Whether this run has retried the undo of the unit's step, and it failed again. The step then cannot run again, even as a clean-up. */
 function hasUndoFailedAgain({ steps }: Unit, run: Run, { stepRuns }: Subject): boolean {
   const { node } = steps.at(-1) as Place;
   const path = [...steps.slice(0, -1).map((step) => step.node.name), toUndoName(node.name)].join('/');

@@ -46,7 +46,7 @@ export class HandedBackTasks {
     else this.#forget(view);
   }
 
-  /** Drops the tasks that a worker has kept for so long that it must have their call. */
+  /** Stops counting a task once a worker has run it for `HAND_BACK_MS_MAX`. A worker without its `changed()` call returns it sooner. */
   expire(now: number): void {
     for (const [view, until] of this.#assigned) {
       if (until === undefined) this.#assigned.set(view, now + HAND_BACK_MS_MAX);

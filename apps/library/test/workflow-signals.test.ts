@@ -78,6 +78,31 @@ test('a retry keeps a signal if it reruns nothing in front of its step', async (
   expect(await run.result()).toBe('early');
 });
 
+test.each([
+  ['keeps a signal for a nested step if it reruns nothing in front of it', APPROVAL.steps, 'early'],
+  [
+    'discards it if it reruns a step inside',
+    { build: { task: FLAKY }, approve: { after: 'build', signal: 'approve' } },
+    'current',
+  ],
+])('a retry %s', async (_, steps, expected) => {
+  const inner = { steps: { deep: { task: nest({ ...APPROVAL, steps }) } }, result: { $from: 'deep' } };
+  await reeve.queues.pause('paused');
+  const workflow = { version: 3, steps: { review: { task: nest(inner) } }, result: { $from: 'review' } };
+  const run = await reeve.workflows.submit('release', workflow, null, { queue: 'paused' });
+  await run.sendSignal('approve', 'early');
+  // The first workflow ends before it starts, and the second one fails in front of its signal step.
+  if (expected === 'early') await run.cancel({ force: true }).then(() => run.finished());
+  await reeve.queues.resume('paused');
+  await run.finished();
+  await run.retry();
+  if (expected === 'current') {
+    await awaitWaits(run, ['review/deep/approve']);
+    await run.sendSignal('approve', 'current');
+  }
+  expect(await run.result()).toBe(expected);
+});
+
 test('a signal waits in the root for a workflow that is two levels down and does not exist yet', async () => {
   const inner = { steps: { deep: { task: nest(APPROVAL) } }, result: { $from: 'deep' } };
   const run = await submit({ gate: { signal: 'go' }, review: { after: 'gate', task: nest(inner) } }, 'review');

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { durableHandler, handler, type Reeve, type WorkflowDefinition } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/changing';
 import { atTestEnd } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -80,6 +81,16 @@ beforeAll(async () => {
       run: async (_: unknown, { step, submit }) => {
         await step('seat', () => perform({ name: 'seat' }), { undo: () => {} });
         await (await submit('saga', null, { childKey: 'pay' })).result();
+      },
+    }),
+    covers: durableHandler({
+      run: async (task: { readonly handler: string; readonly payload: unknown }, { submit }) =>
+        (await submit(task.handler, task.payload, { childKey: 'pay', undo: () => {} })).result(),
+    }),
+    looks: durableHandler({
+      run: async (_: unknown, { step }) => {
+        await step('lookup', () => perform({ name: 'lookup' }), { undo: () => {} });
+        await step('card', () => perform({ name: 'card' }));
       },
     }),
     careful: durableHandler({
@@ -351,6 +362,69 @@ test('a durable task that fails before it reaches its child again still reports 
   expect((await reeve.task(pay?.taskId ?? '').finished()).error?.undoFailed).toBe(true);
 });
 
+describe('a failed child with an `undo`', () => {
+  const charge = { task: { handler: 'hang', timeoutMs: 50 } };
+  const named = [{ step: 'child pay' }];
+
+  test.each([
+    ['an interrupted step', { charge }, true, [1, 1]],
+    ['one in a grandchild', { inner: nest({ steps: { charge } }) }, true, [1, 1]],
+    ['one that it has undone', { charge, refund: order.refund }, undefined, [0, 0]],
+    ['a succeeded step', { reserve: order.reserve, mail: order.mail }, undefined, [0, 1]],
+  ])('that has left %s', async (_, steps, undoFailed, leftOut) => {
+    broken.add('mail');
+    const tags = { test: randomUUID() };
+    const task = await reeve.submit('covers', nest({ steps }).task, { tags });
+    expect((await task.finished()).error?.undoFailed).toBe(undoFailed);
+    const count = async (fresh: boolean) =>
+      1 - (await reeve.tasks.retry({ tags, handler: 'covers' }, { fresh, dryRun: true })).tasks;
+    expect([await count(false), await count(true)]).toEqual(leftOut);
+    expect((await task.retry()).notUndone ?? []).toMatchObject(undoFailed ? named : []);
+    await task.finished();
+  });
+});
+
+test('a fresh retry of a durable task remembers the work in place until its step has succeeded again', async () => {
+  broken.clear();
+  broken.add('ship').add('refund');
+  const task = await reeve.submit('saga', null, { queue: 'default' });
+  await task.finished();
+  const retry = async (fresh: boolean) => [(await task.retry({ fresh })).notUndone, (await task.finished()).error];
+  const reported = [[{ step: 'charge' }], { undoFailed: true }];
+  broken.add('charge');
+  for (const fresh of [true, true, false]) expect(await retry(fresh)).toMatchObject(reported);
+  await reeve.queues.pause('default');
+  await task.retry({ fresh: true });
+  await task.cancel({ force: true });
+  await task.finished();
+  await reeve.queues.resume('default');
+  for (const name of ['charge', 'refund']) broken.delete(name);
+  expect((await retry(false))[0]).toMatchObject([{ step: 'charge' }]);
+  expect(await retry(false)).toEqual([undefined, expect.not.objectContaining({ undoFailed: true })]);
+});
+
+test('the error of a lost task names the work that was not undone', async () => {
+  const { run, hanging } = await start({ steps: { charge: { task: { handler: 'hang' } }, refund: order.refund } });
+  await hanging;
+  await run.cancel({ force: true });
+  const status = { ...(await run.finished()), outcome: 'lost', error: { code: 'worker_lost', message: 'lost' } };
+  const { connection, layout } = getSession(reeve);
+  const data = Buffer.from(JSON.stringify({ v: 1, ...status }));
+  await connection.run((client) => client.multi([{ op: 'setData', path: layout.status(run.taskId), data }]), {});
+  const error = { message: 'lost; the work of step charge was not undone', undoFailed: true };
+  expect((await run.describe()).status?.error).toMatchObject(error);
+  expect((await reeve.task(run.taskId).finished()).error).toMatchObject(error);
+});
+
+test('a durable step falls back if its succeeded step has an undo that does nothing', async () => {
+  const steps = { card: { task: { handler: 'looks' } }, refund: undo('refund', 'card') };
+  const { finish } = await start(
+    { version: 3, steps: { ...steps, bank: { fallbackFor: 'card', task: act('bank') } } },
+    'card',
+  );
+  expect(await finish()).toEqual(['succeeded', 'lookup', 'card', 'bank']);
+});
+
 describe('a step that has timed out', () => {
   const charge = { task: { handler: 'hang', timeoutMs: 50 } };
   const bank = { fallbackFor: 'charge', task: act('bank') };
@@ -382,7 +456,7 @@ describe('a step that has timed out', () => {
     expect(await retry({ workflow })).toEqual(['failed', 'refund(null)']);
     const { error } = await run.finished();
     expect(error?.message).toContain('this run has undone it');
-    expect(JSON.stringify(error)).not.toContain('still in place');
+    expect(JSON.stringify(error)).not.toMatch(/still in place|undoFailed/);
   });
 
   test('differs from a nested workflow whose steps have succeeded or thrown, which resumes', async () => {

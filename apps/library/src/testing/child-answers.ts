@@ -107,7 +107,7 @@ export class ChildAnswers {
     if (request.do === 'is_blocking' || request.do === 'retry_due_child') return false;
     if (request.do === 'list_due_children') return [];
     if (request.do === 'read_activity') return {};
-    if (request.do === 'has_open_undo') return false;
+    if (request.do === 'has_open_undo' || request.do === 'was_interrupted') return false;
     if (request.do === 'find_rewound_run') return undefined;
     if (
       request.do === 'submit_step' ||

@@ -16,6 +16,7 @@ import {
   rewindJournal,
   type TaskId,
   toClosed,
+  toLeftoverEntries,
   toResumedJournal,
   toReturnedName,
   type WaitTerms,
@@ -83,7 +84,7 @@ export class JournalStore {
   async open(handler: Author = {}): Promise<StoredJournal | Taken> {
     const { taskId } = this.#owner;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
-    const inherited = await this.#rewind(stored);
+    const inherited = await (stored === undefined ? this.#readLeftovers() : this.#rewind(stored));
     if (inherited === 'taken') return inherited;
     const { journal, parts } = this.#planOpen(stored, handler, inherited);
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
@@ -99,10 +100,17 @@ export class JournalStore {
     return journal;
   }
 
-  /** Returns the entries that remain if a retry since the last load began from a step. */
-  async #rewind(stored: StoredJournal | undefined): Promise<readonly JournalEntry[] | Taken> {
+  /** Returns the entries with which a new journal begins. */
+  async #readLeftovers(): Promise<readonly JournalEntry[]> {
     const { taskId, run } = this.#owner;
-    if (stored === undefined || stored.record.run === run) return stored?.entries ?? [];
+    const [task] = run === 0 ? [] : await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
+    return toLeftoverEntries(task?.leftovers ?? [], task?.retried?.at ?? 0);
+  }
+
+  /** Returns the entries that remain if a retry since the last load began from a step. */
+  async #rewind(stored: StoredJournal): Promise<readonly JournalEntry[] | Taken> {
+    const { taskId, run } = this.#owner;
+    if (stored.record.run === run) return stored.entries;
     const [task] = await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
     const from = task?.retried?.from;
     if (from === undefined || from.run <= stored.record.run) return stored.entries;
@@ -150,7 +158,7 @@ export class JournalStore {
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
     // The new run may never reach a wait of the last one, so each is closed until it does.
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
-    const entries = isOwn ? toResumedJournal(inherited).map(close) : [];
+    const entries = isOwn ? toResumedJournal(inherited).map(close) : stored === undefined ? inherited : [];
     if (isOwn) this.#pastTries.remember(stored.entries, entries);
     const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [

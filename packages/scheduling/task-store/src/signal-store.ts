@@ -37,7 +37,7 @@ import { findSuitedWorker, OldProcesses } from './old-processes.ts';
 import { WaitFinder, type WaitTarget } from './open-waits.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
-import { findSendingRun, isCurrent, readEnclosing, toTouch, touchFolder } from './step-signals.ts';
+import { findSendingRun, readEnclosing, selectCurrent, toTouch, touchFolder } from './step-signals.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** Every conflict means that another sender has succeeded, so a task's signals are full long before this. */
@@ -394,7 +394,7 @@ export class SignalStore {
     const own = read.filter(isOwn);
     const signals = [
       ...own.filter(({ record }) => record.wait === undefined),
-      ...(await this.#readOuter(chain, names)),
+      ...(await this.#readOuter(chain, query)),
     ];
     return {
       answer: own.find(({ record }) => record.wait !== undefined),
@@ -409,7 +409,11 @@ export class SignalStore {
   }
 
   /** Reads the signals that the first workflow of a chain may take from the others. */
-  async #readOuter(chain: readonly FamilyTask[], names: readonly string[]): Promise<readonly ReadableSignal[]> {
+  async #readOuter(
+    chain: readonly FamilyTask[],
+    { names, sinceRun = 0 }: InboxQuery,
+  ): Promise<readonly ReadableSignal[]> {
+    const target = { client: this.#client, layout: this.#layout };
     const found: ReadableSignal[] = [];
     for (let depth = 1; depth < chain.length && names.length > 0; depth += 1) {
       const folder = this.#layout.signalsOf((chain[depth] as FamilyTask).taskId);
@@ -419,7 +423,7 @@ export class SignalStore {
       );
       const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
       const readable = read.filter((signal): signal is ReadableSignal => signal.record !== undefined);
-      found.push(...readable.filter((signal) => isCurrent(chain.slice(0, depth + 1), signal)));
+      found.push(...(await selectCurrent(target, { chain: chain.slice(0, depth + 1), sinceRun }, readable)));
     }
     return found;
   }

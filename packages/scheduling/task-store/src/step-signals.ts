@@ -1,8 +1,9 @@
 /* Which pending signals the signal step of a workflow may take. See ADR 67. */
 
 import type { TransactionPart } from '@reeve/client';
-import { findFanOutKind, type SignalRecord, type TaskId } from '@reeve/tasks';
+import { FamilyRecord, findFanOutKind, type SignalRecord, type TaskId } from '@reeve/tasks';
 import { type FamilyTask, readFamilyTask, type Target } from './families/family-task.ts';
+import { readStoredRecord } from './families/record-pages.ts';
 import { addBucket } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
 
@@ -33,18 +34,41 @@ export function findSendingRun({ run, znode }: FamilyTask, { record, czxid }: Se
 }
 
 /**
- * Whether a nested step may take a signal that was sent to the last workflow of a chain. A retry of that workflow, or an
- * operator's retry of one inside it, may have replaced the results that the sender has seen.
+ * Returns the signals that a nested step may take of those that were sent to the last workflow of a chain. A step in front of
+ * it that has run again at any level, or an operator's retry of a workflow inside, may have replaced what the sender has seen.
+ *
+ * @param sinceRun see `WaitTerms`
  */
-export function isCurrent(chain: readonly FamilyTask[], signal: Sent): boolean {
+export async function selectCurrent<Signal extends Sent>(
+  target: Target,
+  { chain, sinceRun }: { readonly chain: readonly FamilyTask[]; readonly sinceRun: number },
+  signals: readonly Signal[],
+): Promise<readonly Signal[]> {
+  const holder = chain.at(-1) as FamilyTask;
+  const own = signals.filter((signal) => isOwn(chain, signal));
+  if (own.every((signal) => findSendingRun(holder, signal) === holder.run)) return own;
+  let since = sinceRun;
+  for (const [at, outer] of chain.slice(1).entries()) {
+    const stored = await readStoredRecord(target, outer);
+    const record = new FamilyRecord({ run: outer.run, freshRun: outer.retried?.freshRun }, stored?.entries);
+    since = toOuterRun(record, { taskId: (chain[at] as FamilyTask).taskId, sinceRun: since });
+  }
+  return own.filter((signal) => findSendingRun(holder, signal) >= since);
+}
+
+/** Translates the earliest run of a nested workflow whose signals a step takes into a run of the workflow around it. */
+function toOuterRun(record: FamilyRecord, inner: { readonly taskId: TaskId; readonly sinceRun: number }): number {
+  const link = record.listLinksTo(inner.taskId).find(({ joined, taskRun = 0 }) => !joined && taskRun >= inner.sinceRun);
+  const scope = link && record.list('signals', link.key).at(-1);
+  if (link === undefined || scope?.run !== record.run) return record.run;
+  return Math.max(scope.sinceRun ?? -1, inner.sinceRun < 0 ? -1 : link.run);
+}
+
+function isOwn(chain: readonly FamilyTask[], signal: Sent): boolean {
   const holder = chain.at(-1) as FamilyTask;
   const isRetriedSince = ({ run, retried, znode }: FamilyTask) =>
     run > 0 && retried?.resumedBy === undefined && znode.stat.mzxid > signal.czxid;
-  return (
-    signal.record.submittedAt === holder.spec.submittedAt &&
-    findSendingRun(holder, signal) === holder.run &&
-    !chain.slice(0, -1).some(isRetriedSince)
-  );
+  return signal.record.submittedAt === holder.spec.submittedAt && !chain.slice(0, -1).some(isRetriedSince);
 }
 
 /** Raises the version of a task's folder of signals, which fails the write of a sender that has read it before. */

@@ -85,6 +85,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean | undefined;
+  /** The steps of that journal whose work stays in place although they have an undo. It requires `retried`. */
+  readonly leftovers?: readonly string[] | undefined;
   /** Where a durable task runs again. A task that is pinned to the release leaves it. It requires `run` and `retried`. */
   readonly from?: RewindPoint | undefined;
   /** The names of the signals whose ids can be used again. It requires `retried`. */
@@ -208,7 +210,16 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, from: { step, release } = {}, awaitedSignals = [], request, pages = [], payload }: RedriveOptions,
+    {
+      retried,
+      fresh,
+      from: { step, release } = {},
+      awaitedSignals = [],
+      request,
+      pages = [],
+      payload,
+      leftovers: steps = [],
+    }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
@@ -233,7 +244,14 @@ export class TaskChangesStore {
     const isUnpinned = (fresh === true && !options.isResumed) || (release !== undefined && spec?.pinnedTo === release);
     const kept = isUnpinned ? withoutPin(data) : data;
     const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
-    const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
+    const discarded = steps.length === 0 ? undefined : { steps, restarts: spec?.restarted?.count ?? 0 };
+    // The run that was to record them may have ended without a journal.
+    const leftovers = fresh === true ? discarded : decodeEarlierOutcomes(data).leftovers;
+    const { parts } = await this.#planRedrive(
+      { ...run, znode },
+      { retried: record, stop: request?.stop, leftovers },
+      options,
+    );
     const [write, ...others] = parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
     return [
@@ -285,7 +303,11 @@ export class TaskChangesStore {
 
   async #planRedrive(
     run: TaskRun,
-    { retried, stop }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined },
+    {
+      retried,
+      stop,
+      leftovers,
+    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<EarlierOutcomes, 'leftovers'>,
     options: RedriveOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
@@ -301,7 +323,7 @@ export class TaskChangesStore {
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
     const earlier = retried && (await this.#readEarlierOutcomes(run, options));
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, ...earlier });
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, leftovers, ...earlier });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

@@ -12,6 +12,7 @@ import {
   type FamilyRecord,
   type JournalEntry,
   listLeftoverSteps,
+  listUndoneChildKeys,
   listUndoneSteps,
   mayHaveHadEffect,
   parseChildEntryName,
@@ -35,6 +36,12 @@ interface StoredTask extends TaskRuns {
   readonly finishedZxid?: number | undefined;
 }
 
+/**
+ * What a workflow or durable task that has not succeeded leaves in place. `interrupted`: work whose resumption may repeat it.
+ * `completed`: only work that has succeeded, which a resumption keeps.
+ */
+export type LeftWork = 'interrupted' | 'completed';
+
 export interface UndoRecords extends Pick<StoredTask, 'status' | 'finishedZxid'> {
   /** Undefined for a durable task. */
   readonly workflow: Workflow | undefined;
@@ -43,8 +50,8 @@ export interface UndoRecords extends Pick<StoredTask, 'status' | 'finishedZxid'>
   readonly record: FamilyRecord;
   /** The tasks that it has submitted, without those that are deleted. */
   readonly tasks: ReadonlyMap<TaskId, StoredTask>;
-  /** The workflow and durable tasks of steps with an undo step whose resumption may repeat interrupted work. */
-  readonly interrupted: ReadonlySet<TaskId>;
+  /** For the tasks in `listCoveredTasks` that have left any. */
+  readonly leftWork: ReadonlyMap<TaskId, LeftWork>;
 }
 
 /** A step that has had, or may have had, its effect, and whose undo has not succeeded. */
@@ -72,7 +79,10 @@ interface InnerTask {
 
 export interface OpenUndos {
   readonly own: readonly OpenUndo[];
-  /** The other steps with an undo whose task is deleted. An operator may have retried it by its id before that. */
+  /**
+   * The other steps with an undo that only retries have to name. Their task is deleted, and an operator may have retried it by
+   * its id before that. Or it is a child that has failed after some of its own steps had succeeded.
+   */
   readonly unproven: readonly OpenUndo[];
   readonly inside: readonly InnerTask[];
 }
@@ -81,7 +91,52 @@ export interface OpenUndos {
 export function findOpenUndos(records: UndoRecords): OpenUndos {
   const { own, inside } = findRecorded(records);
   const named = new Set(own.map(({ step }) => step));
-  return { own, inside, unproven: listDeleted(records).filter(({ step }) => !named.has(step)) };
+  const unproven = [...listDeleted(records), ...listHalfDone(records)].filter(({ step }) => !named.has(step));
+  return { own, inside, unproven };
+}
+
+/** Lists the workflow and durable tasks that an undo step, or the `undo` of a submit, reverses as a whole. */
+export function listCoveredTasks({
+  workflow,
+  record,
+  entries,
+  tasks,
+}: Omit<UndoRecords, 'leftWork'>): readonly TaskId[] {
+  const steps = new Set(workflow ? listUndoPairs(workflow).map(({ undoneName }) => undoneName) : []);
+  const keys = workflow
+    ? [...record.keys].filter((key) => steps.has(readKeyStep(key)))
+    : entries.flatMap(listChildKeys);
+  const taskIds = keys.flatMap((key) => record.listTasks(key).map(({ taskId }) => taskId));
+  return taskIds.filter((taskId) => (tasks.get(taskId)?.kind ?? 'plain') !== 'plain');
+}
+
+/** Lists the tasks that leave no work in place, whatever their outcome: those that were undone, and the undos that did it. */
+export function listSettledTasks({
+  workflow,
+  record,
+  entries,
+  tasks,
+}: Omit<UndoRecords, 'leftWork'>): ReadonlySet<TaskId> {
+  const isUnchanged = ({ taskId, taskRun = 0 }: ChildLink) => (tasks.get(taskId)?.run ?? 0) <= taskRun;
+  const listUndone = ({ name, undoneName }: UndoPair, key: string): readonly ChildLink[] => {
+    const undos = record.listTasks(name + key.slice(undoneName.length));
+    const done = undos.filter(({ taskId }) => tasks.get(taskId)?.status?.outcome === 'succeeded');
+    const lastRun = Math.max(...done.map(readSubmitRun));
+    return [...done, ...record.listTasks(key).filter((link) => link.run <= lastRun && isUnchanged(link))];
+  };
+  const links = workflow
+    ? listUndoPairs(workflow).flatMap((pair) =>
+        [...record.keys].flatMap((key) => (readKeyStep(key) === pair.undoneName ? listUndone(pair, key) : [])),
+      )
+    : listUndoneChildKeys(entries).flatMap((key) => record.listTasks(key));
+  return new Set(links.map(({ taskId }) => taskId));
+}
+
+/** The `undo` of a submit is not called for a child that has failed. A retry that replaces the child repeats its succeeded steps. */
+function listHalfDone(records: UndoRecords): readonly OpenUndo[] {
+  return records.entries
+    .filter((entry) => entry.undoable === true && listChildren(entry, records)[0]?.left === 'completed')
+    .map(({ name }) => ({ step: name, undo: 'not_run' }));
 }
 
 function listDeleted(records: UndoRecords): readonly OpenUndo[] {
@@ -135,7 +190,7 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
     const step = entry.name;
     const [child, ...earlier] = listChildren(entry, records);
     const reversed = undone.has(step) ? [child, ...earlier] : earlier;
-    if (reversed.some((one) => one?.task !== undefined && hasRunSinceUndo(one.task, records)))
+    if (reversed.some((one) => one?.task !== undefined && hasRunSinceUndo(one.task, one.left, records)))
       return [{ step, ...LEFT_BEHIND }];
     if (entry.undoable !== true) return [];
     if (undone.has(step)) {
@@ -144,10 +199,13 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
     }
     const state = states.get(toUndoName(step));
     // An undo that has succeeded here was not needed.
-    if (child !== undefined && !(child.task ? needsUndo(child.task) : child.isSubmitted && state !== 'succeeded'))
+    if (
+      child !== undefined &&
+      !(child.task ? needsUndo(child.task, child.left) : child.isSubmitted && state !== 'succeeded')
+    )
       return [];
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
-    return [{ step, undo, mayRunAgain: firstUndone !== -1 && firstUndone < at }];
+    return [{ step, undo, mayRunAgain: child?.left === 'interrupted' || (firstUndone !== -1 && firstUndone < at) }];
   });
 }
 
@@ -159,22 +217,27 @@ function listChildKeys(entry: JournalEntry): readonly string[] {
   return Array.from({ length }, (_, generation) => toRunKey(childKey, { ...entry, generation })).reverse();
 }
 
-function listChildren(entry: JournalEntry, { record, tasks }: UndoRecords) {
+function listChildren(entry: JournalEntry, { record, tasks, leftWork }: UndoRecords) {
   return listChildKeys(entry).map((key) => {
     const [link] = record.listTasks(key);
-    return { isSubmitted: link !== undefined, task: link && tasks.get(link.taskId) };
+    return {
+      isSubmitted: link !== undefined,
+      task: link && tasks.get(link.taskId),
+      left: link && leftWork.get(link.taskId),
+    };
   });
 }
 
-/** A workflow or durable child that has failed undoes its own steps, which its own records show. */
-function needsUndo(child: StoredTask): boolean {
-  return child.kind === 'plain' ? mayHaveHadEffect(child) : (child.status?.outcome ?? 'succeeded') === 'succeeded';
+/** A workflow or durable child that has failed undoes its own steps, but not an interrupted one that has no undo. */
+function needsUndo(child: StoredTask, left: LeftWork | undefined): boolean {
+  if (child.kind === 'plain') return mayHaveHadEffect(child);
+  return left === 'interrupted' || (child.status?.outcome ?? 'succeeded') === 'succeeded';
 }
 
 /** An operator can retry an undone child by its id once the parent has finished. */
-function hasRunSinceUndo(child: StoredTask, parent: UndoRecords): boolean {
+function hasRunSinceUndo(child: StoredTask, left: LeftWork | undefined, parent: UndoRecords): boolean {
   const { finishedZxid = Number.POSITIVE_INFINITY } = child;
-  return child.run > 0 && finishedZxid > (parent.finishedZxid ?? Number.POSITIVE_INFINITY) && needsUndo(child);
+  return child.run > 0 && finishedZxid > (parent.finishedZxid ?? Number.POSITIVE_INFINITY) && needsUndo(child, left);
 }
 
 function listInsideJournal(links: readonly ChildLink[], { entries, tasks }: UndoRecords): readonly InnerTask[] {
@@ -241,7 +304,7 @@ interface OpenItem extends Pick<OpenUndo, 'undo'> {
   readonly isInterrupted?: boolean;
 }
 
-function findOpenItem(pair: UndoPair, key: string, { record, tasks, interrupted }: UndoRecords): OpenItem | undefined {
+function findOpenItem(pair: UndoPair, key: string, { record, tasks, leftWork }: UndoRecords): OpenItem | undefined {
   const { name, undoneName } = pair;
   const sinceRun = record.list('reset', undoneName).at(-1)?.run;
   const listLinks = (one: string) => record.listTasks(one, sinceRun).filter(({ joined }) => !joined);
@@ -260,14 +323,14 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks, interrupted 
   // No undo step has seen what a task has done since an operator retried it by its id.
   const retried = links.find(({ taskId, taskRun = 0 }) => {
     const task = tasks.get(taskId);
-    return task !== undefined && task.run > taskRun && (needsUndo(task) || interrupted.has(taskId));
+    return task !== undefined && task.run > taskRun && needsUndo(task, leftWork.get(taskId));
   });
   if (retried !== undefined)
     return {
       undo: 'not_run',
       task: tasks.get(retried.taskId),
       isReplaced: retried !== links[0],
-      isInterrupted: interrupted.has(retried.taskId),
+      isInterrupted: leftWork.get(retried.taskId) === 'interrupted',
     };
   const undos = listLinks(name + key.slice(undoneName.length)).filter(({ taskId }) => tasks.has(taskId));
   const { standing, incomplete } = findUndoState({ pair, tasks: links.map(toPast), undos: undos.map(toPast) });
@@ -278,7 +341,9 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks, interrupted 
   // The undo step could not start, or its task is deleted.
   if (state === 'failed') return { undo: 'incomplete' };
   const isSettled = state === 'condition' || state === 'succeeded' || (state === 'not_needed' && task === undefined);
-  return isSettled ? undefined : { undo: 'not_run', task, isInterrupted: interrupted.has(standing.taskId) };
+  return isSettled
+    ? undefined
+    : { undo: 'not_run', task, isInterrupted: leftWork.get(standing.taskId) === 'interrupted' };
 }
 
 /** The steps after one with a task that an operator has retried by its id since the workflow last read it. */

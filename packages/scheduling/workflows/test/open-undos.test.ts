@@ -7,7 +7,7 @@ import {
   type TaskId,
   type TaskStatus,
 } from '@reeve/tasks';
-import { findOpenUndos, type UndoRecords } from '../src/open-undos.ts';
+import { findOpenUndos, type LeftWork, listSettledTasks, type UndoRecords } from '../src/open-undos.ts';
 import type { Workflow } from '../src/workflow.ts';
 
 type Task = NonNullable<ReturnType<UndoRecords['tasks']['get']>>;
@@ -58,23 +58,26 @@ interface Family {
   readonly entries?: readonly JournalEntry[];
   readonly links?: readonly FamilyEntry[];
   readonly tasks?: Readonly<Record<string, Task | undefined>>;
-  readonly interrupted?: readonly TaskId[];
+  /** What the task `work` has left. */
+  readonly left?: LeftWork | undefined;
   readonly end?: string;
 }
 
-function find({ workflow, entries = [], links = [], tasks = {}, interrupted = [], end: code = THREW }: Family) {
+function toRecords({ workflow, entries = [], links = [], tasks = {}, left, end: code = THREW }: Family): UndoRecords {
   const stored = Object.entries(tasks).flatMap(([id, task]) => (task ? [[id as TaskId, task] as const] : []));
   const record = new FamilyRecord({ run: Math.max(0, ...links.map(({ run }) => run)) }, links);
-  return findOpenUndos({
+  return {
     workflow,
     entries,
     record,
     tasks: new Map(stored),
-    interrupted: new Set(interrupted),
+    leftWork: new Map(left && [[WORK, left]]),
     status: toStatus(code),
     finishedZxid: PARENT_END,
-  });
+  };
 }
+
+const find = (family: Family) => findOpenUndos(toRecords(family));
 
 function judge(family: Family): Verdict {
   const { own, unproven } = find(family);
@@ -105,6 +108,7 @@ describe('findOpenUndos()', () => {
   const undos = {
     'never ran': [undoable(CHILD)],
     'was not needed': [undoable(CHILD), step(`reeve:undo ${CHILD}`)],
+    failed: [undoable(CHILD), undo(CHILD, { state: 'failed' })],
     succeeded: [undoable(CHILD, { value: { finishedAt: 1 } }), undo(CHILD)],
     'succeeded in an earlier run': [step(CHILD, { state: 'pending', generation: 1 })],
   };
@@ -136,11 +140,29 @@ describe('findOpenUndos()', () => {
     expect(judge({ entries: undos[state], links: [link('a', WORK)], tasks: { work } })).toBe(verdict);
   });
 
-  test.each<[string, Verdict]>([
-    ['pay exited with code 7', 'gone'],
-    ['pay was killed by SIGKILL', 'open'],
-  ])('a command that ended as "%s" is %s', (message, verdict) => {
-    const work = { ...ran(), status: { ...toStatus('command_failed'), error: { code: 'command_failed', message } } };
+  describe.each(['durable', 'workflow'] as const)('a %s child', (kind) => {
+    test.each<[string, keyof typeof undos, readonly Verdict[], Task]>([
+      ['failed', 'never ran', ['gone', 'unproven', 'repeated'], ran(THREW)],
+      ['was lost', 'never ran', ['gone', 'unproven', 'repeated'], ran('worker_lost')],
+      ['is being cancelled by force', 'never ran', ['open', 'open', 'repeated'], { kind, run: 0 }],
+      ['timed out', 'failed', ['gone', 'unproven', 'repeated'], ran('timed_out')],
+      ['failed again by id', 'was not needed', ['gone', 'unproven', 'repeated'], retried(ran(THREW))],
+      ['failed by id', 'succeeded in an earlier run', ['gone', 'gone', 'repeated'], retried(ran(THREW))],
+    ])('that %s, and whose undo %s, is %j with no, completed or interrupted work', (_, state, verdicts, work) => {
+      const family = { entries: undos[state], links: [link('a', WORK)], tasks: { work: { ...work, kind } } };
+      const left = [undefined, 'completed', 'interrupted'] as const;
+      expect(left.map((one) => judge({ ...family, left: one }))).toEqual(verdicts);
+    });
+  });
+
+  test.each<[object, object, Verdict]>([
+    [{ exitCode: 7 }, { exitCode: 7 }, 'gone'],
+    [{ exitCode: 7 }, { signal: 'SIGKILL' }, 'open'],
+    [{ message: 'pay exited with code 7' }, { exitCode: 7 }, 'open'],
+  ])('a command that ended with %j and then %j is %s', (first, last, verdict) => {
+    const status = toStatus('command_failed', 'command_failed');
+    const history = status.history?.map((one) => ({ ...one, ...first })) ?? [];
+    const work = { ...ran(), status: { ...status, history, error: { code: 'command_failed', message: '', ...last } } };
     expect(judge({ entries: undos['never ran'], links: [link('a', WORK)], tasks: { work } })).toBe(verdict);
   });
 
@@ -175,13 +197,22 @@ describe('findOpenUndos()', () => {
       expect(judge({ workflow, links, tasks })).toBe(verdict);
     });
 
+    test.each<[string, readonly TaskId[], Family['tasks']]>([
+      ['was undone', [UNDO, WORK], { work: ran('timed_out'), undo: ran('ok') }],
+      ['has a failed undo', [], { work: ran('timed_out'), undo: ran(THREW) }],
+      ['was retried by id since', [UNDO], { work: retried(ran('timed_out')), undo: ran('ok') }],
+    ])('that %s settles %j, and no later task', (_, expected, tasks = {}) => {
+      const links = [...isUndone, link(`a${item}`, LATER, 1)];
+      expect([...listSettledTasks(toRecords({ workflow, links, tasks }))]).toEqual(expected);
+    });
+
     test.each<[string, Verdict, Verdict, readonly FamilyEntry[], Task]>([
       ['failed', 'open', 'repeated', [own], ran(THREW)],
       ['was undone', 'gone', 'gone', isUndone, ran(THREW)],
       ['failed by id after its undo', 'gone', 'repeated', isUndone, retried(ran(THREW))],
     ])('that is durable and %s is %s, or %s if work in it was interrupted', (_, safe, inDoubt, links, work) => {
       const family = { workflow, links, tasks: { work: durable(work), undo: ran('ok') } };
-      expect([judge(family), judge({ ...family, interrupted: [WORK] })]).toEqual([safe, inDoubt]);
+      expect([judge(family), judge({ ...family, left: 'interrupted' })]).toEqual([safe, inDoubt]);
     });
   });
 

@@ -4,6 +4,7 @@ import {
   type ChangeAnswer,
   findEarlierRuns,
   findRunEnd,
+  isBlankJournal,
   JOURNAL_ENTRIES_MAX,
   listCleanUp,
   parseUndoName,
@@ -123,7 +124,7 @@ export class CodeChanges {
   async #mayHavePassed(name: string): Promise<boolean> {
     const { loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
-    if (loaded.isNew === true || (loaded.hasSchema === true && loaded.entries.length === 0)) return false;
+    if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
     const before = new Map(loaded.entries.map((entry) => [entry.name, entry]));
     const received = this.#listReceived();
     const { keys = [], progress: { hasSubmitted = false, lastFinishedAt } = {} } = findChildren() ?? {};

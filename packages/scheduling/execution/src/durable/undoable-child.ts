@@ -19,6 +19,7 @@ import type { Replay } from './replay.ts';
 
 const SHARED = 'Another task may rely on that child, and a retry could not submit a new one.';
 const PARTIAL = 'A failure would leave the parts in place that have succeeded. Submit a child for each part instead.';
+const OPEN_UNDO = 'has an undo that has failed or not run';
 const CONFLICTS = { id: SHARED, unique: SHARED, debounce: SHARED, shards: PARTIAL, eachHost: PARTIAL } as const;
 
 /** A pass through the handler of a parent. */
@@ -139,10 +140,12 @@ export async function awaitChildToUndo(
     await suspender.work(() => entries.record({ ...entry, value }));
     return { ...entry, state: 'succeeded', value: status.result };
   }
-  const findOpenUndo = async () => (await submitter.call({ do: 'has_open_undo', taskId, isAtEnd: true })) === true;
-  const isParent = child !== undefined && child.kind !== 'plain';
-  const hasOpenUndo = status?.error?.undoFailed || (isParent && (await suspender.work(findOpenUndo)));
-  const doubt = hasOpenUndo ? 'has an undo that has failed or not run' : describeDoubt(entry, child);
+  const doubt =
+    status?.error?.undoFailed === true
+      ? OPEN_UNDO
+      : child === undefined || child.kind === 'plain'
+        ? describeDoubt(entry, child)
+        : await suspender.work(() => findInnerDoubt(submitter, taskId));
   const now = journal.now();
   const record = { name: toUndoName(entry.name), kind: 'step', startedAt: now, finishedAt: now } as const;
   // Without `undoes`, the child does not count as undone, so a manual retry resumes it.
@@ -159,10 +162,17 @@ export async function awaitChildToUndo(
   return undefined;
 }
 
-/** Says why a child without a result may have left its effect in place. A durable child or workflow undoes its own steps. */
+/** Says why a durable child or workflow, which undoes its own steps, may have left an effect in place. */
+async function findInnerDoubt(submitter: ChildSubmitter, taskId: TaskId): Promise<string | undefined> {
+  if ((await submitter.call({ do: 'has_open_undo', taskId, isAtEnd: true })) === true) return OPEN_UNDO;
+  if ((await submitter.call({ do: 'was_interrupted', taskId })) !== true) return undefined;
+  return 'has no result, but work in it was interrupted and may have had its effect';
+}
+
+/** Says why a plain or deleted child without a result may have left its effect in place. */
 function describeDoubt(entry: JournalEntry, child: StepTask | undefined): string | undefined {
   if (child?.status === undefined) return entry.state === 'succeeded' ? 'has been deleted' : undefined;
-  if (child.kind !== 'plain' || !mayHaveHadEffect(child)) return undefined;
+  if (!mayHaveHadEffect(child)) return undefined;
   const { outcome, error } = child.status;
   return `has no result (${error?.code ?? outcome}), but one of its attempts may have had its effect`;
 }

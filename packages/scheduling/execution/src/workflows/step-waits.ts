@@ -56,7 +56,7 @@ export class StepWaits {
     const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
-    const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(0, signalsSinceRun) });
+    const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(-1, signalsSinceRun) });
     const entry = await waits.run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };
     if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };

@@ -1,5 +1,5 @@
 import { messageOf } from '@reeve/base';
-import { classifyWork, type FamilyRecord, findCanceller, type TaskError } from '@reeve/tasks';
+import { classifyWork, type FamilyRecord, findCanceller, listStepReceivers, type TaskError } from '@reeve/tasks';
 import {
   ANY_RUN,
   type AnyStep,
@@ -100,6 +100,8 @@ export class WorkflowAttempt {
   readonly #runs: StepRuns;
   readonly #undos: UndoSteps;
   readonly #innerUndos: InnerUndos;
+  /** The steps that can receive signals. */
+  readonly #receivers: ReadonlySet<StepName>;
   /** When the tasks or the wait of each step began and ended. A replay cannot measure that. */
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
@@ -112,8 +114,8 @@ export class WorkflowAttempt {
   /** Set when the workflow around this one has failed. */
   #isStoppedByParent = false;
   #firstFailure: TaskFailure | undefined;
-  /** Whether an undo of an earlier run has stopped this one. */
-  #hasFailedUndo = false;
+  /** The undos of earlier runs that have stopped this one. */
+  readonly #failedUndos: TaskFailure[] = [];
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
 
@@ -133,6 +135,8 @@ export class WorkflowAttempt {
     const shared = { tasks: this.#tasks, runLog, runs: this.#runs, tagNames: this.#tagNames };
     this.#undos = new UndoSteps({ ...shared, workflow, scope: this.#state.scope, signal });
     this.#waits = new StepWaits({ journal, suspender, requester, record });
+    const receivers = listStepReceivers(workflow);
+    this.#receivers = new Set(receivers.map(({ step }) => step));
     const { halt } = record;
     const { history } = this.#tasks;
     this.#innerUndos = new InnerUndos({ workflow, record, history, runs: this.#runs });
@@ -174,7 +178,8 @@ export class WorkflowAttempt {
     ];
     const message = [error.message, ...remarks].join(' ');
     const steps = toStepRecords(this.#state.outcomes, this.#errors, (name) => this.#runs.stands(name));
-    const isIncomplete = remarks.length > 0 || this.#hasFailedUndo || this.#innerUndos.steps.length > 0;
+    const isStillOpen = this.#failedUndos.some((failure) => this.#undos.findReversed(failure) === undefined);
+    const isIncomplete = remarks.length > 0 || isStillOpen || this.#innerUndos.steps.length > 0;
     const undoFailed = isIncomplete && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
   }
@@ -241,7 +246,7 @@ export class WorkflowAttempt {
   /** Neither `onFailure` nor `allowFailure` lets a run continue past work that should have been undone. */
   #stopFor(failure: TaskFailure | undefined): void {
     if (failure === undefined) return;
-    this.#hasFailedUndo = true;
+    this.#failedUndos.push(failure);
     this.#firstFailure ??= failure;
     this.#logFailures([failure]);
     if (!this.isHalted) this.#halt();
@@ -482,6 +487,7 @@ export class WorkflowAttempt {
     try {
       const lookup = this.#undos.isUndoable(name) ? await this.#prepareRedo(name, item) : this.#toLookup(name, item);
       toleratedIn = this.#findToleratingRun(name, lookup);
+      if (this.#receivers.has(name)) this.#recordSignalScope(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
@@ -530,6 +536,14 @@ export class WorkflowAttempt {
     } catch (error) {
       return failure(messageOf(error));
     }
+  }
+
+  /** A nested workflow takes the kept signals of this one, but cannot know which steps in front of it have run again. */
+  #recordSignalScope(name: StepName, { key, sinceRun }: TaskLookup): void {
+    const { record } = this.#runLog;
+    if (record.list('signals', key).at(-1)?.run === record.run) return;
+    const since = Math.max(sinceRun, this.#runs.signalsSince(name));
+    this.#runLog.add({ kind: 'signals', step: key, run: record.run, ...(since > ANY_RUN && { sinceRun: since }) });
   }
 
   #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {

@@ -20,7 +20,7 @@ import {
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
-import { hasOpenUndo, wasInterrupted } from '../families/read-open-undos.ts';
+import { findLeftWork, hasOpenUndo } from '../families/read-open-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -248,7 +248,7 @@ export class ChildTasks {
     return this.#connection.run(
       async (client, request) => {
         const task = await readFamilyTask({ client, layout }, taskId, request);
-        return task === undefined || wasInterrupted({ client, layout }, task, request);
+        return task === undefined || (await findLeftWork({ client, layout }, task, request)) === 'interrupted';
       },
       { signal, timeoutMs: Number.POSITIVE_INFINITY },
     );

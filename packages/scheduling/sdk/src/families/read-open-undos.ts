@@ -8,8 +8,17 @@ import {
   readStoredRecord,
   toFamily,
 } from '@reeve/task-store';
-import { type ChildLink, hasStandingWork, type Layout, mayHaveHadEffect, RecordError, type TaskId } from '@reeve/tasks';
-import type { OpenUndo } from '@reeve/workflows';
+import {
+  type ChildLink,
+  hasStandingWork,
+  type Layout,
+  listOwnTasks,
+  mayHaveHadEffect,
+  RecordError,
+  type TaskId,
+  toLeftoverEntries,
+} from '@reeve/tasks';
+import type { LeftWork, OpenUndo } from '@reeve/workflows';
 
 /** A stored journal has up to 10 MiB. */
 const TASKS_IN_FLIGHT = 8;
@@ -24,8 +33,10 @@ export interface FoundUndo extends OpenUndo {
   readonly taskId: TaskId;
   /** The links that lead from the root to that task. */
   readonly line: readonly ChildLink[];
-  /** False if that task, or one above it, has succeeded, or if only a deletion leaves the work in doubt. */
+  /** False if that task, or one above it, has succeeded, or if the undo is unproven. */
   readonly isDue: boolean;
+  /** See `OpenUndos.unproven`. */
+  readonly isUnproven?: boolean;
 }
 
 interface SearchOptions extends RequestOptions {
@@ -54,7 +65,11 @@ export async function readOpenUndos(
   { isAtEnd = false, succeeded, ...request }: SearchOptions,
 ): Promise<readonly FoundUndo[]> {
   const hasSucceeded = root.status?.outcome === 'succeeded';
-  if (root.kind === 'plain' || (hasSucceeded && root.kind === 'durable' && succeeded !== 'all')) return [];
+  if (
+    (root.kind === 'plain' && root.leftovers === undefined) ||
+    (hasSucceeded && root.kind === 'durable' && succeeded !== 'all')
+  )
+    return [];
   const { findOpenUndos } = await import('@reeve/workflows');
   const found: (readonly FoundUndo[])[] = [];
   // Deleting and resubmitting ids can form a cycle.
@@ -65,8 +80,11 @@ export async function readOpenUndos(
       const records = await readRecords(target, task, request);
       const { own, unproven, inside } = findOpenUndos(records);
       const inherited = { isDue: above.isDue, ...(above.mayRunAgain && { mayRunAgain: true }) };
-      // A deletion concerns only retries. It must not change the branch that a replay takes.
-      const doubts = succeeded === undefined ? [] : unproven.map((undo) => ({ ...undo, ...inherited, isDue: false }));
+      // These concern only retries. A deletion must not change the branch that a replay takes.
+      const doubts =
+        succeeded === undefined
+          ? []
+          : unproven.map((undo) => ({ ...undo, ...inherited, isDue: false, isUnproven: true }));
       const undos = [...own.map((undo) => ({ ...undo, ...inherited })), ...doubts];
       found[first + at] = undos.map((undo) => ({ ...undo, taskId: task.taskId, line }));
       below[at] = inside.flatMap(({ link, ...inner }) => {
@@ -85,30 +103,35 @@ export async function readOpenUndos(
   return found.flat();
 }
 
-/**
- * Whether resuming a task may repeat work at any depth. It does not only if the records show that each task and durable step in
- * it has succeeded or has only thrown.
- */
-export async function wasInterrupted(target: Target, root: FamilyTask, request: RequestOptions): Promise<boolean> {
+/** Searches a task at any depth for work that is not undone. Only an attempt or a try that has thrown leaves none. */
+export async function findLeftWork(
+  target: Target,
+  root: FamilyTask,
+  request: RequestOptions,
+): Promise<LeftWork | undefined> {
+  const { listSettledTasks } = await import('@reeve/workflows');
+  let hasCompleted = false;
   // Deleting and resubmitting ids can form a cycle.
   const members = new Map([[root.taskId, root]]);
   for (const task of members.values()) {
-    if (task.status?.outcome === 'succeeded') continue;
-    if (task.kind === 'plain') {
-      if (mayHaveHadEffect(task)) return true;
-      continue;
+    if (task.status?.outcome === 'succeeded') hasCompleted = true;
+    else if (task.kind === 'plain') {
+      if (mayHaveHadEffect(task)) return 'interrupted';
+    } else {
+      const records = await readOwnRecords(target, task, request);
+      const { entries, record, tasks } = records;
+      if (hasStandingWork(entries.filter(({ state, undoes }) => state !== 'succeeded' || undoes !== undefined)))
+        return 'interrupted';
+      hasCompleted ||= hasStandingWork(entries);
+      const settled = listSettledTasks(records);
+      for (const taskId of listOwnTasks(record.entries).filter((one) => !settled.has(one))) {
+        const child = tasks.get(taskId);
+        if (child === undefined) return 'interrupted';
+        members.set(taskId, child);
+      }
     }
-    const entries = task.kind === 'durable' ? await readEntries(target, task.taskId, request) : [];
-    if (hasStandingWork(entries.filter(({ state, undoes }) => state !== 'succeeded' || undoes !== undefined)))
-      return true;
-    const stored = await readStoredRecord(target, task, request);
-    const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
-    const own = [...new Set(children)].filter((taskId) => record.listLinksTo(taskId).some(({ joined }) => !joined));
-    const found = await readFamilyOutlines(target, own, request);
-    if (found.length < own.length) return true;
-    for (const child of found) members.set(child.taskId, child);
   }
-  return false;
+  return hasCompleted ? 'completed' : undefined;
 }
 
 /** A child that is still running undoes its own steps, unless the forced cancellation of its parent is about to reach it. */
@@ -121,34 +144,32 @@ function hasOutlived({ finishedZxid = Number.POSITIVE_INFINITY }: FamilyTask, pa
   return parent.status?.outcome === 'failed' && finishedZxid > (parent.finishedZxid ?? 0);
 }
 
-/** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
 async function readRecords(target: Target, task: FamilyTask, request: RequestOptions) {
-  const { listUndoPairs, readKeyStep, readStoredRun } = await import('@reeve/workflows');
-  const { taskId, kind, status, finishedZxid } = task;
-  const [stored, whole, journal] = await Promise.all([
+  const { listCoveredTasks } = await import('@reeve/workflows');
+  const records = await readOwnRecords(target, task, request);
+  const leftWork = new Map<TaskId, LeftWork>();
+  for (const taskId of listCoveredTasks(records)) {
+    const child = records.tasks.get(taskId) as FamilyTask;
+    const left = child.status?.outcome === 'succeeded' ? undefined : await findLeftWork(target, child, request);
+    if (left !== undefined) leftWork.set(taskId, left);
+  }
+  return { ...records, leftWork };
+}
+
+/** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
+async function readOwnRecords(target: Target, task: FamilyTask, request: RequestOptions) {
+  const { readStoredRun } = await import('@reeve/workflows');
+  const { taskId, kind, status, finishedZxid, leftovers } = task;
+  const [stored, whole, entries] = await Promise.all([
     readStoredRecord(target, task, request),
     // An outline lacks the definition of a large workflow.
     kind === 'workflow' ? readFamilyTask(target, taskId, request) : undefined,
-    kind === 'durable' ? readEntries(target, taskId, request) : [],
+    kind === 'durable' ? readEntries(target, taskId, request) : toLeftoverEntries(leftovers ?? [], 0),
   ]);
   const { record, children } = toFamily(task, stored?.entries ?? [], undefined);
   const tasks = await readFamilyOutlines(target, children, request);
   const workflow = whole && readStoredRun(whole.spec.work)?.workflow;
-  const undoable = new Set(workflow ? listUndoPairs(workflow).map(({ undoneName }) => undoneName) : []);
-  const interrupted = new Set<TaskId>();
-  const nested = tasks.filter(
-    (one) => one.kind !== 'plain' && record.listLinksTo(one.taskId).some(({ key }) => undoable.has(readKeyStep(key))),
-  );
-  for (const one of nested) if (await wasInterrupted(target, one, request)) interrupted.add(one.taskId);
-  return {
-    status,
-    finishedZxid,
-    workflow,
-    interrupted,
-    entries: journal,
-    record,
-    tasks: new Map(tasks.map((one) => [one.taskId, one])),
-  };
+  return { status, finishedZxid, workflow, entries, record, tasks: new Map(tasks.map((one) => [one.taskId, one])) };
 }
 
 /** The worker reports a journal that cannot be read. */

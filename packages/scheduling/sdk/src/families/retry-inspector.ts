@@ -173,7 +173,7 @@ export class RetryInspector {
     changes: WorkflowChanges & { readonly fresh: boolean },
     options: CallOptions,
   ): Promise<RetryUndos> {
-    if (root.kind === 'plain') return NO_UNDOS;
+    if (root.kind === 'plain' && root.leftovers === undefined) return NO_UNDOS;
     return this.#run(
       (client, request) => findRetryUndos(this.toTarget(client), { root, ...changes }, request),
       options,

@@ -6,10 +6,11 @@ import {
   type FamilyTask,
   listRewinds,
   type Rewind,
+  readFamilyOutlines,
   readStoredRecord,
   toFamily,
 } from '@reeve/task-store';
-import { type HandlerCall, hasUndoSteps, type TaskId } from '@reeve/tasks';
+import { type HandlerCall, hasUndoSteps, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { toStepLabel } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { UnreversedStep } from '../results/task-handle.ts';
@@ -40,7 +41,7 @@ export interface RetryUndos {
   readonly open: readonly FoundUndo[];
   /** The work in place that the retry repeats or drops, also that of succeeded tasks. Any other is kept, undone first, or stops the retry. */
   readonly passed: readonly FoundUndo[];
-  /** The succeeded steps of a workflow that this retry, or an earlier one, starts over. A run that fails has to name them. */
+  /** The steps in place that this retry, or an earlier one, starts over. A run that fails has to name them. */
   readonly leftovers: readonly string[];
 }
 
@@ -71,7 +72,10 @@ export async function findRetryUndos(
     if (outer !== undefined) return outer === from || (!own.isDue && isRestarted?.(outer) === true);
     return step === from || (undo === 'not_run' && isRestarted?.(step) === true);
   };
-  const restarted = found.filter((one) => one.line.length === 0 && one.hasResult && startsOver(one));
+  // Any other retry of a durable task leaves it to the journal to keep them.
+  const isLeftover = (one: FoundUndo) =>
+    root.kind === 'workflow' ? one.hasResult && startsOver(one) : fresh && !one.isUnproven;
+  const restarted = found.filter((one) => one.line.length === 0 && isLeftover(one));
   return {
     open: found.filter(({ isDue }) => isDue),
     passed: found.filter((one) => one.mayRunAgain || startsOver(one)),
@@ -103,11 +107,28 @@ export function toUnreversedSteps(undos: readonly UnreversedStep[]): readonly Un
   return [...new Map(steps).values()].slice(0, LISTED_MAX);
 }
 
+/** Adds the open undos of a lost task to its error. */
+export async function withSkippedUndos(
+  target: Pick<AdoptionTarget, 'client' | 'layout'>,
+  { taskId, status }: { readonly taskId: TaskId; readonly status: TaskStatus },
+  request: RequestOptions,
+): Promise<TaskStatus> {
+  const [task] = await readFamilyOutlines(target, [taskId], request);
+  if (status.error === undefined || task?.status?.finishedAt !== status.finishedAt) return status;
+  const open = await readOpenUndos(target, task, request);
+  if (open.length === 0) return status;
+  const message = `${status.error.message}; the work of ${formatSteps(taskId, toUnreversedSteps(open))} was not undone`;
+  return { ...status, error: { ...status.error, message, undoFailed: true } };
+}
+
 export function describeNotUndone(root: TaskId, steps: readonly UnreversedStep[]): string {
+  return `This retry does not undo the earlier work of ${formatSteps(root, steps)}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself.`;
+}
+
+function formatSteps(root: TaskId, steps: readonly UnreversedStep[]): string {
   const names = steps.slice(0, NAMED_MAX).map(({ taskId, step }) => {
     const name = /^[\w-]{1,200}$/.test(step) ? step : JSON.stringify(step.slice(0, 200));
     return taskId === root ? name : `${name} of task ${taskId}`;
   });
-  const list = `${steps.length === 1 ? 'step' : 'steps'} ${names.join(', ')}${steps.length > NAMED_MAX ? ' and more' : ''}`;
-  return `This retry does not undo the earlier work of ${list}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself.`;
+  return `${steps.length === 1 ? 'step' : 'steps'} ${names.join(', ')}${steps.length > NAMED_MAX ? ' and more' : ''}`;
 }

@@ -12,7 +12,7 @@ import {
 } from '@reeve/task-store';
 import { findSuitedWorker } from '@reeve/task-store/families';
 import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
-import type { RetryStart } from '@reeve/tasks/journal';
+import { LEFTOVERS_MAX, type RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { UnreversedStep } from '../results/task-handle.ts';
@@ -97,6 +97,10 @@ export class TaskRetrier {
       ? family?.writer?.toPages(rewind.entries)
       : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
     const leftovers = undos.leftovers.map((step) => ({ kind: 'leftover', step, run: (root?.run ?? 0) + 1 }) as const);
+    const recorded =
+      root?.kind === 'workflow'
+        ? { pages: [...(pages ?? []), ...(family?.writer?.toPages(leftovers) ?? [])] }
+        : { pages, leftovers: undos.leftovers.slice(-LEFTOVERS_MAX) };
     const work = root?.spec.work;
     const payload =
       changes.workflow && work?.kind === 'handler'
@@ -110,7 +114,7 @@ export class TaskRetrier {
       awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
-      pages: [...(pages ?? []), ...(family?.writer?.toPages(leftovers) ?? [])],
+      ...recorded,
       payload,
     };
     const { connection, layout } = this.#session;

@@ -99,7 +99,16 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       this.#readWaits(found, options),
       found.state === 'waiting' ? this.#explain(found, options) : undefined,
     ]);
-    return { ...found, ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
+    const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
+    return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
+  }
+
+  /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
+  async #nameSkippedUndos(status: TaskStatus, options?: CallOptions): Promise<TaskStatus> {
+    const { connection, layout } = this.#context;
+    const { withSkippedUndos } = await import('../families/retry-undos.ts');
+    const lost = { taskId: this.taskId, status };
+    return connection.run((client, request) => withSkippedUndos({ client, layout }, lost, request), options);
   }
 
   /** Like `finished`, without downloading a large result. For Reeve's own processes. */
@@ -125,6 +134,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
         origin: this.#origin,
         waiter,
       });
+      if (status.outcome === 'lost') return await this.#nameSkippedUndos(status, { signal });
       if (status.resultBlob === undefined || result === 'reference') return status;
       return await LargeValues.of(this.#context).loadResult(status, {
         timeoutMs: Number.POSITIVE_INFINITY,

@@ -32,6 +32,8 @@ export interface FamilyTask {
   readonly retried: Retried | undefined;
   /** Whether its earlier runs are known to have had no effect. */
   readonly wasHarmless?: boolean;
+  /** While it has no journal: the steps that a fresh retry has started over without their undo. */
+  readonly leftovers?: readonly string[] | undefined;
   /** A durable handler is `plain` until it has a journal. */
   readonly kind: 'plain' | 'durable' | 'workflow';
   /** The czxid of its journal. An older child belongs to a journal that a fresh retry has discarded. */
@@ -78,13 +80,16 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
   if (spec === undefined || znode === undefined || !('data' in znode)) return undefined;
   const journalZxid = findCzxid(journal);
   const status = findValue(toRecordResult('status', end, decodeStatus));
+  const { wasHarmless, leftovers } = znode.stat.version === 0 ? {} : decodeEarlierOutcomes(znode.data);
+  const isPending = journalZxid === undefined && leftovers?.restarts === (spec.restarted?.count ?? 0);
   return {
     taskId,
     znode,
     spec,
     run: runNumber(znode.stat.version, spec),
     retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
-    wasHarmless: znode.stat.version > 0 && decodeEarlierOutcomes(znode.data).wasHarmless === true,
+    wasHarmless: wasHarmless === true,
+    leftovers: isPending ? leftovers.steps : undefined,
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
     status,

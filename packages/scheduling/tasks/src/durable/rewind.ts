@@ -15,7 +15,7 @@ import {
   UNDOING_ENTRY,
 } from './entry-names.ts';
 import { listEntryReleases, listReleaseWork } from './release-work.ts';
-import { LEFTOVERS_ENTRY, listLeftoverSteps } from './undo.ts';
+import { LEFTOVERS_ENTRY, listLeftoverSteps, toLeftoverEntries } from './undo.ts';
 
 /** Its value is a `RewoundSteps`. */
 export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
@@ -34,7 +34,6 @@ interface Rewind {
 
 /** Keeps the entry below the size limit. */
 const REWOUND_STEPS_MAX = 10_000;
-const LEFTOVERS_MAX = 100;
 const ORDER_LOG = new RegExp(`^${ORDER_PREFIX}\\d+$`);
 /** These describe the whole task, whenever they were recorded. */
 const UNPLACED: ReadonlySet<string> = new Set([
@@ -115,8 +114,7 @@ function describeLeftovers(
   const added = later.flatMap(({ name, undoable }) =>
     undoable === true && !succeeded.has(toUndoName(name)) ? name : [],
   );
-  const value = [...new Set([...listLeftoverSteps(entries), ...added])].slice(-LEFTOVERS_MAX);
-  return value.length === 0 ? [] : [{ name: LEFTOVERS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt }];
+  return toLeftoverEntries([...listLeftoverSteps(entries), ...added], startedAt);
 }
 
 /** The next run gives these numbers to other outcomes. */

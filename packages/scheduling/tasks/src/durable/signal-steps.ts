@@ -20,7 +20,11 @@ export interface SignalReceiver {
 export function listSignalReceivers(work: Parameters<typeof classifyWork>[0]): readonly SignalReceiver[] {
   const found = classifyWork(work);
   if (found.kind !== 'workflow' || found.fanOut !== undefined) return [];
-  const { workflow } = (work as HandlerCall).payload as { readonly workflow: unknown };
+  return listStepReceivers(((work as HandlerCall).payload as { readonly workflow: unknown }).workflow);
+}
+
+/** The same for the definition of a workflow. */
+export function listStepReceivers(workflow: unknown): readonly SignalReceiver[] {
   const steps = isRecord(workflow) && isRecord(workflow.steps) ? Object.entries(workflow.steps) : [];
   return steps.flatMap(([step, definition]) => {
     const { signal, task, each } = isRecord(definition) ? definition : ({} as Record<string, unknown>);

@@ -33,8 +33,8 @@ export function mayHaveHadEffect({ status, run, wasHarmless = false }: TaskRuns)
 }
 
 /** A command throws by exiting. One that a signal has killed was interrupted. */
-function hasThrown({ code, message = '' }: { readonly code?: string; readonly message?: string | undefined }): boolean {
-  return HARMLESS_CODES.has(code) || (code === 'command_failed' && / exited with code \d+$/.test(message));
+function hasThrown({ code, exitCode }: { readonly code?: string; readonly exitCode?: number }): boolean {
+  return HARMLESS_CODES.has(code) || (code === 'command_failed' && exitCode !== undefined);
 }
 
 /** Whether a step has had, or may have had, an effect that is not undone, or a wait has received a signal. Ignores children. */

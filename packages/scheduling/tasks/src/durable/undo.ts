@@ -15,8 +15,9 @@ const UNDO_BACKOFF_MS = 1_000;
 const MESSAGE_CHARACTERS_MAX = 500;
 const FAILED_UNDO_PREFIX = `${ORDER_PREFIX}of the failed undo in `;
 
-/** Its value lists the steps that a retry from a step has discarded without their undo. */
+/** Its value lists the steps that a fresh retry, or one from a step, has discarded without their undo. */
 export const LEFTOVERS_ENTRY = `${ORDER_PREFIX}of the leftovers`;
+export const LEFTOVERS_MAX = 100;
 
 /** The failure or cancellation that ends a task once its steps are undone. */
 export interface FinalFailure {
@@ -55,6 +56,17 @@ export function toFailedUndoName(child: TaskId): string {
 
 export function findFailedUndo({ name, state, value }: JournalEntry): FailedUndo | undefined {
   return state === 'failed' && name.startsWith(FAILED_UNDO_PREFIX) ? (value as FailedUndo) : undefined;
+}
+
+/** Returns the entry that names these steps as leftovers, if there are any. */
+export function toLeftoverEntries(steps: readonly string[], startedAt: number): readonly JournalEntry[] {
+  const value = [...new Set(steps)].slice(-LEFTOVERS_MAX);
+  return value.length === 0 ? [] : [{ name: LEFTOVERS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt }];
+}
+
+/** Whether a handler has recorded nothing yet. A fresh retry may have put its leftovers into the journal. */
+export function isBlankJournal(entries: readonly JournalEntry[]): boolean {
+  return entries.every(({ name }) => name === LEFTOVERS_ENTRY);
 }
 
 /** Lists the steps that a retry has started over without their undo, and that have not succeeded since. */

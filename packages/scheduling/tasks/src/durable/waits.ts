@@ -16,7 +16,7 @@ export interface WaitTerms {
   readonly accepts?: readonly string[] | undefined;
   /** Ends the wait. This entry is recorded unless the wait has an answer. */
   readonly otherwise?: JournalEntry | undefined;
-  /** Set for the step of a workflow: the earliest run whose signals it takes. */
+  /** Set for the step of a workflow: the earliest run whose signals it takes, or -1 if no step has run in front of it. */
   readonly sinceRun?: number | undefined;
 }
 

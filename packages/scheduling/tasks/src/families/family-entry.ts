@@ -88,6 +88,16 @@ export interface StepLeftover {
   readonly run: number;
 }
 
+/** Says which of the workflow's kept signals the nested workflow of a step or item may take in this run. */
+export interface SignalScope {
+  readonly kind: 'signals';
+  /** The key of the step or item. */
+  readonly step: string;
+  readonly run: number;
+  /** The earliest run in which they were sent. Default: any. */
+  readonly sinceRun?: number;
+}
+
 /** A sleep or signal step that has passed in the journal of another task. */
 export interface ForeignWait {
   readonly kind: 'wait';
@@ -132,7 +142,15 @@ export interface DueChild {
   readonly finishedZxid: number;
 }
 
-export type StepEntry = StepEnd | StepList | StepFailure | StepTolerance | StepReset | StepLeftover | ForeignWait;
+export type StepEntry =
+  | StepEnd
+  | StepList
+  | StepFailure
+  | StepTolerance
+  | StepReset
+  | StepLeftover
+  | SignalScope
+  | ForeignWait;
 export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
 
 const run = z.int();
@@ -147,7 +165,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end'), run, step, state: z.string() }),
   z.object({ kind: z.literal('list'), run, step }),
   z.object({ kind: z.literal('failure'), run, step, key: z.string(), message: z.string() }),
-  z.object({ kind: z.literal(['tolerated', 'reset', 'leftover']), run, step }),
+  z.object({ kind: z.literal(['tolerated', 'reset', 'leftover', 'signals']), run, step }),
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),

@@ -30,7 +30,11 @@ export function describeCanceller(cancellation: Cancellation): string {
 const MESSAGE_LENGTH_MAX = 100;
 
 /** Returns the history with a just-finished attempt appended. */
-export function historyWith(ended: EndedAttempt, { code, message }: TaskError, now: number): readonly PastAttempt[] {
+export function historyWith(
+  ended: EndedAttempt,
+  { code, message, exitCode }: TaskError,
+  now: number,
+): readonly PastAttempt[] {
   const { assignment, workerId, host, release, startedAt, history = [] } = ended;
   const last: PastAttempt = {
     attempt: assignment.attempt,
@@ -41,6 +45,7 @@ export function historyWith(ended: EndedAttempt, { code, message }: TaskError, n
     endedAt: now,
     code,
     message: abbreviate(message),
+    ...(exitCode !== undefined && { exitCode }),
   };
   return [...history, last].slice(-HISTORY_MAX);
 }
@@ -66,6 +71,7 @@ export function pastAttempts({ status, retry }: PastRecords): readonly PastAttem
     endedAt: finishedAt,
     code: error?.code ?? status.outcome,
     ...(error && { message: abbreviate(error.message) }),
+    ...(error?.exitCode !== undefined && { exitCode: error.exitCode }),
   };
   return [...history, last].slice(-HISTORY_MAX);
 }

@@ -37,7 +37,8 @@ const record = z.object({
 const call = z.object({ retried: z.object({ callId: z.string() }) });
 
 const mark = z.literal(true).optional();
-const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark }) });
+const leftovers = z.object({ steps: z.array(z.string()), restarts: z.int() }).optional();
+const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers }) });
 
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
@@ -49,12 +50,17 @@ export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }
 
-/** What a manual retry keeps of the status that it deletes. */
+/** What a manual retry keeps of the status and the journal that it deletes. */
 export interface EarlierOutcomes {
   /** For a child: no earlier run had an effect. See `mayHaveHadEffect`. */
   readonly wasHarmless?: true | undefined;
   /** For a workflow: the last run ended with `undoFailed`, which still holds if the retry ends before it starts. */
   readonly hadOpenUndo?: true | undefined;
+  /**
+   * For a durable task: the steps that the last fresh retry has started over without their undo, and the task's restarts at
+   * that time. The next journal begins with them, and that of a later restart does not.
+   */
+  readonly leftovers?: { readonly steps: readonly string[]; readonly restarts: number } | undefined;
 }
 
 export function decodeEarlierOutcomes(data: Uint8Array | null): EarlierOutcomes {

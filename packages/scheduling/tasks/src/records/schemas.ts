@@ -184,6 +184,7 @@ const history = z.array(
     endedAt: z.number(),
     code: z.string(),
     message: z.string().exactOptional(),
+    exitCode: z.number().exactOptional(),
   }),
 );
 

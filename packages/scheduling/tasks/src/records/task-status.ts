@@ -123,6 +123,8 @@ export interface PastAttempt {
   readonly code: string;
   /** The start of its error message. */
   readonly message?: string;
+  /** The exit code of a command that has failed. Version 1.2 records none. */
+  readonly exitCode?: number;
 }
 
 /** A cancellation request, stored in the znode `cancels/<bucket>/<taskId>`, which may be empty. */

@@ -1,6 +1,7 @@
 /* Generated workflows: a hand-written clean-up runs in each run that needs it, and no retry passes it silently. */
 
 import { type Graph, type GraphNode, isWait, listUpstream, mayFail } from '../workloads/graph-shape.ts';
+import { hasOpenUndo } from './graph-open-undos.ts';
 import { endOf, hasBegun, hasStarted, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
@@ -48,6 +49,8 @@ function* checkRuns(node: GraphNode, before: readonly GraphNode[], subject: Subj
     const { outcome } = run.status ?? {};
     if ((outcome !== 'failed' && outcome !== 'cancelled') || !hasStarted(run)) continue;
     if (calls.some((call) => call.isForced && isDuring(call))) continue;
+    // Starting over would repeat the work that an undo inside it has left in place.
+    if (hasOpenUndo(node, { path: '', position: startOf(run) }, subject)) continue;
     const isNeeded = before.some(
       (other) =>
         !listRuns(other, subject).some((one) => one.status?.outcome === 'succeeded' && startOf(one) < endOf(run)),

@@ -4,7 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Call } from '../history.ts';
 import { type Graph, type GraphNode, isWait, listDependencies, toUndoName } from '../workloads/graph-shape.ts';
 import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
-import { endOf, hasStarted, isForcedOrLost, isRetriedById, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import {
+  endOf,
+  findLatest,
+  hasStarted,
+  isForcedOrLost,
+  isRetriedById,
+  type Subject,
+  startOf,
+  startsWithin,
+} from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 interface Context extends Subject {
@@ -66,8 +75,19 @@ function* checkEnd(run: Run, context: Context): Generator<string> {
   const frame = model.findFrame(steps, endOf(run));
   const worlds = model.listWorlds(frame);
   const { outcome } = run.status ?? {};
-  if (!worlds.some((world) => canEnd(frame, world, readEnd(run, frame, model))))
+  const graph = mayBeStoppedFromOutside(run, frame, context)
+    ? { ...frame.graph, onFailure: 'stop' as const }
+    : frame.graph;
+  if (!worlds.some((world) => canEnd({ ...frame, graph }, world, readEnd(run, frame, model))))
     yield `a run of ${frame.path || 'the workflow'} ${outcome} with these steps: ${describe(worlds)}`;
+}
+
+/** The failure of a step outside stops a nested workflow, whatever its own `onFailure` says. */
+function mayBeStoppedFromOutside(run: Run, { path }: Frame, { root, stepRuns }: Context): boolean {
+  const from = startOf(findLatest(root.runs, startOf(run) + 1) as Run);
+  const hasFailed = (one: Run) => from < endOf(one) && endOf(one) < endOf(run) && one.status?.outcome !== 'succeeded';
+  const isOutside = (key: string) => !key.startsWith(`${path}/`) && !key.startsWith(`${path}#`);
+  return [...stepRuns].some(([key, runs]) => isOutside(key) && runs.some(hasFailed));
 }
 
 /** A run that cannot complete an earlier undo stops its steps, as a cancellation does. */

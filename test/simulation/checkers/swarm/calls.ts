@@ -138,6 +138,9 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     evidence.calm.covers({ from: timeOf(first?.start), to: timeOf(call.end) })
   )
     yield ['wait-early', `${kind} ${name} ended ${formatMs(dueMs - timeOf(call.end))} early`];
+  // A manual retry may keep a timeout. The run in which it occurred has checked it.
+  const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(call.end));
+  if (final?.entry.state === 'succeeded' && final.commit.atMs < subject.from) return;
   if (
     kind === 'signal' &&
     findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalSignalMs(call, caller)) - SLACK_MS

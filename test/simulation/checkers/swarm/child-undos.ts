@@ -67,9 +67,16 @@ function* checkEnd(subject: Subject, child: Subject, evidence: Evidence): Genera
   else if (status?.outcome === 'succeeded' && !hasUndone(subject, child))
     yield ['undo-missed', `ended as ${outcome} without undoing its child ${id}`];
   else if (status?.error?.undoFailed) yield ['undo-missed', `hides the failed undo in its child ${id}`];
-  const hasHadEffect = child.passes.some(({ end, error: thrown }) => end !== undefined && thrown === undefined);
-  if (child.kind === 'plain' && status?.outcome === 'cancelled' && hasHadEffect)
-    yield ['undo-missed', `does not name its child ${id}, which was cancelled after its work`];
+  if (hasInterruptedWork(child, subject.to))
+    yield ['undo-missed', `does not name its child ${id}, in which a task was cancelled after its work`];
+}
+
+/** Whether the run, or one below it at any depth, has had its effect without a result. A success answers for what is below it. */
+function hasInterruptedWork({ kind, run, passes, children, to }: Subject, untilMs: number): boolean {
+  const { outcome = 'succeeded' } = run.status ?? {};
+  if (outcome === 'succeeded' || to > untilMs) return false;
+  if (kind !== 'plain') return children.some((child) => hasInterruptedWork(child, to));
+  return outcome === 'cancelled' && passes.some(({ end, error }) => end !== undefined && error === undefined);
 }
 
 function listUndos({ undoPasses }: Subject): readonly Execution[] {

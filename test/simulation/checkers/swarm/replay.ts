@@ -35,7 +35,16 @@ function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evi
   const recorded = runs
     .flatMap(({ journal }) => journal)
     .filter(({ entry }) => entry.state === 'succeeded' && isOfWork(entry.name, entry.value));
-  const foreign = evidence.passes.flatMap((pass) => pass.executions).filter((one) => !executions.includes(one));
+  // A submit that is repeated after a lost reply creates its task again if retention has deleted it, with the same keys.
+  const toSubmit = ({ task, run }: Subject) => `${task.id} ${run.specs[0]?.spec.submittedAt}`;
+  const repeated = evidence.subjects.filter(
+    (other) => other.task !== subject.task && toSubmit(other) === toSubmit(subject),
+  );
+  const known = new Set([
+    ...executions,
+    ...repeated.flatMap(({ passes }) => passes.flatMap((pass) => pass.executions)),
+  ]);
+  const foreign = evidence.passes.flatMap((pass) => pass.executions).filter((one) => !known.has(one));
   for (const { fence, executions: own, calls } of subject.passes) {
     for (const { name, step, start } of own.filter(({ step }) => step !== undefined)) {
       const renewedMs = findRenewedMs(name, subject, evidence);

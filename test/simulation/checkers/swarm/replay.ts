@@ -26,6 +26,17 @@ export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Fi
   }
 }
 
+/** A submit that is repeated after a lost reply creates its task again if retention has deleted it, with the same keys. */
+function listRepeatedSubmits(subject: Subject, { subjects }: Evidence): readonly Subject[] {
+  const toSpec = ({ run }: Subject) => run.specs[0]?.spec;
+  const same = subjects.filter(
+    (other) => other.task.id === subject.task.id && toSpec(other)?.submittedAt === toSpec(subject)?.submittedAt,
+  );
+  const findCreation = ({ from }: Subject) =>
+    same.findLast((other) => other.from <= from && !other.run.isRetry && toSpec(other)?.restarted === undefined)?.run;
+  return same.filter((other) => findCreation(other) !== findCreation(subject));
+}
+
 function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evidence): Generator<Finding> {
   const executions = listPassesOfWork(subject, evidence).flatMap((pass) => pass.executions);
   const isOfWork = (name: string, value: unknown) =>
@@ -35,11 +46,7 @@ function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evi
   const recorded = runs
     .flatMap(({ journal }) => journal)
     .filter(({ entry }) => entry.state === 'succeeded' && isOfWork(entry.name, entry.value));
-  // A submit that is repeated after a lost reply creates its task again if retention has deleted it, with the same keys.
-  const toSubmit = ({ task, run }: Subject) => `${task.id} ${run.specs[0]?.spec.submittedAt}`;
-  const repeated = evidence.subjects.filter(
-    (other) => other.task !== subject.task && toSubmit(other) === toSubmit(subject),
-  );
+  const repeated = listRepeatedSubmits(subject, evidence);
   const known = new Set([
     ...executions,
     ...repeated.flatMap(({ passes }) => passes.flatMap((pass) => pass.executions)),

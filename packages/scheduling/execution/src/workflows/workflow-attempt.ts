@@ -487,7 +487,7 @@ export class WorkflowAttempt {
     try {
       const lookup = this.#undos.isUndoable(name) ? await this.#prepareRedo(name, item) : this.#toLookup(name, item);
       toleratedIn = this.#findToleratingRun(name, lookup);
-      if (this.#receivers.has(name)) this.#recordSignalScope(name, lookup);
+      if (this.#receivers.has(name)) await this.#recordSignalScope(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
@@ -539,11 +539,12 @@ export class WorkflowAttempt {
   }
 
   /** A nested workflow takes the kept signals of this one, but cannot know which steps in front of it have run again. */
-  #recordSignalScope(name: StepName, { key, sinceRun }: TaskLookup): void {
+  async #recordSignalScope(name: StepName, { key, sinceRun }: TaskLookup): Promise<void> {
     const { record } = this.#runLog;
     if (record.list('signals', key).at(-1)?.run === record.run) return;
     const since = Math.max(sinceRun, this.#runs.signalsSince(name));
-    this.#runLog.add({ kind: 'signals', step: key, run: record.run, ...(since > ANY_RUN && { sinceRun: since }) });
+    const scope = since > ANY_RUN && { sinceRun: since };
+    await this.#runLog.save({ kind: 'signals', step: key, run: record.run, ...scope });
   }
 
   #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {

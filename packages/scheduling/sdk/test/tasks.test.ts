@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { readChangeZxid } from '@reeve/task-store';
-import { encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
+import { readCancellation, readChangeZxid } from '@reeve/task-store';
+import { decodeCanceller, encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import type { FindQuery, Reeve, TaskFilter, TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -107,6 +107,21 @@ test('a deletion right after a cancellation finds the cancelled tasks', async ()
   await stage.finish([taskId], { outcome: 'cancelled' });
   expect(await emptied).toMatchObject({ state: 'cancelled' });
   expect(await reeve.tasks.delete({ handler: 'unwanted' })).toMatchObject({ done: 1 });
+});
+
+test('a cancellation by filter acts for a parent that no worker runs', async () => {
+  const tags = { customer: 'stalled' };
+  const parent = await reeve.submit('workflow:order', null, { tags });
+  const step = await reeve.submit('charge', null, { tags });
+  const { spec } = await step.describe();
+  const attached = { v: 1, ...spec, parent: parent.taskId, attached: true };
+  await stage.client.setData(stage.layout.task(step.taskId), Buffer.from(JSON.stringify(attached)));
+  expect(await reeve.tasks.cancel({ tags })).toMatchObject({ tasks: 2, done: 2 });
+  const requests = await Promise.all(
+    [parent, step].map(({ taskId }) => readCancellation(stage.client, { layout: stage.layout, taskId })),
+  );
+  expect(requests.map((request) => request && decodeCanceller(request))).toEqual(['operator', 'parent']);
+  await stage.finish([parent.taskId, step.taskId], { outcome: 'cancelled' });
 });
 
 test('queues.set(), pause() and resume() change only the given settings', async () => {

@@ -1,7 +1,7 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { existAll, findCleanUpTasks, readCancellation, TaskChangesStore } from '@reeve/task-store';
-import { findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { type Canceller, findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
@@ -36,7 +36,8 @@ interface Cancelled {
 export class BulkCancellation {
   readonly #session: ReeveSession;
   readonly #options: BulkCancellationOptions;
-  readonly #leftToParents = new Set<TaskId>();
+  /** The children that the cancellation of a parent reaches, with those parents. */
+  readonly #leftToParents = new Map<TaskId, TaskId>();
   /** The children to cancel after their parents, with those parents. */
   readonly #postponed = new Map<TaskId, TaskId>();
   /** Built for the first child. */
@@ -56,7 +57,7 @@ export class BulkCancellation {
       const parent = spec?.parent !== undefined && this.#isSelected(spec.parent) ? spec.parent : undefined;
       if (parent === undefined || (force && spec?.attached !== undefined)) direct.push(taskId);
       else if (spec?.attached ?? cascade) {
-        this.#leftToParents.add(taskId);
+        this.#leftToParents.set(taskId, parent);
         left += 1;
       } else {
         this.#postponed.set(taskId, parent);
@@ -86,12 +87,17 @@ export class BulkCancellation {
 
   /**
    * Waits for the primary, so that a deletion or a count that follows finds the tasks finished. Then cancels the children
-   * that no parent has ended, as when it had finished already.
+   * that no parent has ended, because it had finished already or has no worker. In the second case it acts for the parent:
+   * a workflow would otherwise take the cancellation of a step for an allowed failure, and keep it in a retry.
    */
   async finish(): Promise<void> {
     const unfinished = await this.#awaitQuiet(this.#options.taskIds);
-    const children = unfinished.filter((taskId) => this.#leftToParents.has(taskId));
-    for (const some of chunk(children, TASKS_PER_READ)) await this.#request(some);
+    const isUnfinished = new Set(unfinished);
+    const children = { parent: [] as TaskId[], operator: [] as TaskId[] };
+    for (const [taskId, parent] of this.#leftToParents)
+      if (isUnfinished.has(taskId)) children[isUnfinished.has(parent) ? 'parent' : 'operator'].push(taskId);
+    for (const canceller of ['operator', 'parent'] as const)
+      for (const some of chunk(children[canceller], TASKS_PER_READ)) await this.#request(some, canceller);
   }
 
   /** Returns the tasks for which `cancel` would request more than an earlier cancellation has. */
@@ -152,10 +158,11 @@ export class BulkCancellation {
     }
   }
 
-  async #request(taskIds: readonly TaskId[]): Promise<number> {
+  async #request(taskIds: readonly TaskId[], canceller: Canceller = 'operator'): Promise<number> {
     const { connection, layout } = this.#session;
     const { by, reason, force, cascade, queuedUntil, signal } = this.#options;
     const details = {
+      canceller,
       queuedUntil,
       ...(by !== undefined && { by }),
       ...(reason !== undefined && { reason }),

@@ -21,7 +21,7 @@ import { type Evidence, listSubjects } from './checkers/swarm/subject.ts';
 import { Calm } from './checkers/swarm/timing.ts';
 import { Cluster, type Node } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
-import { isHanging, type Violation } from './history.ts';
+import { type Call, isHanging, type Violation } from './history.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
 import { Recorder } from './recorder.ts';
 import { runUntil } from './runtime/event-loop.ts';
@@ -172,10 +172,11 @@ class Run {
       recorder.observations.readings.every(({ end }) => end !== undefined) &&
       world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
     let result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
+    const isRecent = ({ start }: Pick<Call, 'start'>) => start.atMs > world.timeline.nowMs - RECOVERY_MS;
+    // A story that retries a slow workflow several times begins new work after its step.
     const isProgressing = () =>
-      recorder.observations.passes.some(
-        (pass) => (pass.executions.at(-1) ?? pass).start.atMs > world.timeline.nowMs - RECOVERY_MS,
-      );
+      recorder.observations.passes.some((pass) => isRecent(pass.executions.at(-1) ?? pass)) ||
+      history.calls.some((call) => call.method === 'retry' && call.error === undefined && isRecent(call));
     for (let round = 1; result === 'timeout' && round < RECOVERY_ROUNDS_MAX && isProgressing(); round += 1)
       result = await runUntil(world, isIdle, RECOVERY_MS);
     if (result === 'busy-loop')

@@ -222,7 +222,7 @@ export function findCancellation(subject: Subject, evidence: Evidence): Period {
   if (parent !== undefined && (part !== undefined || job.isAttached))
     causes.push(findInherited(subject, parent, evidence), { from: findFreshRetryMs(parent, evidence), to: NEVER });
   if (parent !== undefined && (parent.kind !== 'durable' || job.isAttached)) causes.push(findRequestedCascade(parent));
-  causes.push({ from: findLimitMs(subject), to: NEVER });
+  causes.push({ from: Math.min(findLimitMs(subject), findLaterCascadeMs(subject, evidence)), to: NEVER });
   causes.push({ from: findReplacementOfRetry(subject, evidence)?.from ?? NEVER, to: NEVER });
   causes.push({ from: Math.min(findCascadeMs(subject, evidence), findDepartureMs(subject, evidence)), to: NEVER });
   return {
@@ -272,6 +272,15 @@ function findRequestedCascade({ calls, parent, job, run, task }: Subject): Perio
     task.runs.length === 1 && !job.args.deadlineMs && calls.every((one) => one.method !== 'cancel' || one === call);
   const passesThrough = call === undefined && run.status?.outcome === 'succeeded' && run.removed === undefined;
   return isOnly && (passesThrough || run.status?.error?.code === 'cancelled') ? cascade : { ...cascade, to: NEVER };
+}
+
+/** A task that has outlived one run of an ancestor is still its descendant when a later run is cancelled with `cascade`. */
+function findLaterCascadeMs(subject: Subject, evidence: Evidence): number {
+  const { parent, job } = subject;
+  if (parent === undefined || (parent.kind === 'durable' && !job.isAttached)) return NEVER;
+  const calls = listParentRuns(subject, evidence).flatMap((run) => (run.from > parent.from ? run.calls : []));
+  const starts = calls.map(({ isCascading, start }) => (isCascading ? start.atMs : NEVER));
+  return Math.min(findLaterCascadeMs(parent, evidence), ...starts);
 }
 
 /** From when a forced cancellation may have reached the task. */

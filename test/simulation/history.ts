@@ -102,6 +102,8 @@ export interface ApprovalRun {
   /** The number of its signal steps. */
   readonly needed: number;
   readonly approvals: Approval[];
+  /** Whether the retry that began the run has named its signal step. */
+  readonly isAwaitedAgain?: boolean;
   received?: readonly unknown[];
 }
 

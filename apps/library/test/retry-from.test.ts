@@ -407,7 +407,9 @@ test('fromRelease does not count the children that an earlier repair has replace
   await bad.drain();
   await deployShop(queue, 'fixed');
   const repair = () => reeve.tasks.retry({ queue, state: ['succeeded', 'failed'] }, { fromRelease: 'bad' });
-  const warning = expect.stringMatching(/submitted again, which repeats their work: "\w+" \(1 task\)/);
+  const warning = expect.stringMatching(
+    /submitted again, which repeats any work of theirs that is in place: "\w+" \(1 task\)/,
+  );
   expect(await repair()).toMatchObject({ done: 1, leftOut: { children: 1 }, warning });
   await task.result();
   expect(await repair()).toMatchObject({ tasks: 0, leftOut: { children: 0 } });

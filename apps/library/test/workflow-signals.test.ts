@@ -57,10 +57,35 @@ test.each([
   await sendUnstamped(run, 'older');
   await run.sendSignal('go');
   await run.finished();
-  await run.retry();
+  expect((await run.retry()).awaitedAgain).toEqual([{ taskId: run.taskId, step: 'review', signals: ['approve'] }]);
   await awaitWaits(run, [wait]);
-  expect(await run.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
-  await run.sendSignal('approve', 'current');
+  expect((await reeve.workflows.get(run.taskId)).steps.at(-1)?.message).toContain('does not count');
+  expect(await run.sendSignal('approve', 'current', { id: 'click' })).toEqual({ duplicate: false });
+  expect(await run.result()).toBe('current');
+  for (const options of [{ from: 'build' }, { fresh: true }]) {
+    const { awaitedAgain } = await reeve.workflows.retry(run.taskId, options);
+    expect(awaitedAgain?.map(({ step }) => step)).toEqual(options.fresh ? ['gate', 'review'] : ['review']);
+    if (options.fresh) await run.sendSignal('go');
+    await run.sendSignal('approve', 'again', { id: 'click' });
+    expect(await run.result()).toBe('again');
+  }
+});
+
+test('a nested workflow that resumes accepts the id of a signal that was sent to it directly', async () => {
+  const steps = {
+    gate: { signal: 'go' },
+    build: { after: 'gate', task: FLAKY },
+    approve: { after: 'build', signal: 'approve' },
+  };
+  const run = await submit({ review: { task: nest({ ...APPROVAL, steps }) } }, 'review');
+  await awaitWaits(run, ['review/gate']);
+  const inner = reeve.task((await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string);
+  await inner.sendSignal('approve', 'stale', { id: 'click' });
+  await run.sendSignal('go');
+  await run.finished();
+  expect((await run.retry()).awaitedAgain).toEqual([{ taskId: inner.taskId, step: 'approve', signals: ['approve'] }]);
+  await awaitWaits(run, ['review/approve']);
+  expect(await inner.sendSignal('approve', 'current', { id: 'click' })).toEqual({ duplicate: false });
   expect(await run.result()).toBe('current');
 });
 
@@ -73,7 +98,7 @@ test('a retry keeps a signal if it reruns nothing in front of its step', async (
   await run.sendSignal('approve', 'early');
   await run.cancel({ force: true });
   await run.finished();
-  await run.retry();
+  expect((await run.retry()).awaitedAgain).toBeUndefined();
   await reeve.queues.resume('paused');
   expect(await run.result()).toBe('early');
 });
@@ -95,7 +120,8 @@ test.each([
   if (expected === 'early') await run.cancel({ force: true }).then(() => run.finished());
   await reeve.queues.resume('paused');
   await run.finished();
-  await run.retry();
+  const { awaitedAgain } = await run.retry();
+  expect(awaitedAgain?.map(({ step }) => step)).toEqual(expected === 'early' ? undefined : ['approve']);
   if (expected === 'current') {
     await awaitWaits(run, ['review/deep/approve']);
     await run.sendSignal('approve', 'current');

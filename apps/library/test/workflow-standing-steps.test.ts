@@ -169,9 +169,11 @@ test.each(['id', 'filter'])('a retry by %s waits again for the signal behind an 
   expect(await finish()).toBe('failed: offer notify book withdraw');
   broken = [];
   const { taskId, spec } = await run.describe();
-  if (by === 'filter')
-    expect(await reeve.tasks.retry({ handler: 'workflow:order', since: spec.submittedAt })).toMatchObject({ done: 1 });
-  else
+  const filter = { handler: 'workflow:order', since: spec.submittedAt };
+  if (by === 'filter') {
+    expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
+    expect(await reeve.tasks.retry(filter, { includeCleanedUp: true })).toMatchObject({ done: 1 });
+  } else
     expect(await run.retry()).toMatchObject({
       awaitedAgain: [{ taskId, step: 'approve', signals: ['approve'] }],
       kept: [{ taskId, kind: 'step', name: 'notify', after: 'offer' }],

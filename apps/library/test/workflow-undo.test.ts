@@ -398,9 +398,25 @@ test('a fresh retry of a durable task remembers the work in place until its step
   await task.cancel({ force: true });
   await task.finished();
   await reeve.queues.resume('default');
+  const filter = { handler: 'saga', since: (await task.describe()).spec.submittedAt };
+  expect(await reeve.tasks.retry({ ...filter, state: ['cancelled'] })).toMatchObject({
+    done: 0,
+    leftOut: { cleanedUp: 1 },
+  });
   for (const name of ['charge', 'refund']) broken.delete(name);
   expect((await retry(false))[0]).toMatchObject([{ step: 'charge' }]);
   expect(await retry(false)).toEqual([undefined, expect.not.objectContaining({ undoFailed: true })]);
+});
+
+test.each([
+  ['its own step', { steps: order }, 'charge'],
+  ['a nested step', { steps: { inner: nest({ steps: order }) } }, 'inner'],
+])('a fresh retry of a workflow remembers the failed undo of %s', async (_, workflow, step) => {
+  const { run, finish, retry } = await start(workflow, 'ship', 'refund');
+  await finish();
+  await retry({ fresh: true }, 'reserve');
+  expect((await run.retry()).notUndone).toEqual([{ taskId: run.taskId, step }]);
+  await finish();
 });
 
 test('the error of a lost task names the work that was not undone', async () => {

@@ -8,6 +8,6 @@ export function readCleanUps(taskId: string): Promise<CleanUps> {
   return request<TaskCleanUps>(`/tasks/${taskId}/clean-ups`);
 }
 
-export function needsConfirmation({ cleanUps, kept = [], notUndone = [] }: CleanUps): boolean {
-  return cleanUps.length + kept.length + notUndone.length > 0;
+export function needsConfirmation({ cleanUps, kept = [], awaitedAgain = [], notUndone = [] }: CleanUps): boolean {
+  return cleanUps.length + kept.length + awaitedAgain.length + notUndone.length > 0;
 }

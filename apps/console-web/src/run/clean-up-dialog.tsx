@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
-import type { CleanUps } from '../data/clean-ups.ts';
+import { type CleanUps, needsConfirmation } from '../data/clean-ups.ts';
 
 const NAMED_MAX = 10;
 
@@ -16,11 +16,12 @@ interface Props extends WarningProps {
 
 /** Asks whether a task whose clean-up has run starts over or resumes. */
 export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
+  const isAboutSignals = !needsConfirmation({ ...cleanUps, awaitedAgain: [] });
   // Starting over would repeat the work that an undo has left in place.
-  const [fresh, setFresh] = useState(cleanUps.notUndone === undefined);
+  const [fresh, setFresh] = useState(cleanUps.notUndone === undefined && !isAboutSignals);
   return (
     <FormDialog
-      title="Retry after a clean-up?"
+      title={isAboutSignals ? 'Retry and discard signals?' : 'Retry after a clean-up?'}
       verb={fresh ? 'Retry from start' : 'Resume'}
       command={`reeve tasks retry ${taskId}${fresh ? ' --fresh' : ''}`}
       onSubmit={() => onSubmit({ fresh })}
@@ -40,7 +41,7 @@ export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
 }
 
 export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
-  const { kept = [], repeated = [] } = cleanUps;
+  const { kept = [], awaitedAgain = [], repeated = [] } = cleanUps;
   return (
     <>
       <UndoWarning taskId={taskId} cleanUps={cleanUps} />
@@ -54,6 +55,11 @@ export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
         taskId={taskId}
         intro="Resuming keeps these results, although they may have used or approved a step that runs again:"
         items={kept.map((one) => ({ ...one, note: `(${one.kind}, after ${one.after})` }))}
+      />
+      <NamedList
+        taskId={taskId}
+        intro="These steps lose their earlier signals, and wait again. If a signal still holds, send it again after the retry:"
+        items={awaitedAgain.map((one) => ({ ...toItem(one), note: `(${one.signals.join(' or ')})` }))}
       />
     </>
   );

@@ -35,6 +35,7 @@ export function RetryStepDialog({ workflow: { task, steps }, from, onRetried, on
       onClose={onClose}
     >
       <p>{describeRetry(from, steps)}</p>
+      <p>A signal step that runs again loses its earlier signal, and waits for a new one.</p>
       {cleanUps instanceof Error && <p class="error-text">{cleanUps.message}</p>}
       {found !== undefined && needsConfirmation(found) && (
         <>

@@ -176,7 +176,7 @@ function FreshDialog({ task: { taskId, archived, status }, ...handlers }: FreshP
       <p>
         {archived
           ? 'This task is archived, so it runs as a new task. All its work is repeated, including any steps that succeeded.'
-          : 'This discards the recorded results. Every step runs again, including those that succeeded.'}
+          : 'This discards the recorded results and all signals. Every step runs again, including those that succeeded.'}
       </p>
       {archived && status?.error?.undoFailed && <p>An undo did not complete, so reverse that work first.</p>}
       {cleanUps instanceof Error ? (

@@ -25,10 +25,16 @@ interface Props {
 }
 
 /** Says why a retry of several tasks leaves this one out. */
-function describeRisk({ cleanUps: [cleanUp], kept = [], repeated: [open] = [] }: CleanUps): string | undefined {
+function describeRisk({
+  cleanUps: [cleanUp],
+  kept = [],
+  repeated: [open] = [],
+  awaitedAgain: [awaited] = [],
+}: CleanUps): string | undefined {
   if (open !== undefined) return `The step "${open.step}" was not undone, and may run again.`;
   if (cleanUp?.incomplete) return `The step "${cleanUp.step}" did not complete.`;
   if (cleanUp !== undefined) return `The clean-up step "${cleanUp.step}" has run.`;
+  if (awaited !== undefined) return `The step "${awaited.step}" would lose its signal, and wait again.`;
   const signal = kept.find(({ kind }) => kind === 'signal');
   return signal && `The signal "${signal.name}" may have approved the step "${signal.after}", which runs again.`;
 }

@@ -44,6 +44,7 @@ export { type SendResult, type SignalSender, SignalStore } from './signal-store.
 export { specBytes } from './spec-bytes.ts';
 export { SpecCache } from './spec-cache.ts';
 export { type KeySearch, sweepKeys } from './stale-keys.ts';
+export { findSendingRun } from './step-signals.ts';
 export { StreamStore } from './stream-store.ts';
 export { TaskChangesStore } from './task-changes-store.ts';
 export * from './task-store.ts';

@@ -91,6 +91,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly from?: RewindPoint | undefined;
   /** The names of the signals whose ids can be used again. It requires `retried`. */
   readonly awaitedSignals?: readonly string[] | undefined;
+  /** The same for the descendants that resume with it. */
+  readonly awaitedBelow?: EarlierOutcomes['awaitedBelow'];
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
   /** Pages to add to the task's family record. */
@@ -168,7 +170,17 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, from, request: _, pages: __, payload: ___, awaitedSignals: ____, ...options } = redrive;
+    const {
+      retried,
+      fresh,
+      from,
+      request: _,
+      pages: __,
+      payload: ___,
+      awaitedSignals: ____,
+      awaitedBelow: _____,
+      ...options
+    } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
@@ -215,6 +227,7 @@ export class TaskChangesStore {
       fresh,
       from: { step, release } = {},
       awaitedSignals = [],
+      awaitedBelow = {},
       request,
       pages = [],
       payload,
@@ -249,7 +262,12 @@ export class TaskChangesStore {
     const leftovers = fresh === true ? discarded : decodeEarlierOutcomes(data).leftovers;
     const { parts } = await this.#planRedrive(
       { ...run, znode },
-      { retried: record, stop: request?.stop, leftovers },
+      {
+        retried: record,
+        stop: request?.stop,
+        leftovers,
+        ...(Object.keys(awaitedBelow).length > 0 && { awaitedBelow }),
+      },
       options,
     );
     const [write, ...others] = parts;
@@ -305,9 +323,11 @@ export class TaskChangesStore {
     run: TaskRun,
     {
       retried,
-      stop,
-      leftovers,
-    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<EarlierOutcomes, 'leftovers'>,
+      ...notes
+    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<
+      EarlierOutcomes,
+      'leftovers' | 'awaitedBelow'
+    >,
     options: RedriveOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
@@ -323,7 +343,7 @@ export class TaskChangesStore {
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
     const earlier = retried && (await this.#readEarlierOutcomes(run, options));
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, leftovers, ...earlier });
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, ...notes, ...earlier });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

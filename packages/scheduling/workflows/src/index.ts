@@ -9,6 +9,7 @@ export { listHints } from './hints.ts';
 export * from './items.ts';
 export { formatLeftovers, listLeftovers, listStepsFrom } from './leftovers.ts';
 export { findOpenUndos, type LeftWork, listCoveredTasks, listSettledTasks, type OpenUndo } from './open-undos.ts';
+export { findOutdatedSignals, type HeldSignal } from './outdated-signals.ts';
 export * from './outline.ts';
 export { findUndoConflict, listUndoKeys, listUnstartedUndos, type UndoKeys } from './owed-undos.ts';
 export * from './passed-clean-ups.ts';

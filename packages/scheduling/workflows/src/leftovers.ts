@@ -2,7 +2,6 @@
 
 import type { FamilyRecord } from '@reeve/tasks';
 import { findDependencies, sortTopologically } from './dependencies.ts';
-import { listUndoPairs } from './undo.ts';
 import type { StepName, Workflow } from './workflow.ts';
 
 const NAMED_MAX = 10;
@@ -13,10 +12,7 @@ export function listLeftovers(workflow: Workflow, record: FamilyRecord): readonl
     const leftover = record.list('leftover', name).at(-1);
     return leftover !== undefined && (findLastSuccess(name, record) ?? leftover.run - 1) < leftover.run;
   };
-  return listUndoPairs(workflow)
-    .map(({ undoneName }) => undoneName)
-    .filter(isOpen)
-    .toReversed();
+  return [...sortTopologically(findDependencies(workflow))].filter(isOpen);
 }
 
 /** Lists the steps that match, and all steps after them. */

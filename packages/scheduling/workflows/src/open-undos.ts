@@ -60,8 +60,6 @@ export interface OpenUndo {
   readonly step: string;
   /** `incomplete`: it has failed, or was cut off. */
   readonly undo: 'incomplete' | 'not_run';
-  /** Whether the step of a workflow has a task that succeeded. */
-  readonly hasResult?: boolean;
   /** Whether it starts over in any retry, because a step before it was retried by its id. */
   readonly startsOver?: boolean;
   /** Whether even a retry that resumes the task may repeat the work or leave it behind, without its undo. */
@@ -291,7 +289,7 @@ function listOfWorkflow(workflow: Workflow, records: UndoRecords): readonly Open
     };
     const undo = items.every((item) => item.undo === 'incomplete') ? 'incomplete' : 'not_run';
     const startsOver = undo === 'not_run' && restarted.has(step);
-    return [{ step, undo, hasResult, startsOver, mayRunAgain: !hasSucceeded && items.some(getsNewTask) }];
+    return [{ step, undo, startsOver, mayRunAgain: !hasSucceeded && items.some(getsNewTask) }];
   });
 }
 

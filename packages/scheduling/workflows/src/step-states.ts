@@ -12,8 +12,8 @@ export interface StepState {
   readonly isReached: boolean;
   /** Whether it has succeeded in an earlier run, and has been neither undone nor named by a retry since. */
   readonly stands: boolean;
-  /** Whether it is a signal step that has to wait for a new signal, because a step before it runs again after its undo. */
-  readonly waitsAgain: boolean;
+  /** The earliest run whose signals it takes. */
+  readonly signalsSinceRun: number;
   /** The earliest run whose tasks and waits count. */
   readonly sinceRun: number;
   /** The latest task of the step or of each item, without those that an earlier run has undone. They count once it is reached. */
@@ -28,11 +28,14 @@ const LASTING_STATES: ReadonlySet<string> = new Set(['succeeded', 'condition', '
  * as a replay applies them to the outcomes that it finds.
  *
  * @param isRetried whether an operator has retried a task since the workflow last read it
+ * @param foresee for a step without an end: the earlier run that its outcome will come from. Default: the record's run.
+ *   With it, the states of the later steps are those that a worker will find.
  */
 export function findStepStates(
   workflow: Workflow,
   record: FamilyRecord,
   isRetried = (_: ChildLink) => false,
+  foresee?: (name: StepName, state: StepState) => number | undefined,
 ): ReadonlyMap<StepName, StepState> {
   const dependencies = findDependencies(workflow);
   const runs = new StepRuns({ workflow, dependencies, record });
@@ -55,7 +58,7 @@ export function findStepStates(
         end: isCurrent ? last : undefined,
         isReached: true,
         stands: false,
-        waitsAgain: false,
+        signalsSinceRun: sinceRun,
         sinceRun,
         tasks,
       });
@@ -85,8 +88,20 @@ export function findStepStates(
     const end = isCurrent || isKept ? last : undefined;
     if (end === undefined) runs.begin(name);
     else runs.recall(end);
-    const [stands, waitsAgain] = [runs.stands(name), runs.waitsAgain(name)];
-    states.set(name, { end, isReached, stands, waitsAgain, sinceRun, tasks: kept });
+    const state = {
+      end,
+      isReached,
+      stands: runs.stands(name),
+      signalsSinceRun: runs.signalsSince(name),
+      sinceRun,
+      tasks: kept,
+    };
+    states.set(name, state);
+    if (end !== undefined || foresee === undefined) continue;
+    const failedIn = isReplaced ? last?.run : runs.findToleratingRun(name);
+    const keptFrom = kept.some(isRetried) ? undefined : (failedIn ?? foresee(name, state));
+    runs.count(name, keptFrom ?? record.run);
+    if (keptFrom === undefined) runs.finish(name, { kind: 'succeeded' });
   }
   return states;
 }

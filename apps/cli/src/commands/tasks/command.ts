@@ -215,7 +215,7 @@ function addRetry(tasks: Command, act: Act): void {
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
     .option(
       '--include-cleaned-up',
-      'Also retry tasks whose clean-up may have reversed kept steps, whose undo did not complete, or that keep a signal behind a step that runs again',
+      'Also retry tasks whose clean-up may have reversed kept steps, whose undo did not complete, or that keep or lose a signal behind a step that runs again',
     );
   withSettings(withBulkOptions(command))
     .addHelpText(

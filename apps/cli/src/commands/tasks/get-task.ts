@@ -81,7 +81,7 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['history', formatHistory(task, now)],
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
-    ['open waits', task.waits?.map(({ name, signals }) => `${name} (${signals.join(' or ')})`).join('\n')],
+    ['open waits', waitsText(task)],
     ['published', task.published === undefined ? undefined : JSON.stringify(task.published, undefined, 2)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
     ['result', status?.resultBlob && `${describeBlob(status.resultBlob)}\nAdd --result to print all of it.`],
@@ -135,6 +135,15 @@ function formatPolicy({ spec }: TaskReport): string {
   const timeout = spec.timeoutMs === 0 ? [] : [`timeout ${formatDuration(spec.timeoutMs)}`];
   const order = spec.keepOrder ? ['keeps its order'] : [];
   return [retries, ...timeout, ...repeat, ...order].join(', ');
+}
+
+function waitsText({ waits, retried }: TaskReport): string | undefined {
+  const lines = waits?.map(({ name, signals }) => {
+    const discarded = retried?.awaited?.findLast(({ signal }) => signals.includes(signal));
+    const note = discarded === undefined ? '' : `; a signal from before retry ${discarded.run} does not count`;
+    return `${name} (${signals.join(' or ')})${note}`;
+  });
+  return lines?.join('\n');
 }
 
 function retriedText({ retried }: TaskReport, now: number): string | undefined {

@@ -129,7 +129,8 @@ function formatTasks({ tasks, taskId }: StepSummary): string {
 }
 
 function formatNote({ message = '', tasks, taskId, wakeAt, signals }: StepSummary): string {
-  if (wakeAt !== undefined || signals !== undefined) return describeWait({ wakeAt, signals }, Date.now());
+  if (wakeAt !== undefined || signals !== undefined)
+    return [describeWait({ wakeAt, signals }, Date.now()), message].filter(Boolean).join('; ');
   const isOneOfMany = message !== '' && Object.values(tasks).reduce((sum, number) => sum + number, 0) > 1;
   return isOneOfMany ? `${taskId}: ${message}` : message;
 }

@@ -46,7 +46,7 @@ const order = z
       .boolean()
       .optional()
       .describe(
-        'Also retry the tasks whose clean-up steps have run, whose undo did not complete, or that keep a signal behind a step that runs again.',
+        'Also retry the tasks whose clean-up steps have run, whose undo did not complete, or that keep or lose a signal behind a step that runs again.',
       ),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({

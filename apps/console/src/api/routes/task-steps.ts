@@ -38,10 +38,13 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
       const { state, signal } = context;
       const { taskId } = await readRequestedTask(context);
       const inspector = new RetryInspector(getSession(state.reeve));
-      const { cleanUps, kept, notUndone, repeated } = await inspector.findRisks(taskId, { signal });
+      const { cleanUps, kept, awaitedAgain, notUndone, repeated } = await inspector.findRisks(taskId, { signal });
       return {
         cleanUps: [...cleanUps],
         ...(kept.length > 0 && { kept: [...kept] }),
+        ...(awaitedAgain.length > 0 && {
+          awaitedAgain: awaitedAgain.map((one) => ({ ...one, signals: [...one.signals] })),
+        }),
         ...(notUndone.length > 0 && { notUndone: [...notUndone] }),
         ...(repeated.length > 0 && { repeated: [...repeated] }),
       };

@@ -36,7 +36,7 @@ const awaitedAgain = z
     }),
   )
   .optional()
-  .describe('The steps of workflows that wait again after an undo. Their signals have to be sent again.');
+  .describe('The steps of workflows whose earlier signals the retry discards. Those signals have to be sent again.');
 
 const unreversed = z
   .array(z.object({ taskId: z.string().describe('The task, or a descendant.'), step: z.string() }))
@@ -46,6 +46,7 @@ export const taskCleanUps = z
   .object({
     cleanUps,
     kept,
+    awaitedAgain,
     notUndone: unreversed.describe(
       'Up to 100 steps whose undo has failed or never ran. Starting them over repeats their work.',
     ),

@@ -166,7 +166,7 @@ export async function awaitChildToUndo(
 async function findInnerDoubt(submitter: ChildSubmitter, taskId: TaskId): Promise<string | undefined> {
   if ((await submitter.call({ do: 'has_open_undo', taskId, isAtEnd: true })) === true) return OPEN_UNDO;
   if ((await submitter.call({ do: 'was_interrupted', taskId })) !== true) return undefined;
-  return 'has no result, but work in it was interrupted and may have had its effect';
+  return 'has no result, but its records do not rule out that interrupted work in it has had its effect';
 }
 
 /** Says why a plain or deleted child without a result may have left its effect in place. */

@@ -25,6 +25,8 @@ interface StepWait {
   readonly signalsSinceRun: number;
   /** Interrupts the wait. */
   readonly stop: AbortSignal;
+  /** Called when the wait of this run begins. */
+  readonly onWait: () => void;
 }
 
 interface EndedWait {
@@ -47,7 +49,16 @@ export class StepWaits {
   }
 
   /** Idempotent: a later attempt of the same run continues the same wait. */
-  async run({ name, step, durationMs, keepsFailure, sinceRun, signalsSinceRun, stop }: StepWait): Promise<EndedWait> {
+  async run({
+    name,
+    step,
+    durationMs,
+    keepsFailure,
+    sinceRun,
+    signalsSinceRun,
+    stop,
+    onWait,
+  }: StepWait): Promise<EndedWait> {
     const { journal, suspender, record } = this.#options;
     const { run: redriven } = record;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
@@ -56,6 +67,7 @@ export class StepWaits {
     const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
+    if (earlier?.run !== redriven && !stop.aborted) onWait();
     const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(-1, signalsSinceRun) });
     const entry = await waits.run(request, stop);
     if (entry.state !== 'pending') return { entry, run: redriven };

@@ -390,7 +390,8 @@ export class WorkflowAttempt {
       const durationMs = resolveWaitMs(step, this.#state.scope);
       const [sinceRun, signalsSinceRun] = [this.#runs.since(name), this.#runs.signalsSince(name)];
       const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#toleratedIn.has(name) };
-      const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop });
+      const onWait = () => this.#logDiscarded(name, signalsSinceRun);
+      const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop, onWait });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
       this.#runs.count(name, run);
       this.#extendSpan(name, entry);
@@ -544,7 +545,14 @@ export class WorkflowAttempt {
     if (record.list('signals', key).at(-1)?.run === record.run) return;
     const since = Math.max(sinceRun, this.#runs.signalsSince(name));
     const scope = since > ANY_RUN && { sinceRun: since };
+    if (record.listTasks(key, sinceRun).length === 0 || since === record.run) this.#logDiscarded(name, since);
     await this.#runLog.save({ kind: 'signals', step: key, run: record.run, ...scope });
+  }
+
+  #logDiscarded(name: StepName, sinceRun: number): void {
+    const run = Math.max(sinceRun, this.#runLog.record.firstRun);
+    if (run > 0 && this.#receivers.has(name))
+      this.#options.log(`${name}: a signal that was sent before retry ${run} does not count`);
   }
 
   #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {

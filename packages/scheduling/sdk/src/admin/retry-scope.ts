@@ -1,8 +1,9 @@
 import { chunk, eachLimited } from '@reeve/base';
-import type { Znode } from '@reeve/client';
+import type { ReadResult, Znode } from '@reeve/client';
 import { type IndexFilter, type LeftOutTask, surveyRows, type TaskIndex } from '@reeve/task-index';
 import { existAll, OnceStore, RerunStore, readOutlines } from '@reeve/task-store';
 import {
+  decodeEarlierOutcomes,
   decodeRetried,
   decodeSpec,
   isWorkflow,
@@ -302,7 +303,7 @@ export class RetryScope {
     return this.#isReplaced(taskId);
   }
 
-  /** Returns the tasks whose retry would pass a clean-up or an open undo, or keep the approval of undone work, also a descendant's. */
+  /** Returns the tasks whose retry would pass a clean-up or an open undo, keep the approval of undone work or discard a signal, also in a descendant. */
   async #findCleanedUp(
     selected: Iterable<TaskId>,
     signal: AbortSignal,
@@ -316,14 +317,28 @@ export class RetryScope {
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
       const hasJournal = await connection.run((client, request) => existAll(client, paths, request), { signal });
-      const resumable = taskIds.filter((taskId, at) => hasJournal[at] || this.#workflows.has(taskId));
+      // A fresh retry that has ended before it started has left no journal, but may have left work in place.
+      const others = taskIds.filter((taskId, at) => !hasJournal[at] && !this.#workflows.has(taskId));
+      const records = await connection.run(
+        (client, request) =>
+          readOutlines(
+            client,
+            others.map((taskId) => layout.task(taskId)),
+            request,
+          ),
+        { signal },
+      );
+      const plain = new Set(others.filter((_, at) => !hasLeftovers(records[at])));
+      const resumable = taskIds.filter((taskId) => !plain.has(taskId));
       await eachLimited(resumable, SEARCHES_IN_FLIGHT, async (taskId) => {
         const risks = await inspector.findRisks(taskId, { start, fresh, signal }).catch(ignoreChanged);
         if (risks === undefined) return;
         search?.addRisks(taskId, risks);
         // A retry from a step or a release names its signals in the warning instead: nearly every paid order has one.
         const keepsSignal = search === undefined && risks.kept.some(({ kind }) => kind === 'signal');
-        const isRisky = risks.cleanUps.length + risks.repeated.length > 0 || risks.mayBeBlocked || keepsSignal;
+        const losesSignal = search === undefined && risks.awaitedAgain.length > 0;
+        const isRisky =
+          risks.cleanUps.length + risks.repeated.length > 0 || risks.mayBeBlocked || keepsSignal || losesSignal;
         if (isRisky && !includeCleanedUp) found.add(taskId);
       });
     }
@@ -468,6 +483,15 @@ export class RetryScope {
       unread = [...new Set(parents)].filter((parent) => !this.#members.has(parent));
     }
   }
+}
+
+function hasLeftovers(task: ReadResult | undefined): boolean {
+  return (
+    task !== undefined &&
+    'data' in task &&
+    task.stat.version > 0 &&
+    decodeEarlierOutcomes(task.data).leftovers !== undefined
+  );
 }
 
 /** A selection may have millions of tasks, which are not copied at once. */

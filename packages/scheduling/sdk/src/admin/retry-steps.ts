@@ -73,7 +73,9 @@ export class RewindSearch {
     return this.#matched;
   }
 
-  addRisks(taskId: TaskId, { cleanUps, kept, notUndone: [open] }: Risks): void {
+  addRisks(taskId: TaskId, { cleanUps, kept, awaitedAgain, notUndone: [open] }: Risks): void {
+    const waits = awaitedAgain.slice(0, NAMED_MAX + 1).map((wait) => toPlace(wait.step, wait.taskId));
+    if (waits.length > 0) this.#awaitedAgain.set(taskId, waits);
     const cleanUp = cleanUps.find(({ incomplete }) => !incomplete);
     if (open !== undefined) this.#notUndone.set(taskId, toPlace(open.step, open.taskId));
     const signal = kept.find(({ kind }) => kind === 'signal');
@@ -101,7 +103,8 @@ export class RewindSearch {
     const [completed, resubmitted] = [this.#completed.describe(isRetried), this.#resubmitted.describe(isRetried)];
     const sentences = [
       completed && `These steps have completed, and run again without being undone: ${completed}.`,
-      resubmitted && `Children with these handlers are submitted again, which repeats their work: ${resubmitted}.`,
+      resubmitted &&
+        `Children with these handlers are submitted again, which repeats any work of theirs that is in place: ${resubmitted}.`,
       workflows.length > 0 &&
         `This retry does not repair workflows, and ${workflows.length === 1 ? '1 has' : `${workflows.length} have`} had steps on the release, first: ${toList(workflows)}. Repair each with "reeve tasks retry ID --from STEP".`,
       notUndone.length > 0 &&
@@ -134,10 +137,6 @@ export class RewindSearch {
       taskId,
       rewinds.flatMap(({ childHandlers }) => childHandlers),
     );
-    const waits = rewinds.flatMap(({ task, awaitedAgain }) =>
-      awaitedAgain.map(({ step }) => toPlace(step, task.taskId)),
-    );
-    if (waits.length > 0) this.#awaitedAgain.set(taskId, waits.slice(0, NAMED_MAX + 1));
     const cancelled = rewinds.find(({ cancelledChild }) => cancelledChild)?.cancelledChild;
     if (cancelled !== undefined && 'release' in this.#start) this.revived.set(taskId, cancelled);
     const obstacle = findBlocked(rewind)?.obstacle;

@@ -41,6 +41,7 @@ import {
   type RetryStart,
   toStepLabel,
 } from '@reeve/tasks/journal';
+import type { HeldSignal } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
@@ -63,14 +64,14 @@ export interface InspectedRetry extends WorkflowChanges {
 }
 
 /** What an operator should know before a retry. */
-export interface Risks extends Pick<Inspection, 'cleanUps' | 'kept' | 'mayBeBlocked'> {
+export interface Risks extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain' | 'mayBeBlocked'> {
   /** The steps whose undo was due, and has failed or never ran, and those in `repeated`. */
   readonly notUndone: readonly UnreversedStep[];
   /** The work in place that the retry may repeat. */
   readonly repeated: readonly UnreversedStep[];
 }
 
-const NO_RISKS: Risks = { cleanUps: [], kept: [], mayBeBlocked: false, notUndone: [], repeated: [] };
+const NO_RISKS: Risks = { cleanUps: [], kept: [], awaitedAgain: [], mayBeBlocked: false, notUndone: [], repeated: [] };
 
 /** A task that a retry resumes under its own id. */
 interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
@@ -94,6 +95,8 @@ export interface Inspection {
   readonly cleanUps: readonly CleanUpStep[];
   /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
   readonly awaitedAgain: readonly AwaitedSignal[];
+  /** By task, the names of the signals whose ids it would accept again. */
+  readonly freed: ReadonlyMap<TaskId, readonly string[]>;
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
   /** Whether a step has an open undo inside, and is not certain to resume. The retry fails if that step would start over. */
@@ -110,6 +113,8 @@ interface Findings {
     readonly after?: string | undefined;
     /** For the child of a durable task: a step before its submit, or before that of an ancestor, that runs again. */
     readonly behind?: string | undefined;
+    /** For the task of a step: the workflows around it, and the signals that they hold for it. */
+    readonly outer?: { readonly taskIds: readonly TaskId[]; readonly held: readonly HeldSignal[] } | undefined;
   })[];
   readonly cleanUps: readonly Omit<CleanUpStep, 'taskId'>[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
@@ -160,12 +165,14 @@ export class RetryInspector {
     if (root === undefined) return NO_RISKS;
     const rewind = start && (await this.planRewind(root, start, options));
     const undos = await this.findUndos(root, { fresh, rewind }, options);
-    const { cleanUps, kept, mayBeBlocked } = fresh ? NO_RISKS : await this.inspect(root, { rewind, undos }, options);
+    const { cleanUps, kept, awaitedAgain, mayBeBlocked } = fresh
+      ? NO_RISKS
+      : await this.inspect(root, { rewind, undos }, options);
     const [notUndone, repeated] = [
       toUnreversedSteps([...undos.open, ...undos.passed]),
       toUnreversedSteps(undos.passed),
     ];
-    return { cleanUps, kept, mayBeBlocked, notUndone, repeated };
+    return { cleanUps, kept, awaitedAgain, mayBeBlocked, notUndone, repeated };
   }
 
   async findUndos(
@@ -178,6 +185,23 @@ export class RetryInspector {
       (client, request) => findRetryUndos(this.toTarget(client), { root, ...changes }, request),
       options,
     );
+  }
+
+  /** Lists the steps of a workflow whose signals a fresh retry discards. */
+  async findDiscarded(
+    root: FamilyTask,
+    family: Family,
+    { workflow: corrected, ...options }: CallOptions & Pick<WorkflowChanges, 'workflow'>,
+  ): Promise<readonly AwaitedSignal[]> {
+    if (root.kind !== 'workflow') return [];
+    const { readStoredRun } = await import('@reeve/workflows');
+    const workflow = corrected ?? readStoredRun(root.spec.work)?.workflow;
+    if (workflow === undefined) return [];
+    const record = family.record.toRetried(Object.keys(workflow.steps));
+    return this.#run(async (client, request) => {
+      const retried = { parent: root, workflow, record, tasks: await this.#readTasks(client, family, request) };
+      return (await new RetrySignals(this.toTarget(client), request).listAwaited(retried, undefined)).awaitedAgain;
+    }, options);
   }
 
   planRewind(task: FamilyTask, start: RetryStart, options: CallOptions): Promise<Rewind | undefined> {
@@ -195,24 +219,30 @@ export class RetryInspector {
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
+    const freed = new Map<TaskId, readonly string[]>();
     let refusal: Error | undefined;
     let mayBeBlocked = false;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
-      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, { task, by, after, behind }]) => {
+      await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, member]) => {
+        const { task } = member;
         const own = task === root ? changes : { rewind: rewinds.get(task.taskId) };
         found[at] = await this.#run(
-          (client, request) => this.#examine(client, { task, by, after, behind, undos, ...own }, request),
+          (client, request) => this.#examine(client, { ...member, undos, ...own }, request),
           options,
         );
       });
       const next: Findings['children'][number][] = [];
-      for (const [at, { task: parent, by }] of parents.entries()) {
+      for (const [at, { task: parent, by, outer }] of parents.entries()) {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
+        const signals = (findings.awaitedAgain ?? []).flatMap((one) => one.signals);
+        // The signal may have been sent to any workflow around the step.
+        for (const taskId of signals.length === 0 ? [] : [...(outer?.taskIds ?? []), parent.taskId])
+          freed.set(taskId, [...new Set([...(freed.get(taskId) ?? []), ...signals])]);
         for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
           kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
         // Deleting and resubmitting ids can form a cycle.
@@ -235,6 +265,7 @@ export class RetryInspector {
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
       awaitedAgain,
+      freed,
       kept: limitKept(
         [...kept.values()].filter(
           (one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name),
@@ -247,7 +278,7 @@ export class RetryInspector {
 
   async #examine(
     client: Coordination,
-    { task, by, after, behind, ...changes }: Findings['children'][number] & InspectedRetry,
+    { task, by, after, behind, outer, ...changes }: Findings['children'][number] & InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -261,7 +292,7 @@ export class RetryInspector {
       ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
       : stored;
     const findings = await (parent.kind === 'workflow'
-      ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, ...changes }, request)
+      ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, outer, ...changes }, request)
       : this.#examineDurable(client, { parent, family, by, behind, ...changes }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
@@ -338,11 +369,16 @@ export class RetryInspector {
       parent,
       family,
       after,
+      outer,
       resetSteps = [],
       from,
       workflow: corrected,
       undos = NO_UNDOS,
-    }: { readonly parent: FamilyTask; readonly family: Family; readonly after: string | undefined } & InspectedRetry,
+    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<
+      Findings['children'][number],
+      'after' | 'outer'
+    > &
+      InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     const library = await import('@reeve/workflows');
@@ -364,12 +400,18 @@ export class RetryInspector {
     const hasSucceeded = ({ taskId }: ChildLink) => tasks.get(taskId)?.status?.outcome === 'succeeded';
     const keptSteps = findKeptSteps(corrected ?? stored, states, { outer: after, hasSucceeded });
     const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
+    const signals = new RetrySignals(this.toTarget(client), request);
+    const retried = { parent, workflow: corrected ?? stored, record, tasks };
+    const { awaitedAgain, inherited } = await signals.listAwaited(retried, outer?.held);
+    const taskIds = [...(outer?.taskIds ?? []), parent.taskId];
     const children = [...states].flatMap(([name, state]) => {
       const by = state.isReached ? ('workflow' as const) : ('maybe' as const);
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
         const task = tasks.get(taskId);
         const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
-        return isResumed ? [{ task, by, after: causes.get(name) }] : [];
+        return isResumed
+          ? [{ task, by, after: causes.get(name), outer: { taskIds, held: inherited.get(taskId) ?? [] } }]
+          : [];
       });
     });
     const readUndo = (taskId: TaskId) => {
@@ -386,12 +428,10 @@ export class RetryInspector {
     const conflict =
       corrected &&
       findUndoConflict({ stored, corrected, record: family.record, resetSteps, from, readUndo, failedInside });
-    const signals = new RetrySignals(this.toTarget(client), request);
-    const retried = { parent, family, workflow: corrected ?? stored, states, tasks };
     return {
       children,
       mayBeBlocked: failedUndos.some(({ taskId }) => !resumed.has(taskId)),
-      awaitedAgain: await signals.listAwaited(retried),
+      awaitedAgain,
       kept: await signals.listKept(retried, keptSteps),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))).map((step) => ({ step })),
       refusal:

@@ -10,7 +10,7 @@ import {
   readStoredRecord,
   toFamily,
 } from '@reeve/task-store';
-import { type HandlerCall, hasUndoSteps, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { type HandlerCall, hasUndoSteps, type TaskId, type TaskStatus, toChildEntryName } from '@reeve/tasks';
 import { toStepLabel } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { UnreversedStep } from '../results/task-handle.ts';
@@ -43,9 +43,11 @@ export interface RetryUndos {
   readonly passed: readonly FoundUndo[];
   /** The steps in place that this retry, or an earlier one, starts over. A run that fails has to name them. */
   readonly leftovers: readonly string[];
+  /** For a workflow, those of earlier retries. */
+  readonly earlier: readonly string[];
 }
 
-export const NO_UNDOS: RetryUndos = { open: [], passed: [], leftovers: [] };
+export const NO_UNDOS: RetryUndos = { open: [], passed: [], leftovers: [], earlier: [] };
 
 export async function findRetryUndos(
   target: AdoptionTarget,
@@ -73,13 +75,15 @@ export async function findRetryUndos(
     return step === from || (undo === 'not_run' && isRestarted?.(step) === true);
   };
   // Any other retry of a durable task leaves it to the journal to keep them.
-  const isLeftover = (one: FoundUndo) =>
-    root.kind === 'workflow' ? one.hasResult && startsOver(one) : fresh && !one.isUnproven;
-  const restarted = found.filter((one) => one.line.length === 0 && isLeftover(one));
+  const restarted = root.kind === 'workflow' || fresh ? found.filter(startsOver) : [];
+  // Work inside a child is remembered under the step that has submitted the child.
+  const toOwnStep = ({ step, line: [link] }: FoundUndo) =>
+    link === undefined ? step : (root.kind === 'workflow' ? readKeyStep : toChildEntryName)(link.key);
   return {
     open: found.filter(({ isDue }) => isDue),
     passed: found.filter((one) => one.mayRunAgain || startsOver(one)),
-    leftovers: [...new Set([...earlier, ...restarted.map(({ step }) => step)])],
+    leftovers: [...new Set([...earlier, ...restarted.map(toOwnStep)])],
+    earlier,
   };
 }
 

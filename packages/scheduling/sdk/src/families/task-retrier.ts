@@ -25,6 +25,8 @@ import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
+/** They are stored in the record of the retried task. */
+const AWAITED_BELOW_MAX = 1_000;
 const PATHS_PER_CALL = 1_000;
 /** Another task may hold a key for hours. */
 const KEY_WAIT_MS = 2_000;
@@ -52,6 +54,7 @@ const NOTHING_FOUND: Inspection = {
   cleanUps: [],
   kept: [],
   awaitedAgain: [],
+  freed: new Map(),
   mayBeBlocked: false,
   refusal: undefined,
 };
@@ -80,10 +83,15 @@ export class TaskRetrier {
       : {};
     const { rewind } = changes;
     const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
-    const { resumed, found, cleanUps, kept, awaitedAgain } =
+    const { resumed, found, cleanUps, kept, freed, ...inspection } =
       root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
+    const discarded =
+      fresh && root && family
+        ? await this.#inspector.findDiscarded(root, family, { ...options, workflow: changes.workflow })
+        : [];
+    const awaitedAgain = [...inspection.awaitedAgain, ...discarded];
     const hasChildren = family?.children.length || found || root?.pendingStop;
     const prepare = root && hasChildren ? toPrepareRequest(root, { fresh, found }) : undefined;
     if (prepare !== undefined || resumed.length > 0) {
@@ -111,7 +119,8 @@ export class TaskRetrier {
       retried,
       fresh,
       from: rewind,
-      awaitedSignals: awaitedAgain.flatMap(({ signals }) => signals),
+      awaitedSignals: freed.get(taskId) ?? discarded.flatMap(({ signals }) => signals),
+      awaitedBelow: Object.fromEntries([...freed].filter(([one]) => one !== taskId).slice(0, AWAITED_BELOW_MAX)),
       finishedUntil,
       request: prepare,
       ...recorded,
@@ -123,7 +132,7 @@ export class TaskRetrier {
       options,
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
-    const notUndone = toUnreversedSteps([...undos.passed, ...leftovers.map(({ step }) => ({ taskId, step }))]);
+    const notUndone = toUnreversedSteps([...undos.passed, ...undos.earlier.map((step) => ({ taskId, step }))]);
     return { cleanUps, kept, awaitedAgain, notUndone, reusedWarning: warning };
   }
 

@@ -71,11 +71,11 @@ export interface KeptResult {
   readonly after: string;
 }
 
-/** A step of a workflow that waits again after an undo, or a wait that `from` repeats. Its earlier signal may have approved the old result. */
+/** A step of a workflow that loses a signal in a retry, or a wait that `from` repeats. Its earlier signal may have approved the old result. */
 export interface AwaitedSignal {
   /** The retried task, or one that resumes with it. */
   readonly taskId: TaskId;
-  /** A signal step, or an undone step whose nested workflow has signal steps. */
+  /** A signal step, or a step whose nested workflow or durable handler starts from its beginning. */
   readonly step: string;
   readonly signals: readonly string[];
 }

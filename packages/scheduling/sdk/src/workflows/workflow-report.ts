@@ -1,9 +1,11 @@
 import { ignoreCodes } from '@reeve/base';
 import { listPredecessors, readFamilyOutlines, readFamilyTask, readStoredRecord } from '@reeve/task-store';
 import {
+  acceptsSignal,
   classifyWork,
   type FamilyEntry,
   FamilyRecord,
+  listStepReceivers,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -48,7 +50,22 @@ export async function buildWorkflowReport(task: TaskReport, sources: ReportSourc
   const waiting = Object.values(workflow.steps).some(isWaitStep) ? parents : [];
   const journals = await Promise.all(waiting.map((parent) => readSteps(parent).catch(ignoreCodes('task_unknown'))));
   const entries = journals.flatMap((journal) => journal?.entries ?? []);
-  return { name, task, steps: summarizeSteps({ workflow, record, status, children: children.flat(), entries }) };
+  const steps = summarizeSteps({ workflow, record, status, children: children.flat(), entries });
+  return { name, task, steps: withDiscardedSignals(steps, { workflow, retried: task.retried }) };
+}
+
+/** Explains why a step still waits, although its signal was sent. */
+function withDiscardedSignals(
+  steps: readonly StepSummary[],
+  { workflow, retried }: { readonly workflow: Workflow; readonly retried: TaskReport['retried'] },
+): readonly StepSummary[] {
+  const receivers = new Map(listStepReceivers(workflow).map((receiver) => [receiver.step, receiver]));
+  return steps.map((step) => {
+    const receiver = step.state === 'waiting' || step.state === 'running' ? receivers.get(step.name) : undefined;
+    const discarded = receiver && retried?.awaited?.findLast(({ signal }) => acceptsSignal(receiver, signal));
+    if (discarded === undefined || step.message !== undefined) return step;
+    return { ...step, message: `a signal "${discarded.signal}" from before retry ${discarded.run} does not count` };
+  });
 }
 
 /** @throws ReeveError `invalid_argument` for another kind of task */

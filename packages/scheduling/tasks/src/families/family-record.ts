@@ -14,6 +14,8 @@ const NONE: readonly never[] = [];
 export class FamilyRecord {
   /** The parent's current run. */
   readonly run: number;
+  /** The run that the last fresh retry began, or 0. */
+  readonly firstRun: number;
   readonly #entries: FamilyEntry[] = [];
   readonly #byKey = new Map<string, ChildLink[]>();
   readonly #byTask = new Map<TaskId, ChildLink[]>();
@@ -28,6 +30,7 @@ export class FamilyRecord {
   /** @param entries in the order in which they were written */
   constructor({ run, freshRun = Number.NEGATIVE_INFINITY }: RecordedRun, entries: readonly FamilyEntry[] = []) {
     this.run = run;
+    this.firstRun = Math.max(0, freshRun);
     // The write of an aborted attempt can land after those of the next run.
     const current = entries.filter((entry) => entry.run >= freshRun).sort((a, b) => a.run - b.run);
     for (const entry of dropRewound(current)) this.add(entry);

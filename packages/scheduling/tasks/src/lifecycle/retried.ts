@@ -38,7 +38,8 @@ const call = z.object({ retried: z.object({ callId: z.string() }) });
 
 const mark = z.literal(true).optional();
 const leftovers = z.object({ steps: z.array(z.string()), restarts: z.int() }).optional();
-const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers }) });
+const awaitedBelow = z.record(z.string(), z.array(z.string())).optional();
+const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers, awaitedBelow }) });
 
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
@@ -61,6 +62,8 @@ export interface EarlierOutcomes {
    * that time. The next journal begins with them, and that of a later restart does not.
    */
   readonly leftovers?: { readonly steps: readonly string[]; readonly restarts: number } | undefined;
+  /** By descendant, the signals that it waits for again. The primary frees their ids when it resumes that task. */
+  readonly awaitedBelow?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 
 export function decodeEarlierOutcomes(data: Uint8Array | null): EarlierOutcomes {

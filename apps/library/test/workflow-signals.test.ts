@@ -60,18 +60,19 @@ test.each([
   expect((await run.retry()).awaitedAgain).toEqual([{ taskId: run.taskId, step: 'review', signals: ['approve'] }]);
   await awaitWaits(run, [wait]);
   expect((await reeve.workflows.get(run.taskId)).steps.at(-1)?.message).toContain('does not count');
-  expect(await run.sendSignal('approve', 'current', { id: 'click' })).toEqual({ duplicate: false });
+  expect(await run.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
+  await run.sendSignal('approve', 'current');
   expect(await run.result()).toBe('current');
   for (const options of [{ from: 'build' }, { fresh: true }]) {
     const { awaitedAgain } = await reeve.workflows.retry(run.taskId, options);
     expect(awaitedAgain?.map(({ step }) => step)).toEqual(options.fresh ? ['gate', 'review'] : ['review']);
     if (options.fresh) await run.sendSignal('go');
-    await run.sendSignal('approve', 'again', { id: 'click' });
+    await run.sendSignal('approve', 'again');
     expect(await run.result()).toBe('again');
   }
 });
 
-test('a nested workflow that resumes accepts the id of a signal that was sent to it directly', async () => {
+test('a retry names a signal that was sent to a nested workflow directly', async () => {
   const steps = {
     gate: { signal: 'go' },
     build: { after: 'gate', task: FLAKY },
@@ -85,7 +86,8 @@ test('a nested workflow that resumes accepts the id of a signal that was sent to
   await run.finished();
   expect((await run.retry()).awaitedAgain).toEqual([{ taskId: inner.taskId, step: 'approve', signals: ['approve'] }]);
   await awaitWaits(run, ['review/approve']);
-  expect(await inner.sendSignal('approve', 'current', { id: 'click' })).toEqual({ duplicate: false });
+  expect(await inner.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
+  await inner.sendSignal('approve', 'current');
   expect(await run.result()).toBe('current');
 });
 

@@ -8,13 +8,19 @@ const toRun = (run: number, answers: Readonly<Record<string, string>>, received:
 });
 
 test.each([
-  [true, '1 0', []],
-  [true, '0 0', ['signal-stale']],
-  [false, '1 0', ['signal-discarded']],
-])('a run whose retry has named the step (%s) receives %s: %j', (isAwaitedAgain, received, rules) => {
+  ['wait_closed', 'accepted', []],
+  ['wait_closed', 'duplicate', []],
+  ['accepted', 'accepted', ['signal-refused', 'signal-stale']],
+  ['accepted', 'duplicate', ['signal-refused', 'signal-stale']],
+])('an id that was answered with %s, and then with %s, ends the step of the next run: %j', (first, second, rules) => {
   const runs = [
-    toRun(0, { '0 0': 'accepted' }, '0 0'),
-    { ...toRun(1, { '1 0': 'accepted' }, received), isAwaitedAgain },
+    toRun(0, { '0 0': first, '0 1': 'accepted' }, '0 1'),
+    { ...toRun(1, { '0 0': second, '1 0': 'wait_closed' }, '0 0'), isAwaitedAgain: true },
   ];
   expect([...checkApprovals(runs)].map(({ rule }) => rule)).toEqual(rules);
+});
+
+test('a retry has to name the step whose signal it discards', () => {
+  const runs = [toRun(0, { '0 0': 'accepted' }, '0 0'), toRun(1, { '1 0': 'accepted' }, '1 0')];
+  expect([...checkApprovals(runs)].map(({ rule }) => rule)).toEqual(['signal-discarded']);
 });

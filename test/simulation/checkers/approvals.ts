@@ -12,10 +12,12 @@ export function* checkApprovals(runs: readonly ApprovalRun[]): Generator<Violati
       yield fail('signal-not-refused', `accepted ${name}, which no step can receive`);
     const own = approvals.filter(({ id, name }) => name === 'approve' && id.startsWith(`${run} `));
     const sent = own.filter((one) => accepted.includes(one));
+    // An earlier id that was refused then is a new signal when it is sent again, and ends a step like any other.
     const earlier = runs.flatMap((other) => (other.taskId === taskId && other.run < run ? other.approvals : []));
+    const isNew = ({ id }: Approval) => !earlier.some((one) => one.id === id && isAccepted(one));
+    const current = [...new Set(accepted.filter(isNew).map(({ id }) => id))];
     if (earlier.some(isAccepted) && isAwaitedAgain !== true)
       yield fail('signal-discarded', 'waits again after an accepted signal, and its retry has not reported that');
-    const current = sent.map(({ id }) => id);
     if (own.length >= needed && own.every(({ answer }) => answer !== undefined) && current.length < needed)
       yield fail('signal-refused', `accepted ${current.length} approvals for ${needed} steps`);
     if (received === undefined) continue;

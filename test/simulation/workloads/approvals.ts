@@ -6,11 +6,6 @@ import type { Client } from './client.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
 
-interface SendOptions extends Partial<Pick<Approval, 'name' | 'wait'>> {
-  /** The id of the call, if it differs from the payload. */
-  readonly sentAs?: string;
-}
-
 const ITEMS = 2;
 const REFUSALS = new Set(['wait_closed', 'task_finished', 'task_unknown', 'invalid_argument']);
 const APPROVAL = { version: 3, steps: { approve: { signal: 'approve' } }, result: { $from: 'approve.payload' } };
@@ -22,7 +17,7 @@ const APPROVAL = { version: 3, steps: { approve: { signal: 'approve' } }, result
  * - The signal step is `depth` workflows below the root. With `each`, there is one such workflow per item.
  * - The approvals are sent after `signalMs`: before the nested workflow exists, while it starts, or when it is suspended.
  *   With `named`, they name the waits that the root lists.
- * - Each run gets `extra` approvals too many. A second run starts from the build, and reuses an id of the first.
+ * - Each run gets `extra` approvals too many. A second run starts from the build, and repeats an approval of the first.
  */
 export const approvalsStory = story(
   {
@@ -49,16 +44,16 @@ export const approvalsStory = story(
       const isAwaitedAgain = retry?.awaitedAgain?.includes('review') === true;
       const record: ApprovalRun = { taskId: workflow.taskId, run, needed, approvals: [], isAwaitedAgain };
       client.recordApprovals(record);
-      const send = async (id: string, { name = 'approve', sentAs = id, ...options }: SendOptions = {}) => {
+      const send = async (id: string, { name = 'approve', ...options }: { name?: string; wait?: string } = {}) => {
         const approval: Approval = { id, name, ...options };
         record.approvals.push(approval);
-        approval.answer = await workflow.sendSignal(name, id, { id: sentAs, ...options }).then(
+        approval.answer = await workflow.sendSignal(name, id, { id, ...options }).then(
           ({ duplicate }) => (duplicate ? 'duplicate' : 'accepted'),
           (error: unknown) => (REFUSALS.has(codeOf(error) ?? '') ? codeOf(error) : Promise.reject(error)),
         );
       };
       await send(`${run} typo`, { name: 'aprove' });
-      if (run > 0) await send(`${run} again`, { sentAs: '0 0' });
+      if (run > 0) await send('0 0');
       await sleep(signalMs);
       const waits = named === 1 ? ((await workflow.describe()).waits ?? []) : [];
       await Promise.all(waits.map(({ name }, at) => send(`${run} ${at}`, { wait: name })));

@@ -109,8 +109,8 @@ async function watch(
 }
 
 /**
- * Answers the signal steps of a run. If its retry has reported a step as waiting again, the answer has the id of the
- * first run. A workflow that took it for a duplicate would never finish.
+ * Answers the signal steps of a run. If its retry has freed the ids of a step that waits again, the answer has the id of
+ * the first run. A workflow that took it for a duplicate would never finish.
  */
 async function approve(
   { client, graph, workflow, retries }: Family,
@@ -121,10 +121,17 @@ async function approve(
   while (!(await Promise.race([isOver, sleep(ANSWER_POLL_MS)]))) {
     for (const { name: wait, state } of await client.readSteps(workflow)) {
       if (state !== 'waiting' || graph.nodes.find(({ name }) => name === wait)?.kind !== 'approval') continue;
-      const isRepeated = retries.some((one) => one.run === run && one.awaitedAgain?.includes(wait));
+      const isNamed = retries.some((one) => one.run === run && one.awaitedAgain?.includes(wait));
+      const isRepeated = isNamed && (await acceptsEarlierIds(workflow, wait));
       await client.answerStep(workflow, { wait, id: `${wait} ${isRepeated ? 1 : run}` });
     }
   }
+}
+
+async function acceptsEarlierIds(workflow: TaskHandle, signal: string): Promise<boolean> {
+  const { awaited, discarded } = (await workflow.describe().catch(() => undefined))?.retried ?? {};
+  const [freedIn, discardedIn] = [awaited, discarded].map((runs) => runs?.find((one) => one.signal === signal)?.run);
+  return freedIn !== undefined && freedIn === discardedIn;
 }
 
 async function retry(family: Family, params: Readonly<Record<string, number>>): Promise<void> {

@@ -91,8 +91,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly from?: RewindPoint | undefined;
   /** The names of the signals whose ids can be used again. It requires `retried`. */
   readonly awaitedSignals?: readonly string[] | undefined;
-  /** The same for the descendants that resume with it. */
-  readonly awaitedBelow?: EarlierOutcomes['awaitedBelow'];
+  /** The names of the signals that the new run discards. It requires `retried`. */
+  readonly discardedSignals?: readonly string[] | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
   /** Pages to add to the task's family record. */
@@ -178,7 +178,7 @@ export class TaskChangesStore {
       pages: __,
       payload: ___,
       awaitedSignals: ____,
-      awaitedBelow: _____,
+      discardedSignals: _____,
       ...options
     } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
@@ -227,7 +227,7 @@ export class TaskChangesStore {
       fresh,
       from: { step, release } = {},
       awaitedSignals = [],
-      awaitedBelow = {},
+      discardedSignals = [],
       request,
       pages = [],
       payload,
@@ -241,10 +241,12 @@ export class TaskChangesStore {
     const freshRun = fresh === true ? next : earlier?.freshRun;
     // The run that was to rewind the journal may have ended without loading it.
     const from = step === undefined ? earlier?.from : { step, run: next, ...(release !== undefined && { release }) };
-    const awaited = [
-      ...(earlier?.awaited ?? []).filter(({ signal }) => !awaitedSignals.includes(signal)),
-      ...[...new Set(awaitedSignals)].map((signal) => ({ signal, run: next })),
+    const withNextRun = (signals: readonly string[], runs: Retried['awaited'] = []) => [
+      ...runs.filter(({ signal }) => !signals.includes(signal)),
+      ...[...new Set(signals)].map((signal) => ({ signal, run: next })),
     ];
+    const awaited = withNextRun(awaitedSignals, earlier?.awaited);
+    const lost = withNextRun(discardedSignals, earlier?.discarded);
     const finished = retried && (await this.#readFinishedZxid(taskId, options));
     const record = retried && {
       ...retried,
@@ -252,6 +254,7 @@ export class TaskChangesStore {
       ...(freshRun !== undefined && { freshRun }),
       ...(from && { from }),
       ...(awaited.length > 0 && { awaited }),
+      ...(lost.length > 0 && { discarded: lost }),
     };
     // A repair must not run on the release whose work it replaces. A child that starts over for its parent stays on its release.
     const isUnpinned = (fresh === true && !options.isResumed) || (release !== undefined && spec?.pinnedTo === release);
@@ -262,12 +265,7 @@ export class TaskChangesStore {
     const leftovers = fresh === true ? discarded : decodeEarlierOutcomes(data).leftovers;
     const { parts } = await this.#planRedrive(
       { ...run, znode },
-      {
-        retried: record,
-        stop: request?.stop,
-        leftovers,
-        ...(Object.keys(awaitedBelow).length > 0 && { awaitedBelow }),
-      },
+      { retried: record, stop: request?.stop, leftovers },
       options,
     );
     const [write, ...others] = parts;
@@ -323,11 +321,9 @@ export class TaskChangesStore {
     run: TaskRun,
     {
       retried,
-      ...notes
-    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<
-      EarlierOutcomes,
-      'leftovers' | 'awaitedBelow'
-    >,
+      stop,
+      leftovers,
+    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<EarlierOutcomes, 'leftovers'>,
     options: RedriveOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
@@ -343,7 +339,7 @@ export class TaskChangesStore {
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
     const earlier = retried && (await this.#readEarlierOutcomes(run, options));
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, ...notes, ...earlier });
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, leftovers, ...earlier });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

@@ -47,6 +47,12 @@ export class StepRuns {
     return Math.max(this.#findRestart(name), this.#findReopening(name));
   }
 
+  /** Whether it is a signal step whose last outcome, if it has one, came before the undo of a step that it depends on. */
+  waitsAgain(name: StepName): boolean {
+    const since = this.#findReopening(name);
+    return since > (this.#findOutcome(name, this.#options.record.run)?.run ?? ANY_RUN);
+  }
+
   /** The earliest run whose signals the step may take. An older approval was about other results. */
   signalsSince(name: StepName): number {
     return Math.max(this.since(name), this.#readCauses(name, this.#changed));

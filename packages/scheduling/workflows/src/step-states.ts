@@ -12,6 +12,8 @@ export interface StepState {
   readonly isReached: boolean;
   /** Whether it has succeeded in an earlier run, and has been neither undone nor named by a retry since. */
   readonly stands: boolean;
+  /** Whether it is a signal step that has to wait for a new signal, because a step before it runs again after its undo. */
+  readonly waitsAgain: boolean;
   /** The earliest run whose signals it takes. */
   readonly signalsSinceRun: number;
   /** The earliest run whose tasks and waits count. */
@@ -58,6 +60,7 @@ export function findStepStates(
         end: isCurrent ? last : undefined,
         isReached: true,
         stands: false,
+        waitsAgain: false,
         signalsSinceRun: sinceRun,
         sinceRun,
         tasks,
@@ -92,6 +95,7 @@ export function findStepStates(
       end,
       isReached,
       stands: runs.stands(name),
+      waitsAgain: runs.waitsAgain(name),
       signalsSinceRun: runs.signalsSince(name),
       sinceRun,
       tasks: kept,

@@ -139,7 +139,7 @@ function formatPolicy({ spec }: TaskReport): string {
 
 function waitsText({ waits, retried }: TaskReport): string | undefined {
   const lines = waits?.map(({ name, signals }) => {
-    const discarded = retried?.awaited?.findLast(({ signal }) => signals.includes(signal));
+    const discarded = retried?.discarded?.findLast(({ signal }) => signals.includes(signal));
     const note = discarded === undefined ? '' : `; a signal from before retry ${discarded.run} does not count`;
     return `${name} (${signals.join(' or ')})${note}`;
   });

@@ -95,8 +95,8 @@ export interface Inspection {
   readonly cleanUps: readonly CleanUpStep[];
   /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
   readonly awaitedAgain: readonly AwaitedSignal[];
-  /** By task, the names of the signals whose ids it would accept again. */
-  readonly freed: ReadonlyMap<TaskId, readonly string[]>;
+  /** The names of the signals whose ids the task would accept again. */
+  readonly freed: readonly string[];
   /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
   readonly kept: readonly KeptResult[];
   /** Whether a step has an open undo inside, and is not certain to resume. The retry fails if that step would start over. */
@@ -113,11 +113,13 @@ interface Findings {
     readonly after?: string | undefined;
     /** For the child of a durable task: a step before its submit, or before that of an ancestor, that runs again. */
     readonly behind?: string | undefined;
-    /** For the task of a step: the workflows around it, and the signals that they hold for it. */
-    readonly outer?: { readonly taskIds: readonly TaskId[]; readonly held: readonly HeldSignal[] } | undefined;
+    /** For the task of a step: the signals that the workflows around it hold for it. */
+    readonly held?: readonly HeldSignal[] | undefined;
   })[];
   readonly cleanUps: readonly Omit<CleanUpStep, 'taskId'>[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
+  /** Those of `awaitedAgain` whose ids can be used again. Default: all. */
+  readonly freed?: readonly AwaitedSignal[];
   /** Those without a `taskId` are the task's own. */
   readonly kept?: readonly (KeptOutcome | KeptResult)[];
   readonly mayBeBlocked?: boolean;
@@ -219,7 +221,7 @@ export class RetryInspector {
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
-    const freed = new Map<TaskId, readonly string[]>();
+    const freed: string[] = [];
     let refusal: Error | undefined;
     let mayBeBlocked = false;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
@@ -233,16 +235,13 @@ export class RetryInspector {
         );
       });
       const next: Findings['children'][number][] = [];
-      for (const [at, { task: parent, by, outer }] of parents.entries()) {
+      for (const [at, { task: parent, by }] of parents.entries()) {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
         mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
-        const signals = (findings.awaitedAgain ?? []).flatMap((one) => one.signals);
-        // The signal may have been sent to any workflow around the step.
-        for (const taskId of signals.length === 0 ? [] : [...(outer?.taskIds ?? []), parent.taskId])
-          freed.set(taskId, [...new Set([...(freed.get(taskId) ?? []), ...signals])]);
+        freed.push(...(findings.freed ?? findings.awaitedAgain ?? []).flatMap(({ signals }) => signals));
         for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
           kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
         // Deleting and resubmitting ids can form a cycle.
@@ -278,7 +277,7 @@ export class RetryInspector {
 
   async #examine(
     client: Coordination,
-    { task, by, after, behind, outer, ...changes }: Findings['children'][number] & InspectedRetry,
+    { task, by, after, behind, held, ...changes }: Findings['children'][number] & InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -292,7 +291,7 @@ export class RetryInspector {
       ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
       : stored;
     const findings = await (parent.kind === 'workflow'
-      ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, outer, ...changes }, request)
+      ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, held, ...changes }, request)
       : this.#examineDurable(client, { parent, family, by, behind, ...changes }, request));
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
@@ -369,15 +368,12 @@ export class RetryInspector {
       parent,
       family,
       after,
-      outer,
+      held,
       resetSteps = [],
       from,
       workflow: corrected,
       undos = NO_UNDOS,
-    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<
-      Findings['children'][number],
-      'after' | 'outer'
-    > &
+    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'after' | 'held'> &
       InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
@@ -402,16 +398,18 @@ export class RetryInspector {
     const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
     const signals = new RetrySignals(this.toTarget(client), request);
     const retried = { parent, workflow: corrected ?? stored, record, tasks };
-    const { awaitedAgain, inherited } = await signals.listAwaited(retried, outer?.held);
-    const taskIds = [...(outer?.taskIds ?? []), parent.taskId];
+    const { awaitedAgain, inherited } = await signals.listAwaited(retried, held);
+    const followsUndo = ({ step }: AwaitedSignal) =>
+      states.get(step)?.waitsAgain === true ||
+      library
+        .listUndoPairs(stored)
+        .some(({ name, undoneName }) => undoneName === step && states.get(name)?.tasks.length);
     const children = [...states].flatMap(([name, state]) => {
       const by = state.isReached ? ('workflow' as const) : ('maybe' as const);
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
         const task = tasks.get(taskId);
         const isResumed = task?.status !== undefined && task.kind !== 'plain' && !isSettledChild(task.status);
-        return isResumed
-          ? [{ task, by, after: causes.get(name), outer: { taskIds, held: inherited.get(taskId) ?? [] } }]
-          : [];
+        return isResumed ? [{ task, by, after: causes.get(name), held: inherited.get(taskId) ?? [] }] : [];
       });
     });
     const readUndo = (taskId: TaskId) => {
@@ -432,6 +430,7 @@ export class RetryInspector {
       children,
       mayBeBlocked: failedUndos.some(({ taskId }) => !resumed.has(taskId)),
       awaitedAgain,
+      freed: awaitedAgain.filter(followsUndo),
       kept: await signals.listKept(retried, keptSteps),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))).map((step) => ({ step })),
       refusal:

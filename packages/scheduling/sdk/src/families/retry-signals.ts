@@ -155,5 +155,5 @@ export function describeAwaited(root: TaskId, awaited: readonly AwaitedSignal[])
     return `${signals.map((name) => JSON.stringify(name)).join(' or ')} in step ${JSON.stringify(step)}${place}`;
   });
   const list = `${names.join(', ')}${awaited.length > NAMED_MAX ? ' and more' : ''}`;
-  return `This retry discards earlier signals, which may concern the result of a step that runs again, and waits again for ${list}. If an earlier signal still holds, as one that reports a payment may, send it again with "reeve tasks signal"; it may have the same id.`;
+  return `This retry discards earlier signals, which may concern the result of a step that runs again, and waits again for ${list}. If an earlier signal still holds, as one that reports a payment may, send it again with "reeve tasks signal", with a new id or none.`;
 }

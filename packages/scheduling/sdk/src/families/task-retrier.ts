@@ -25,8 +25,6 @@ import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 
 const CHECKS_IN_FLIGHT = 16;
-/** They are stored in the record of the retried task. */
-const AWAITED_BELOW_MAX = 1_000;
 const PATHS_PER_CALL = 1_000;
 /** Another task may hold a key for hours. */
 const KEY_WAIT_MS = 2_000;
@@ -54,7 +52,7 @@ const NOTHING_FOUND: Inspection = {
   cleanUps: [],
   kept: [],
   awaitedAgain: [],
-  freed: new Map(),
+  freed: [],
   mayBeBlocked: false,
   refusal: undefined,
 };
@@ -119,8 +117,8 @@ export class TaskRetrier {
       retried,
       fresh,
       from: rewind,
-      awaitedSignals: freed.get(taskId) ?? discarded.flatMap(({ signals }) => signals),
-      awaitedBelow: Object.fromEntries([...freed].filter(([one]) => one !== taskId).slice(0, AWAITED_BELOW_MAX)),
+      awaitedSignals: freed,
+      discardedSignals: awaitedAgain.flatMap(({ signals }) => signals),
       finishedUntil,
       request: prepare,
       ...recorded,

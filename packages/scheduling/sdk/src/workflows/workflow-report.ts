@@ -62,7 +62,7 @@ function withDiscardedSignals(
   const receivers = new Map(listStepReceivers(workflow).map((receiver) => [receiver.step, receiver]));
   return steps.map((step) => {
     const receiver = step.state === 'waiting' || step.state === 'running' ? receivers.get(step.name) : undefined;
-    const discarded = receiver && retried?.awaited?.findLast(({ signal }) => acceptsSignal(receiver, signal));
+    const discarded = receiver && retried?.discarded?.findLast(({ signal }) => acceptsSignal(receiver, signal));
     if (discarded === undefined || step.message !== undefined) return step;
     return { ...step, message: `a signal "${discarded.signal}" from before retry ${discarded.run} does not count` };
   });

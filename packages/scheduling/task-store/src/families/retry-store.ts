@@ -2,7 +2,6 @@ import { codeOf, eachLimited } from '@reeve/base';
 import type { TransactionPart, Znode } from '@reeve/client';
 import {
   decideStop,
-  decodeEarlierOutcomes,
   decodeFamilyRequest,
   hasSerialKey,
   listAssignmentPaths,
@@ -192,13 +191,11 @@ export class RetryStore {
       try {
         const request = toPrepareRequest(task, { fresh, found });
         const repair = fromRelease === undefined ? {} : await this.#planRepair(task, fromRelease);
-        const awaitedSignals = task.kind === 'workflow' ? await this.#readAwaited(taskId, parent) : undefined;
         const parts = await new TaskChangesStore(client, layout).planResume(task, {
           retried,
           fresh,
           request,
           payload,
-          awaitedSignals,
           ...repair,
         });
         const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
@@ -216,18 +213,6 @@ export class RetryStore {
       }
     }
     return new TaskStoreError({ code: 'task_contended', taskId });
-  }
-
-  /** Reads the signals that a workflow waits for again from the retry that has led to its resumption. */
-  async #readAwaited(taskId: TaskId, parent: FamilyTask): Promise<readonly string[] | undefined> {
-    // Deleting and resubmitting ids can form a cycle.
-    const line = new Map([[parent.taskId, parent]]);
-    for (const { retried, znode } of line.values()) {
-      if (retried?.resumedBy === undefined) return decodeEarlierOutcomes(znode.data).awaitedBelow?.[taskId];
-      const above = await readFamilyTask(this.#options, retried.resumedBy.taskId as TaskId);
-      if (above !== undefined) line.set(above.taskId, above);
-    }
-    return undefined;
   }
 
   /** The client has checked the same plan, so it is refused only if the family has changed since. @throws TaskStoreError */

@@ -12,6 +12,8 @@ export interface Retried {
   readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
   readonly awaited?: readonly { readonly signal: string; readonly run: number }[];
+  /** The latest run that has discarded each of these signals of a workflow. It explains why a step waits. */
+  readonly discarded?: readonly { readonly signal: string; readonly run: number }[];
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
   /** Written only by version 1.2, for the task of a step: the last run that its workflow finished while this task had not succeeded. */
@@ -28,6 +30,7 @@ const record = z.object({
     freshRun: z.int().exactOptional(),
     from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
+    discarded: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     finishedZxid: z.int().exactOptional(),
     failedInRun: z.int().exactOptional(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }).exactOptional(),
@@ -38,8 +41,7 @@ const call = z.object({ retried: z.object({ callId: z.string() }) });
 
 const mark = z.literal(true).optional();
 const leftovers = z.object({ steps: z.array(z.string()), restarts: z.int() }).optional();
-const awaitedBelow = z.record(z.string(), z.array(z.string())).optional();
-const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers, awaitedBelow }) });
+const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers }) });
 
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
@@ -62,8 +64,6 @@ export interface EarlierOutcomes {
    * that time. The next journal begins with them, and that of a later restart does not.
    */
   readonly leftovers?: { readonly steps: readonly string[]; readonly restarts: number } | undefined;
-  /** By descendant, the signals that it waits for again. The primary frees their ids when it resumes that task. */
-  readonly awaitedBelow?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 
 export function decodeEarlierOutcomes(data: Uint8Array | null): EarlierOutcomes {

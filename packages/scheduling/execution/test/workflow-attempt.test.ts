@@ -167,6 +167,19 @@ describe('a fan-out', () => {
     else expect(outcome).toMatchObject({ kind: 'failed', error: { code: 'step_failed', message }, retry: 'never' });
   });
 
+  test('is skipped if a cancellation comes before its first item, however late', async () => {
+    for (let ticks = 0; ticks < 40; ticks += 1) {
+      const world = new World();
+      const { attempt, outcome } = world.begin(workflow({ parallel: 1 }), items);
+      for (let tick = 0; tick < ticks; tick += 1) await Promise.resolve();
+      attempt.cancel();
+      const ended = await outcome;
+      expect(ended).toMatchObject({
+        error: { steps: { all: { state: world.asked.length > 0 ? 'failed' : 'stopped' } } },
+      });
+    }
+  });
+
   test('fails when referenced results exceed the memory limit', async () => {
     const world = new World();
     world.result = 'x'.repeat(1_000_000);

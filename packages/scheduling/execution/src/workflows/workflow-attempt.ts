@@ -442,6 +442,8 @@ export class WorkflowAttempt {
         return outcome;
       },
     });
+    // The workflow was stopped just before the first item. A replay would skip the step.
+    if (finished === 0 && items.length > 0) return { kind: 'skipped', why: 'stopped' };
     const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
     // The primary can stop an item before this worker learns of the workflow's cancellation.

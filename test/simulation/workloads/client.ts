@@ -129,7 +129,7 @@ export class Client {
       Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
       const result = await this.reeve.workflows.retry(task.taskId, options);
       Object.assign(call, toOwnCleanUps(task, result), {
-        awaitedAgain: result.awaitedAgain?.map(({ step }) => step) ?? [],
+        awaitedAgain: result.awaitedAgain?.flatMap(({ step, kind }) => (kind === undefined ? step : [])) ?? [],
         notUndone: result.notUndone?.map(({ step }) => step) ?? [],
       });
     });

@@ -40,6 +40,23 @@ export function CleanUpDialog({ taskId, cleanUps, onSubmit, onClose }: Props) {
   );
 }
 
+const SIGNAL_RISKS = [
+  {
+    kind: undefined,
+    intro:
+      'These steps lose their earlier signals, and wait again. If a signal still holds, send it again after the retry:',
+  },
+  {
+    kind: 'uncertain',
+    intro:
+      'These signals may be kept or awaited again, because a step in front of them runs again. A new child has a new task id:',
+  },
+  {
+    kind: 'reopened',
+    intro: 'These waits open again behind a step that runs again. Earlier links and buttons will answer them:',
+  },
+];
+
 export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
   const { kept = [], awaitedAgain = [], repeated = [] } = cleanUps;
   return (
@@ -56,11 +73,16 @@ export function CleanUpWarning({ taskId, cleanUps }: WarningProps) {
         intro="Resuming keeps these results, although they may have used or approved a step that runs again:"
         items={kept.map((one) => ({ ...one, note: `(${one.kind}, after ${one.after})` }))}
       />
-      <NamedList
-        taskId={taskId}
-        intro="These steps lose their earlier signals, and wait again. If a signal still holds, send it again after the retry:"
-        items={awaitedAgain.map((one) => ({ ...toItem(one), note: `(${one.signals.join(' or ')})` }))}
-      />
+      {SIGNAL_RISKS.map(({ kind, intro }) => (
+        <NamedList
+          key={intro}
+          taskId={taskId}
+          intro={intro}
+          items={awaitedAgain
+            .filter((one) => one.kind === kind)
+            .map((one) => ({ ...toItem(one), note: `(${one.signals.join(' or ')})` }))}
+        />
+      ))}
     </>
   );
 }

@@ -34,7 +34,9 @@ function describeRisk({
   if (open !== undefined) return `The step "${open.step}" was not undone, and may run again.`;
   if (cleanUp?.incomplete) return `The step "${cleanUp.step}" did not complete.`;
   if (cleanUp !== undefined) return `The clean-up step "${cleanUp.step}" has run.`;
-  if (awaited !== undefined) return `The step "${awaited.step}" would lose its signal, and wait again.`;
+  if (awaited?.kind === 'reopened') return `Earlier links would answer the step "${awaited.step}" for a new result.`;
+  if (awaited !== undefined)
+    return `The step "${awaited.step}" ${awaited.kind ? 'may' : 'would'} lose its signal, and wait again.`;
   const signal = kept.find(({ kind }) => kind === 'signal');
   return signal && `The signal "${signal.name}" may have approved the step "${signal.after}", which runs again.`;
 }

@@ -11,6 +11,7 @@ import {
   listStepReceivers,
   type TaskId,
 } from '@reeve/tasks';
+import { findDependencies } from './dependencies.ts';
 import { parseRun } from './schema.ts';
 import { findStepStates, type StepState } from './step-states.ts';
 import { readKeyStep } from './step-task.ts';
@@ -44,8 +45,10 @@ export interface SignalFacts {
 export interface OutdatedSignals {
   /** By step, the names of the signals that it had received or that were kept for it. */
   readonly lost: ReadonlyMap<StepName, readonly string[]>;
-  /** By step, the tasks that new ones replace. Their signals are lost too. */
-  readonly replaced: ReadonlyMap<StepName, readonly TaskId[]>;
+  /** By step, the unanswered waits that open again behind a step that runs again. */
+  readonly reopened: ReadonlyMap<StepName, JournalEntry>;
+  /** The tasks that no new one is certain to replace. */
+  readonly remaining: ReadonlySet<TaskId>;
   /** For each nested workflow that keeps its task, the signals of `held` in terms of its own runs. */
   readonly inherited: ReadonlyMap<TaskId, readonly HeldSignal[]>;
 }
@@ -55,7 +58,9 @@ export function findOutdatedSignals(facts: SignalFacts): OutdatedSignals {
   const waits = new Map(facts.entries.map((entry) => [toStepName(entry), entry]));
   const states = foreseeStates(facts, waits);
   const lost = new Map<StepName, readonly string[]>();
-  const replaced = listReplaced(facts, states);
+  const reopened = new Map<StepName, JournalEntry>();
+  const { remaining, replaced } = splitTasks(facts, states);
+  const dependencies = findDependencies(workflow);
   const inherited = new Map<TaskId, readonly HeldSignal[]>();
   for (const receiver of listStepReceivers(workflow)) {
     const { step, signals, isNested, isFanOut } = receiver;
@@ -70,6 +75,8 @@ export function findOutdatedSignals(facts: SignalFacts): OutdatedSignals {
     if (!isNested) {
       const isLost = offered.length > 0 || wait?.signal !== undefined;
       if (isLost && offered.every(({ sentIn }) => sentIn === undefined)) lost.set(step, signals);
+      else if (wait !== undefined && toWaitRun(wait) < sinceRun && dependencies.get(step)?.length)
+        reopened.set(step, wait);
       continue;
     }
     const finished = state.tasks.filter(({ taskId, joined }) => !joined && tasks.get(taskId)?.status !== undefined);
@@ -77,7 +84,7 @@ export function findOutdatedSignals(facts: SignalFacts): OutdatedSignals {
     const names = isFanOut || finished.length === 0 ? listLostInNew(workflow.steps[step] as AnyStep, offered) : [];
     if (names.length > 0) lost.set(step, names);
   }
-  return { lost, replaced, inherited };
+  return { lost, reopened, remaining, inherited };
 }
 
 function foreseeStates({ workflow, record, tasks }: SignalFacts, waits: ReadonlyMap<StepName, JournalEntry>) {
@@ -98,16 +105,17 @@ function findPassedRun(wait: JournalEntry | undefined, { sinceRun }: StepState):
   return wait !== undefined && hasPassed(wait) && toWaitRun(wait) >= sinceRun ? toWaitRun(wait) : undefined;
 }
 
-function listReplaced({ workflow, record }: SignalFacts, states: ReadonlyMap<StepName, StepState>) {
-  const kept = new Set([...states.values()].flatMap(({ tasks }) => tasks.map(({ taskId }) => taskId)));
-  const replaced = new Map<StepName, TaskId[]>();
+/** Returns the tasks that remain, and the steps that get a new one. */
+function splitTasks({ workflow, record }: SignalFacts, states: ReadonlyMap<StepName, StepState>) {
+  const remaining = new Set([...states.values()].flatMap(({ tasks }) => tasks.map(({ taskId }) => taskId)));
+  const replaced = new Set<StepName>();
   for (const key of record.keys) {
     const [step, [link]] = [readKeyStep(key), record.listTasks(key)];
-    const isOpen = states.has(step) && states.get(step)?.end === undefined && !workflow.steps[step]?.undoes;
-    if (!isOpen || link === undefined || link.joined || kept.has(link.taskId)) continue;
-    if (replaced.get(step)?.push(link.taskId) === undefined) replaced.set(step, [link.taskId]);
+    if (link === undefined || link.joined || remaining.has(link.taskId)) continue;
+    if (states.get(step)?.end !== undefined || workflow.steps[step]?.undoes) remaining.add(link.taskId);
+    else replaced.add(step);
   }
-  return replaced;
+  return { remaining, replaced };
 }
 
 /** Translates runs of a workflow into those of a nested one. @param links those to the nested workflow */

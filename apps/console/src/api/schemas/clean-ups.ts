@@ -30,13 +30,19 @@ const kept = z
 const awaitedAgain = z
   .array(
     z.object({
-      taskId: z.string().describe('The workflow.'),
+      taskId: z.string().describe('The task, or a descendant.'),
       step: z.string(),
       signals: z.array(z.string()),
+      kind: z
+        .enum(['uncertain', 'reopened'])
+        .optional()
+        .describe(
+          'Absent if the signal is discarded. `uncertain`: it may be kept. `reopened`: the wait had no answer.',
+        ),
     }),
   )
   .optional()
-  .describe('The steps of workflows whose earlier signals the retry discards. Those signals have to be sent again.');
+  .describe('Up to 100 waits that may need their signal again, or that earlier links will answer.');
 
 const unreversed = z
   .array(z.object({ taskId: z.string().describe('The task, or a descendant.'), step: z.string() }))

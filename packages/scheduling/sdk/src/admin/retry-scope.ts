@@ -13,16 +13,18 @@ import {
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
+import type { RetryStart } from '@reeve/tasks/journal';
 import type { ParentReaction } from '@reeve/workflows';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
 import { readReactions } from '../families/parent-reactions.ts';
 import { ignoreChanged, RetryInspector } from '../families/retry-inspector.ts';
 import { parseRetryStart, type StartOptions } from '../families/retry-start.ts';
+import type { AwaitedSignal } from '../results/task-handle.ts';
 import { invalidArgument } from '../submit/argument-checks.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
 import { findRepairOwners, type RepairOwner } from './repair-owners.ts';
-import { RewindSearch } from './retry-steps.ts';
+import { describeSignalRisks, RewindSearch } from './retry-steps.ts';
 
 const READ_MAX = 1_000;
 const SEARCHES_IN_FLIGHT = 16;
@@ -59,7 +61,7 @@ interface Selection extends StartOptions {
  * of a workflow or durable task, that can no longer be told.
  */
 export class RetryScope {
-  /** Set by `findLeftOut` if a retry from a step or a release leaves something for the operator to do. */
+  /** Set by `findLeftOut` if the retry leaves something for the operator to do. */
   warning: string | undefined;
   readonly #session: ReeveSession;
   readonly #selection: Selection;
@@ -78,6 +80,8 @@ export class RetryScope {
   readonly #outdated = new Set<TaskId>();
   /** Selected tasks that have the handler name of a workflow. */
   readonly #workflows = new Set<TaskId>();
+  /** For a selected task, the first signal in its family that its retry puts at risk. */
+  readonly #signalRisks = new Map<TaskId, AwaitedSignal>();
   /** For a retry from a release: the tasks that may have a parent and last ran on it, and whether any task is a workflow. */
   readonly #onRelease = { children: new Set<TaskId>(), hasWorkflows: false };
 
@@ -116,7 +120,17 @@ export class RetryScope {
   /** With `from` or `fromRelease`, only the tasks that have such work count as selected. @throws ReeveError `invalid_argument` */
   async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const start = parseRetryStart(this.#selection);
-    if (start === undefined) return this.#findRelated(selected, signal);
+    const leftOut = await (start ? this.#findForRewind(selected, start, signal) : this.#findRelated(selected, signal));
+    const risks = [...this.#signalRisks].flatMap(([taskId, first]) => (leftOut.has(taskId) ? [] : first));
+    this.warning = [this.warning, describeSignalRisks(risks)].filter(Boolean).join(' ') || undefined;
+    return leftOut;
+  }
+
+  async #findForRewind(
+    selected: Iterable<TaskId>,
+    start: RetryStart,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
     const taskIds = [...selected];
     const search = new RewindSearch(this.#session, start);
     const matched = await search.findMatched(taskIds, signal);
@@ -303,7 +317,7 @@ export class RetryScope {
     return this.#isReplaced(taskId);
   }
 
-  /** Returns the tasks whose retry would pass a clean-up or an open undo, keep the approval of undone work or discard a signal, also in a descendant. */
+  /** Returns the tasks whose retry would pass a clean-up or an open undo, or put a signal at risk, also in a descendant. */
   async #findCleanedUp(
     selected: Iterable<TaskId>,
     signal: AbortSignal,
@@ -312,7 +326,7 @@ export class RetryScope {
     const { connection, layout } = this.#session;
     const found = new Set<TaskId>();
     const { fresh, includeCleanedUp } = this.#selection;
-    if (includeCleanedUp && search === undefined) return found;
+    const isOnlyForSignals = includeCleanedUp === true && search === undefined;
     const [inspector, start] = [new RetryInspector(this.#session), parseRetryStart(this.#selection)];
     for (const taskIds of toBatches(selected)) {
       const paths = taskIds.map((taskId) => layout.stepsOf(taskId));
@@ -323,7 +337,7 @@ export class RetryScope {
         (client, request) =>
           readOutlines(
             client,
-            others.map((taskId) => layout.task(taskId)),
+            (isOnlyForSignals ? [] : others).map((taskId) => layout.task(taskId)),
             request,
           ),
         { signal },
@@ -334,11 +348,12 @@ export class RetryScope {
         const risks = await inspector.findRisks(taskId, { start, fresh, signal }).catch(ignoreChanged);
         if (risks === undefined) return;
         search?.addRisks(taskId, risks);
-        // A retry from a step or a release names its signals in the warning instead: nearly every paid order has one.
-        const keepsSignal = search === undefined && risks.kept.some(({ kind }) => kind === 'signal');
-        const losesSignal = search === undefined && risks.awaitedAgain.length > 0;
-        const isRisky =
-          risks.cleanUps.length + risks.repeated.length > 0 || risks.mayBeBlocked || keepsSignal || losesSignal;
+        const [awaited] = risks.awaitedAgain;
+        if (awaited !== undefined) this.#signalRisks.set(taskId, awaited);
+        // A retry that starts work over names its signals in the warning instead: nearly every paid order has one.
+        const risksSignal =
+          search === undefined && !fresh && (awaited !== undefined || risks.kept.some(({ kind }) => kind === 'signal'));
+        const isRisky = risks.cleanUps.length + risks.repeated.length > 0 || risks.mayBeBlocked || risksSignal;
         if (isRisky && !includeCleanedUp) found.add(taskId);
       });
     }

@@ -6,6 +6,7 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
 import type { Risks } from '../families/retry-inspector.ts';
 import { listStartNames, unknownStartError } from '../families/retry-start.ts';
+import type { AwaitedSignal } from '../results/task-handle.ts';
 import { NameTally } from './name-tally.ts';
 
 const TASKS_PER_READ = 1_000;
@@ -31,8 +32,6 @@ export class RewindSearch {
   readonly #completed = new NameTally();
   /** The handlers of the children that are submitted again in the family of a selected task. */
   readonly #resubmitted = new NameTally();
-  /** For a selected task, the waits in its family whose signals are discarded. */
-  readonly #awaitedAgain = new Map<TaskId, readonly string[]>();
   /** For a selected task, an unfinished descendant that would have to run again. */
   readonly #unfinished = new Map<TaskId, TaskId>();
   /** For a selected task, the first signal in its family that the retry keeps or delivers again. */
@@ -73,9 +72,7 @@ export class RewindSearch {
     return this.#matched;
   }
 
-  addRisks(taskId: TaskId, { cleanUps, kept, awaitedAgain, notUndone: [open] }: Risks): void {
-    const waits = awaitedAgain.slice(0, NAMED_MAX + 1).map((wait) => toPlace(wait.step, wait.taskId));
-    if (waits.length > 0) this.#awaitedAgain.set(taskId, waits);
+  addRisks(taskId: TaskId, { cleanUps, kept, notUndone: [open] }: Risks): void {
     const cleanUp = cleanUps.find(({ incomplete }) => !incomplete);
     if (open !== undefined) this.#notUndone.set(taskId, toPlace(open.step, open.taskId));
     const signal = kept.find(({ kind }) => kind === 'signal');
@@ -90,7 +87,6 @@ export class RewindSearch {
 
   /** Names the work that runs again, and the tasks that will need an operator. */
   async findWarning(isRetried: (taskId: TaskId) => boolean, signal: AbortSignal): Promise<string | undefined> {
-    const waits = [...this.#awaitedAgain].flatMap(([taskId, names]) => (isRetried(taskId) ? names : []));
     const blocked = [...this.#unfinished].flatMap(([taskId, child]) =>
       isRetried(taskId) ? `${child} of task ${taskId}` : [],
     );
@@ -115,8 +111,6 @@ export class RewindSearch {
         `These tasks are left out, because their retry would revive a cancelled child: ${toList(revived)}. Pass an id to retry one anyway.`,
       signals.length > 0 &&
         `These signals count again, although the steps before them may get other results: ${toList(signals)}.`,
-      waits.length > 0 &&
-        `These waits lose their answers, which concerned the old results, and open again: ${toList(waits)}. If an answer still holds, send it again with "reeve tasks signal".`,
       blocked.length > 0 &&
         `A task is skipped while a child that has to run again is unfinished: ${toList(blocked)}. Wait for the child or cancel it, and repeat the command.`,
       rivals.length > 0 &&
@@ -178,6 +172,13 @@ export class RewindSearch {
     });
     if (names.size > 0) throw unknownStartError(this.#start, names);
   }
+}
+
+/** Counts the tasks of a bulk retry that put a signal at risk. @param first the first such wait of each */
+export function describeSignalRisks(first: readonly AwaitedSignal[]): string | undefined {
+  if (first.length === 0) return undefined;
+  const places = first.slice(0, NAMED_MAX + 1).map(({ step, taskId }) => toPlace(step, taskId));
+  return `${first.length === 1 ? '1 task' : `${first.length} tasks`} may wait again for an earlier signal, or reopen a wait that earlier links and buttons will answer: ${toList(places)}. If a signal still holds, send it again with "reeve tasks signal". A new child has a new task id, which "reeve tasks list --parent ID" shows.`;
 }
 
 function toPlace(step: string, taskId: TaskId): string {

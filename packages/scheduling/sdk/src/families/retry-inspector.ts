@@ -11,18 +11,19 @@ import {
   readFamilyOutlines,
   readFamilyTask,
   requireResumable,
-  SignalStore,
   TaskStoreError,
 } from '@reeve/task-store';
 import {
   type ChildLink,
   FamilyRecord,
   type FoundChild,
+  findRunEnd,
   type HandlerCall,
   hasUndoSteps,
   isSettledChild,
   type JournalEntry,
   listOwnTasks,
+  listUndoneChildKeys,
   type TaskId,
 } from '@reeve/tasks';
 import {
@@ -39,18 +40,27 @@ import {
   listKeptOutcomes,
   listLaterUndoableChildren,
   type RetryStart,
+  toResumedJournal,
   toStepLabel,
 } from '@reeve/tasks/journal';
-import type { HeldSignal } from '@reeve/workflows';
+import type { HeldSignal, KeptStep } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
-import { RetrySignals } from './retry-signals.ts';
+import { RetrySignals, toReopenedWait } from './retry-signals.ts';
 import { listKeptBefore } from './retry-start.ts';
 import { findRetryUndos, NO_UNDOS, type RetryUndos, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
+import {
+  type ExaminedTask,
+  listLatestChildren,
+  listSignalsAtRisk,
+  type Proof,
+  type SignalsAtRisk,
+} from './signals-at-risk.ts';
 
+const AWAITED_MAX = 100;
 const CLEAN_UPS_MAX = 100;
 const NAMED_MAX = 10;
 const READS_IN_FLIGHT = 16;
@@ -64,7 +74,7 @@ export interface InspectedRetry extends WorkflowChanges {
 }
 
 /** What an operator should know before a retry. */
-export interface Risks extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain' | 'mayBeBlocked'> {
+export interface Risks extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'mayBeBlocked'> {
   /** The steps whose undo was due, and has failed or never ran, and those in `repeated`. */
   readonly notUndone: readonly UnreversedStep[];
   /** The work in place that the retry may repeat. */
@@ -93,17 +103,37 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** The steps of workflows, and the waits of a rewound task, that would wait again for a signal. */
-  readonly awaitedAgain: readonly AwaitedSignal[];
-  /** The names of the signals whose ids the task would accept again. */
-  readonly freed: readonly string[];
-  /** The successes that it would keep, although they may rest on a step that runs again. Signals come first. */
-  readonly kept: readonly KeptResult[];
+  /** The input of `findSignals`: the tasks that it has examined, and what they keep and wait for again if they resume. */
+  readonly examined: ReadonlyMap<TaskId, Examined>;
+  readonly own: SignalsAtRisk;
   /** Whether a step has an open undo inside, and is not certain to resume. The retry fails if that step would start over. */
   readonly mayBeBlocked: boolean;
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
 }
+
+interface Examined extends ExaminedTask {
+  /** The steps whose discarded signals can be sent again with the same id. */
+  readonly freedSteps: readonly string[];
+}
+
+/** What a retry does with signals and later results. */
+interface RetrySignalFindings extends SignalsAtRisk {
+  /** The names of the signals that it is certain to discard. */
+  readonly discarded: readonly string[];
+  /** Those whose ids the task accepts again. */
+  readonly freed: readonly string[];
+}
+
+/** For a fresh retry, which resumes nothing. */
+export const NOTHING_RESUMED: Inspection = {
+  resumed: [],
+  cleanUps: [],
+  examined: new Map(),
+  own: { awaitedAgain: [], kept: [] },
+  mayBeBlocked: false,
+  refusal: undefined,
+};
 
 interface Findings {
   readonly children: readonly (Pick<ResumedTask, 'by'> & {
@@ -118,10 +148,11 @@ interface Findings {
   })[];
   readonly cleanUps: readonly Omit<CleanUpStep, 'taskId'>[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
-  /** Those of `awaitedAgain` whose ids can be used again. Default: all. */
-  readonly freed?: readonly AwaitedSignal[];
-  /** Those without a `taskId` are the task's own. */
-  readonly kept?: readonly (KeptOutcome | KeptResult)[];
+  /** The latest children before the retry. */
+  readonly latest?: ExaminedTask['children'];
+  readonly proofs?: ExaminedTask['proofs'];
+  readonly freedSteps?: readonly string[];
+  readonly kept?: readonly KeptOutcome[];
   readonly mayBeBlocked?: boolean;
   readonly refusal?: Error | undefined;
 }
@@ -167,9 +198,9 @@ export class RetryInspector {
     if (root === undefined) return NO_RISKS;
     const rewind = start && (await this.planRewind(root, start, options));
     const undos = await this.findUndos(root, { fresh, rewind }, options);
-    const { cleanUps, kept, awaitedAgain, mayBeBlocked } = fresh
-      ? NO_RISKS
-      : await this.inspect(root, { rewind, undos }, options);
+    const inspection = fresh ? NOTHING_RESUMED : await this.inspect(root, { rewind, undos }, options);
+    const { cleanUps, mayBeBlocked } = inspection;
+    const { kept, awaitedAgain } = await this.findSignals(root, { inspection, fresh }, options);
     const [notUndone, repeated] = [
       toUnreversedSteps([...undos.open, ...undos.passed]),
       toUnreversedSteps(undos.passed),
@@ -189,21 +220,46 @@ export class RetryInspector {
     );
   }
 
-  /** Lists the steps of a workflow whose signals a fresh retry discards. */
-  async findDiscarded(
+  /** Completes an inspection with the signals in the rest of the family. */
+  async findSignals(
     root: FamilyTask,
-    family: Family,
-    { workflow: corrected, ...options }: CallOptions & Pick<WorkflowChanges, 'workflow'>,
-  ): Promise<readonly AwaitedSignal[]> {
-    if (root.kind !== 'workflow') return [];
+    { inspection, fresh, workflow }: Pick<WorkflowChanges, 'workflow'> & { inspection: Inspection; fresh: boolean },
+    options: CallOptions,
+  ): Promise<RetrySignalFindings> {
+    if (root.kind === 'plain') return { awaitedAgain: [], kept: [], discarded: [], freed: [] };
+    const { awaitedAgain, kept } = await this.#run(async (client, request) => {
+      const restarted = fresh ? await this.#examineFresh(client, { root, workflow }, request) : undefined;
+      return listSignalsAtRisk(this.toTarget(client), { root, ...(restarted ?? inspection) }, request);
+    }, options);
+    const lost = awaitedAgain.filter(({ kind }) => kind === undefined);
+    const isLost = (one: KeptResult) => lost.some(({ taskId, step }) => taskId === one.taskId && step === one.name);
+    const isFreed = ({ taskId, step }: AwaitedSignal) => inspection.examined.get(taskId)?.freedSteps.includes(step);
+    const freed = lost.filter(isFreed).flatMap(({ signals }) => signals);
+    return {
+      awaitedAgain: awaitedAgain.slice(0, AWAITED_MAX),
+      kept: limitKept(kept.filter((one) => !isLost(one))),
+      discarded: [...new Set(lost.flatMap(({ signals }) => signals))].slice(0, AWAITED_MAX),
+      freed,
+    };
+  }
+
+  /** Only the definition of a workflow tells which step a pending signal is for. */
+  async #examineFresh(
+    client: Coordination,
+    { root, workflow: corrected }: Pick<WorkflowChanges, 'workflow'> & { readonly root: FamilyTask },
+    request: RequestOptions,
+  ) {
+    if (root.kind !== 'workflow') return undefined;
     const { readStoredRun } = await import('@reeve/workflows');
     const workflow = corrected ?? readStoredRun(root.spec.work)?.workflow;
-    if (workflow === undefined) return [];
+    if (workflow === undefined) return undefined;
+    const target = this.toTarget(client);
+    const family = await new FamilyStore(target).read(root, request);
     const record = family.record.toRetried(Object.keys(workflow.steps));
-    return this.#run(async (client, request) => {
-      const retried = { parent: root, workflow, record, tasks: await this.#readTasks(client, family, request) };
-      return (await new RetrySignals(this.toTarget(client), request).listAwaited(retried, undefined)).awaitedAgain;
-    }, options);
+    const retried = { parent: root, workflow, record, tasks: await this.#readTasks(client, family, request) };
+    const { awaitedAgain } = await new RetrySignals(target, request).listAwaited(retried, undefined);
+    const examined: ExaminedTask = { children: await listLatestChildren(root, family.record), proofs: new Map() };
+    return { examined: new Map([[root.taskId, examined]]), own: { awaitedAgain, kept: [] } };
   }
 
   planRewind(task: FamilyTask, start: RetryStart, options: CallOptions): Promise<Rewind | undefined> {
@@ -216,12 +272,11 @@ export class RetryInspector {
     options: CallOptions,
   ): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
-    // A signal that a nested workflow keeps is found from its step too.
     const kept = new Map<string, KeptResult>();
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
-    const freed: string[] = [];
+    const examined = new Map<TaskId, Examined>();
     let refusal: Error | undefined;
     let mayBeBlocked = false;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
@@ -241,7 +296,8 @@ export class RetryInspector {
         mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
-        freed.push(...(findings.freed ?? findings.awaitedAgain ?? []).flatMap(({ signals }) => signals));
+        const { latest = [], proofs = new Map(), freedSteps = [] } = findings;
+        examined.set(parent.taskId, { children: latest, proofs, freedSteps });
         for (const one of (findings.kept ?? []).map((outcome) => ({ taskId: parent.taskId, ...outcome })))
           kept.set(`${one.taskId} ${one.kind} ${one.name}`, one);
         // Deleting and resubmitting ids can form a cycle.
@@ -263,13 +319,8 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
-      awaitedAgain,
-      freed,
-      kept: limitKept(
-        [...kept.values()].filter(
-          (one) => !awaitedAgain.some(({ taskId, step }) => taskId === one.taskId && step === one.name),
-        ),
-      ),
+      examined,
+      own: { awaitedAgain, kept: [...kept.values()] },
       mayBeBlocked,
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
@@ -290,9 +341,13 @@ export class RetryInspector {
     const family = added
       ? { ...stored, record: new FamilyRecord(stored.record, [...stored.record.entries, ...added]) }
       : stored;
-    const findings = await (parent.kind === 'workflow'
+    const own = await (parent.kind === 'workflow'
       ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, held, ...changes }, request)
       : this.#examineDurable(client, { parent, family, by, behind, ...changes }, request));
+    const unrecorded = own.children.flatMap(({ task: { taskId }, isUnrecorded }) =>
+      isUnrecorded ? { taskId, step: taskId } : [],
+    );
+    const findings = { ...own, latest: [...(await listLatestChildren(parent, stored.record)), ...unrecorded] };
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
       if (refusal !== undefined) return { ...findings, refusal };
@@ -325,17 +380,33 @@ export class RetryInspector {
     const retried = new Set(children.flatMap(listKeys));
     const after = findFirstUndone(entries)?.name ?? rewind?.label ?? behind;
     const childKeys = [...record.keys].filter((key) => record.listTasks(key).length > 0);
+    const held = await new RetrySignals(this.toTarget(client), request).readHeld(parent);
+    // An approval that came too late for its wait is kept too, and the retry's wait would take it.
+    const pending = new Set(held.flatMap(({ name, wait }) => (wait === undefined ? name : [])));
     const kept = [
       ...(behind === undefined || rewind ? [] : listAllKept(entries, { after: behind, childKeys })),
       ...(rewind ? listKeptBefore(rewind, { entries, family }) : listKeptOutcomes(entries)),
-      ...(after === undefined ? [] : await this.#findKeptSignals(client, { parent, after }, request)),
+      ...(after === undefined ? [] : [...pending].map((name) => ({ kind: 'signal', name, after }) as const)),
     ];
     const later = [...kept, ...listLaterUndoableChildren(entries)].filter(({ kind }) => kind === 'child');
     const causes = new Map(later.map((child) => [child.name, child.after]));
     // A full list may lack later children.
     const otherwise = behind ?? (kept.length >= KEPT_MAX ? kept[0]?.after : undefined);
     const findCause = (task: FamilyTask) => listKeys(task).flatMap((key) => causes.get(key) ?? [])[0] ?? otherwise;
+    // Only a handler that has got to its end has recorded which children followed an undone step.
+    const isOrderKnown = findFirstUndone(entries) === undefined || findRunEnd(entries) !== undefined;
+    const toProof = (key: string): Proof => ({
+      kind: isOrderKnown && (causes.get(key) ?? otherwise) === undefined ? 'kept' : 'uncertain',
+    });
+    const undone = new Set(listUndoneChildKeys(entries));
+    const links = childKeys.flatMap((key) => (undone.has(key) ? [] : record.listTasks(key)));
+    const { taskId } = parent;
     return {
+      proofs: new Map([
+        ...unrecorded.map((child) => [child, toProof(child)] as const),
+        ...links.map((link) => [link.taskId, toProof(link.key)] as const),
+      ]),
+      freedSteps: (rewind?.awaitedAgain ?? []).map(({ step }) => step),
       children: children.map((task) => ({
         task,
         by: 'primary',
@@ -343,23 +414,15 @@ export class RetryInspector {
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),
-      awaitedAgain: (rewind?.awaitedAgain ?? []).map((wait) => ({ taskId: parent.taskId, ...wait })),
+      awaitedAgain: [
+        ...(rewind?.awaitedAgain ?? []).map((wait) => ({ taskId, ...wait })),
+        // Every retry discards an answer that its wait has not received.
+        ...held.flatMap(({ name, wait }) => (wait === undefined ? [] : { taskId, step: wait, signals: [name] })),
+        ...(after === undefined ? [] : listReopened(entries, rewind)).map((wait) => toReopenedWait(taskId, wait)),
+      ],
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
       refusal: rewind === undefined ? changedChildError(parent, entries) : undefined,
     };
-  }
-
-  /** An approval that came too late for its wait is kept too, and the retry's wait would take it. An answer is discarded. */
-  async #findKeptSignals(
-    client: Coordination,
-    { parent, after }: { readonly parent: FamilyTask; readonly after: string },
-    request: RequestOptions,
-  ): Promise<readonly KeptOutcome[]> {
-    const pending = await new SignalStore(client, this.#session.layout).readPending(parent.taskId, request);
-    const names = pending.flatMap(({ record }) =>
-      record?.submittedAt === parent.spec.submittedAt && record.wait === undefined ? record.name : [],
-    );
-    return [...new Set(names)].map((name) => ({ kind: 'signal', name, after }));
   }
 
   async #examineWorkflow(
@@ -398,12 +461,13 @@ export class RetryInspector {
     const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
     const signals = new RetrySignals(this.toTarget(client), request);
     const retried = { parent, workflow: corrected ?? stored, record, tasks };
-    const { awaitedAgain, inherited } = await signals.listAwaited(retried, held);
-    const followsUndo = ({ step }: AwaitedSignal) =>
-      states.get(step)?.waitsAgain === true ||
+    const { awaitedAgain, remaining, inherited } = await signals.listAwaited(retried, held);
+    const undone = new Set(
       library
         .listUndoPairs(stored)
-        .some(({ name, undoneName }) => undoneName === step && states.get(name)?.tasks.length);
+        .flatMap(({ name, undoneName }) => (states.get(name)?.tasks.length ? undoneName : [])),
+    );
+    const followsUndo = (step: string) => states.get(step)?.waitsAgain === true || undone.has(step);
     const children = [...states].flatMap(([name, state]) => {
       const by = state.isReached ? ('workflow' as const) : ('maybe' as const);
       return (state.end === undefined ? state.tasks : []).flatMap(({ taskId }) => {
@@ -430,8 +494,15 @@ export class RetryInspector {
       children,
       mayBeBlocked: failedUndos.some(({ taskId }) => !resumed.has(taskId)),
       awaitedAgain,
-      freed: awaitedAgain.filter(followsUndo),
-      kept: await signals.listKept(retried, keptSteps),
+      proofs: toStepProofs(remaining, keptSteps),
+      freedSteps: [...states].flatMap(([step, { end }]) => (end === undefined && followsUndo(step) ? step : [])),
+      kept: keptSteps.flatMap(({ name, kind, after: cause, stands, tasks: links }) =>
+        (stands ? [name] : links.filter(hasSucceeded).map(({ key }) => key)).map((key) => ({
+          kind,
+          name: key,
+          after: cause,
+        })),
+      ),
       cleanUps: findPassedCleanUps(stored, record, (taskId) => hasBegun(tasks.get(taskId))).map((step) => ({ step })),
       refusal:
         conflict === undefined
@@ -467,6 +538,22 @@ export class RetryInspector {
   #run<T>(work: (client: Coordination, request: RequestOptions) => Promise<T>, options: CallOptions): Promise<T> {
     return this.#session.connection.run(work, options);
   }
+}
+
+/** A step that does not stand gets a new task if its payload has changed. */
+function toStepProofs(remaining: ReadonlySet<TaskId>, behind: readonly KeptStep[]): ReadonlyMap<TaskId, Proof> {
+  const proofs = new Map<TaskId, Proof>([...remaining].map((taskId) => [taskId, { kind: 'kept' }]));
+  for (const { stands, after, tasks } of behind)
+    for (const { taskId } of tasks.filter((link) => remaining.has(link.taskId)))
+      proofs.set(taskId, stands ? { kind: 'stands', after } : { kind: 'uncertain' });
+  return proofs;
+}
+
+/** The waits of a durable task that were open or had timed out, and that its retry opens again. */
+function listReopened(entries: readonly JournalEntry[], rewind: Rewind | undefined): readonly JournalEntry[] {
+  const [resumed, discarded] = [new Set(toResumedJournal(entries)), new Set(rewind?.discarded)];
+  const staysOver = (wait: JournalEntry) => wait.state !== 'pending' && resumed.has(wait) && !discarded.has(wait.name);
+  return entries.filter((entry) => entry.kind === 'signal' && entry.signal === undefined && !staysOver(entry));
 }
 
 /** Leaves out the undos of the steps that start over, whose work the retry does not keep. */

@@ -19,10 +19,17 @@ import type { UnreversedStep } from '../results/task-handle.ts';
 import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
-import { type InspectedRetry, type Inspection, ignoreChanged, RetryInspector } from './retry-inspector.ts';
+import {
+  type InspectedRetry,
+  type Inspection,
+  ignoreChanged,
+  NOTHING_RESUMED,
+  RetryInspector,
+} from './retry-inspector.ts';
 import { listStartNames, requireUnblocked, unknownStartError, workflowReleaseError } from './retry-start.ts';
 import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
+import type { SignalsAtRisk } from './signals-at-risk.ts';
 
 const CHECKS_IN_FLIGHT = 16;
 const PATHS_PER_CALL = 1_000;
@@ -41,21 +48,11 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
-interface RetryFindings extends Pick<Inspection, 'cleanUps' | 'kept' | 'awaitedAgain'> {
+interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps'> {
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
   readonly notUndone: readonly UnreversedStep[];
 }
-
-const NOTHING_FOUND: Inspection = {
-  resumed: [],
-  cleanUps: [],
-  kept: [],
-  awaitedAgain: [],
-  freed: [],
-  mayBeBlocked: false,
-  refusal: undefined,
-};
 
 /**
  * Retries finished tasks. It checks what it can in advance, and then changes only the task itself, in one conditional write.
@@ -81,15 +78,13 @@ export class TaskRetrier {
       : {};
     const { rewind } = changes;
     const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
-    const { resumed, found, cleanUps, kept, freed, ...inspection } =
-      root === undefined || fresh ? NOTHING_FOUND : await this.#inspect(root, { ...changes, undos }, options);
+    const inspection =
+      root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const discarded =
-      fresh && root && family
-        ? await this.#inspector.findDiscarded(root, family, { ...options, workflow: changes.workflow })
-        : [];
-    const awaitedAgain = [...inspection.awaitedAgain, ...discarded];
+    const { resumed, found, cleanUps } = inspection;
+    const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
+    const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
     const prepare = root && hasChildren ? toPrepareRequest(root, { fresh, found }) : undefined;
     if (prepare !== undefined || resumed.length > 0) {
@@ -118,7 +113,7 @@ export class TaskRetrier {
       fresh,
       from: rewind,
       awaitedSignals: freed,
-      discardedSignals: awaitedAgain.flatMap(({ signals }) => signals),
+      discardedSignals: discarded,
       finishedUntil,
       request: prepare,
       ...recorded,

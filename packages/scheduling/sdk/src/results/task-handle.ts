@@ -71,13 +71,18 @@ export interface KeptResult {
   readonly after: string;
 }
 
-/** A step of a workflow that loses a signal in a retry, or a wait that `from` repeats. Its earlier signal may have approved the old result. */
+/** A wait whose signal a retry puts at risk. Its earlier signal may have approved the old result. */
 export interface AwaitedSignal {
-  /** The retried task, or one that resumes with it. */
+  /** The retried task, or a descendant. */
   readonly taskId: TaskId;
-  /** A signal step, or a step whose nested workflow or durable handler starts from its beginning. */
+  /** A wait, a signal that no wait has received, or the step or `childKey` of a child that starts from its beginning. */
   readonly step: string;
   readonly signals: readonly string[];
+  /**
+   * Absent if the retry discards the signal. `uncertain`: the replay decides whether it is kept. `reopened`: the wait had no
+   * answer, and one that was meant for the earlier run will count.
+   */
+  readonly kind?: 'uncertain' | 'reopened';
 }
 
 /** The result of a manual retry. */
@@ -88,7 +93,7 @@ export interface RetryResult {
   readonly cleanUps: readonly CleanUpStep[];
   /** Up to 100 steps, children and signals that may rest on the old outcome of a step that runs again. Absent if there are none. */
   readonly kept?: readonly KeptResult[];
-  /** The steps whose signals have to be sent again. The retried task accepts their ids again. Absent if there are none. */
+  /** Up to 100 waits that may need their signal again, or that earlier links will answer. Absent if there are none. */
   readonly awaitedAgain?: readonly AwaitedSignal[];
   /** Up to 100 steps whose earlier work was not undone, and that the retry may repeat. Absent if there are none. */
   readonly notUndone?: readonly UnreversedStep[];

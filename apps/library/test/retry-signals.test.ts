@@ -14,6 +14,8 @@ interface Order {
 
 let reeve: Reeve;
 let seats = 0;
+/** The child of each durable order. */
+const children = new Map<string, string>();
 
 const fail = () => Promise.reject(new TypeError('down'));
 const [PASS, FAIL] = [{ handler: 'pass' }, { handler: 'fail' }];
@@ -22,7 +24,6 @@ const toCheckout = ({ signal, change }: Order) => ({
   steps: {
     go: { signal: 'go' },
     invoice: { after: 'go', task: signal === 'pending' && change !== 'undone' ? FAIL : PASS },
-    // A child that succeeds with a pending signal has received its first one.
     paid: { after: 'invoice', signal: 'paid' },
     pack: { after: 'paid', task: change === 'undone' ? PASS : FAIL },
   },
@@ -44,11 +45,13 @@ function toChild(order: Order, seat: unknown) {
 }
 
 const durableOrder = durableHandler({
-  run: async (order: Order, { step, submit }) => {
+  run: async (order: Order, { step, submit, taskId }) => {
     const undo = { undo: () => {} };
     const seat = await step('reserve', () => seats++, order.change === 'changed' ? undo : {});
     const { handler, payload } = toChild(order, seat);
-    await (await submit(handler, payload, { childKey: 'checkout', ...(order.change === 'undone' && undo) })).result();
+    const child = await submit(handler, payload, { childKey: 'checkout', ...(order.change === 'undone' && undo) });
+    children.set(taskId, child.taskId);
+    await child.result();
     await step('ticket', fail);
   },
 });
@@ -80,11 +83,26 @@ function submitOrder(order: Order, tags: Record<string, string>) {
   return reeve.workflows.submit('order', { version: 3, steps }, null, { tags });
 }
 
-async function findChild(order: Order, parent: string) {
-  const filter = { parent, handler: toChild(order, null).handler };
-  await eventuallyPasses(async () => expect((await reeve.tasks.list(filter)).tasks).toHaveLength(1));
-  return reeve.task((await reeve.tasks.list(filter)).tasks[0]?.taskId as string);
+/** Runs an order until it has failed. */
+async function failOrder(order: Order) {
+  const task = await submitOrder(order, { safe: String(isSafe(order)) });
+  const findChild = async () =>
+    order.root === 'durable'
+      ? children.get(task.taskId)
+      : (await reeve.workflows.get(task.taskId)).steps.find(({ name }) => name === 'checkout')?.taskId;
+  await eventuallyPasses(async () => expect(await findChild()).toBeDefined());
+  const child = reeve.task((await findChild()) as string);
+  await child.sendSignal('paid');
+  // A child that succeeds takes the first one.
+  if (order.signal === 'pending' && order.change === 'undone') await child.sendSignal('paid');
+  await child.sendSignal('go');
+  await task.finished();
+  return { order, task, child };
 }
+
+/** A workflow that resumes discards a pending signal behind its failed step. */
+const isDiscarded = ({ child, signal }: Order) => child === 'workflow' && signal === 'pending';
+const isSafe = (order: Order) => order.change === 'unchanged' && !isDiscarded(order);
 
 const KINDS = ['workflow', 'durable'] as const;
 const ORDERS = KINDS.flatMap((root) =>
@@ -95,36 +113,42 @@ const ORDERS = KINDS.flatMap((root) =>
   ),
 );
 
-test.concurrent.each(ORDERS)('retries of a $root with a $signal signal in a $child child: $change', async (order) => {
-  const tags = { order: Object.values(order).join('-') };
-  const task = await submitOrder(order, tags);
-  const child = await findChild(order, task.taskId);
-  await child.sendSignal('paid');
-  if (order.signal === 'pending' && order.change === 'undone') await child.sendSignal('paid');
-  await child.sendSignal('go');
-  await task.finished();
-  // A workflow that resumes discards a pending signal behind its failed step.
-  const isDiscarded = order.child === 'workflow' && order.signal === 'pending';
-  const isSafe = order.change === 'unchanged' && !isDiscarded;
-  const filter = { tags, handler: order.root === 'durable' ? 'order' : 'workflow:order' };
-  const preview = (options: object) => reeve.tasks.retry(filter, { ...options, dryRun: true });
-  expect(await preview({})).toMatchObject({ tasks: Number(isSafe), leftOut: { cleanedUp: Number(!isSafe) } });
-  const counted = expect.stringContaining('1 task may wait again');
-  expect((await preview({ includeCleanedUp: true })).warning).toEqual(isSafe ? undefined : counted);
-  expect(await preview({ fresh: true })).toMatchObject({ tasks: 1, warning: counted });
+test('retries name each signal of a child that they cannot prove to keep, and no other', async () => {
+  const failed = await Promise.all(ORDERS.map(failOrder));
+  const preview = (safe: boolean, options: object = {}) =>
+    reeve.tasks.retry(
+      { tags: { safe: String(safe) }, handler: ['order', 'workflow:order'] },
+      { ...options, dryRun: true },
+    );
+  const counted = (tasks: number) => ({ tasks, warning: expect.stringContaining(`${tasks} tasks may wait again`) });
+  expect(await preview(false)).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 18 } });
+  expect(await preview(false, { includeCleanedUp: true })).toMatchObject(counted(18));
+  expect(await preview(true, { fresh: true })).toMatchObject(counted(6));
+  const quiet = await preview(true);
+  expect([quiet.tasks, quiet.warning]).toEqual([6, undefined]);
 
-  const { awaitedAgain = [], kept = [], warning } = await task.retry();
-  const paid = awaitedAgain.filter(({ signals }) => signals.includes('paid'));
-  const inChild = { taskId: child.taskId, step: 'paid', signals: ['paid'] };
-  expect(kept.filter(({ kind }) => kind === 'signal')).toEqual([]);
-  expect(warning).toEqual(isSafe ? undefined : expect.stringContaining('tasks list --parent'));
-  if (isSafe) expect(paid).toEqual([]);
-  else if (order.change === 'undone')
-    expect(paid).toEqual([{ taskId: task.taskId, step: 'checkout', signals: ['go', 'paid'] }]);
-  else expect(paid).toEqual([isDiscarded ? inChild : { ...inChild, kind: 'uncertain' }]);
-});
+  const checkById = async ({ order, task, child }: (typeof failed)[number]) => {
+    const { awaitedAgain = [], kept = [], warning } = await task.retry();
+    const expected =
+      order.change === 'undone'
+        ? { taskId: task.taskId, step: 'checkout', signals: ['go', 'paid'] }
+        : { taskId: child.taskId, step: 'paid', signals: ['paid'], ...(!isDiscarded(order) && { kind: 'uncertain' }) };
+    expect({
+      order,
+      paid: awaitedAgain.filter(({ signals }) => signals.includes('paid')),
+      kept: kept.filter(({ kind }) => kind === 'signal'),
+      warning,
+    }).toEqual({
+      order,
+      paid: isSafe(order) ? [] : [expected],
+      kept: [],
+      warning: isSafe(order) ? undefined : expect.stringContaining('tasks list --parent'),
+    });
+  };
+  await Promise.all(failed.map(checkById));
+}, 60_000);
 
-test.concurrent.each(KINDS)('the retry of a %s names a wait that reopens behind an undone step', async (root) => {
+test.each(KINDS)('the retry of a %s names a wait that reopens behind an undone step', async (root) => {
   const tags = { quote: root };
   const steps = {
     quote: { task: PASS },

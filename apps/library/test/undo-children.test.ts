@@ -237,12 +237,12 @@ const APPROVAL = {
 };
 
 test.each<[string, Trip, string[]]>([
-  ['child', { child: 'approve', payload: null }, ['signal ok', 'step mail']],
-  ['child with an undo', { child: 'approve', payload: null, hasUndo: true }, ['signal ok', 'step mail']],
+  ['child', { child: 'approve', payload: null }, ['mail']],
+  ['child with an undo', { child: 'approve', payload: null, hasUndo: true }, ['mail']],
   [
     'workflow',
     { child: 'workflow:leg', payload: { input: null, workflow: { version: 3, ...APPROVAL } }, hasUndo: true },
-    ['signal ok'],
+    [],
   ],
 ])(
   'a retry names what a failed %s keeps behind an undone step, and a bulk retry leaves the task out',
@@ -259,12 +259,10 @@ test.each<[string, Trip, string[]]>([
         leftOut: { cleanedUp: 1 },
       });
       broken = fault;
-      const { kept = [], warning } = await task.retry();
-      expect(kept.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
-      expect([kept[0], warning]).toMatchObject([
-        { taskId, after: 'reserve' },
-        expect.stringContaining(`"ok" of task ${taskId}`),
-      ]);
+      const { kept = [], awaitedAgain, warning } = await task.retry();
+      expect(kept).toEqual(names.map((name) => ({ taskId, kind: 'step', name, after: 'reserve' })));
+      expect(awaitedAgain).toEqual([{ taskId, step: 'ok', signals: ['ok'], kind: 'uncertain' }]);
+      expect(warning).toContain(`"ok" of task ${taskId}`);
     }
     await task.result();
     ran.length = 0;

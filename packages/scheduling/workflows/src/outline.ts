@@ -1,12 +1,13 @@
 import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
 import type { ChildTask } from './child-task.ts';
 import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
+import { failuresAllowed } from './items.ts';
 import { listLeftovers } from './leftovers.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './step-rules.ts';
 import { findStepStates, type StepState } from './step-states.ts';
 import { describeTimeout, hasPassed, toStepName, toWaitRun } from './wait-step.ts';
-import type { AnyStep, StepName, Workflow } from './workflow.ts';
+import { type AnyStep, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 export type { ChildTask };
 
@@ -71,6 +72,8 @@ interface Evidence extends Pick<OutlineOptions, 'status'>, Pick<StepState, 'end'
   readonly tasks: readonly ChildTask[];
   /** Whether this run has submitted, resumed or joined one of them. */
   readonly hasStarted: boolean;
+  /** Whether this run has submitted a task of a step that builds on it. That write can overtake the one with its end. */
+  readonly isPassed: boolean;
   readonly wait: Verdict | undefined;
   /** What the states of its dependencies imply, if they are final. */
   readonly skip: Skip | undefined;
@@ -91,7 +94,9 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     const { state, run = 0 } = children.get(taskId) ?? {};
     return run > taskRun || state === 'waiting' || state === 'running';
   };
-  for (const [name, state] of findStepStates(workflow, record, isRetried)) {
+  const states = findStepStates(workflow, record, isRetried);
+  const passed = listPassedSteps(workflow, { states, rules, run: record.run });
+  for (const [name, state] of states) {
     const step = workflow.steps[name] as AnyStep;
     const { undoes, afterAny, fallbackFor } = step;
     const { end } = state;
@@ -102,7 +107,7 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     const wait = entry && isShownWait(entry, state, record.run) ? summarizeWait(entry, status) : undefined;
     const hasStarted = state.tasks.some(({ run }) => run === record.run);
     const [skip, undone] = [rules.findSkip(name, outcomes), undoes === undefined ? undefined : summaries.get(undoes)];
-    const evidence = { step, end, tasks, hasStarted, wait, skip, undone, status };
+    const evidence = { step, end, tasks, hasStarted, isPassed: passed.has(name), wait, skip, undone, status };
     // The steps after a kept one follow what this run has decided.
     const decided = judge({ ...evidence, tasks: state.isReached || end || hasStarted ? tasks : [] });
     const verdict = state.stands && decided.state === 'skipped' ? toKept(decided) : decided;
@@ -127,6 +132,17 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
   }
   const leftovers = new Set(status === undefined ? [] : listLeftovers(workflow, record));
   return [...summaries.values()].map((summary) => (leftovers.has(summary.name) ? withLeftover(summary) : summary));
+}
+
+function listPassedSteps(
+  { steps }: Workflow,
+  { states, rules, run }: { states: ReadonlyMap<StepName, StepState>; rules: StepRules; run: number },
+): ReadonlySet<StepName> {
+  const started = [...states].filter(([name, { tasks }]) => {
+    const step = steps[name] as AnyStep;
+    return step.undoes === undefined && !isCleanupStep(step) && tasks.some((link) => link.run === run);
+  });
+  return new Set(started.flatMap(([name]) => rules.dependencies.get(name) ?? []));
 }
 
 function withLeftover(summary: StepSummary): StepSummary {
@@ -188,10 +204,12 @@ function readEnd({ state, message }: NonNullable<Evidence['end']>, { step, skip 
 }
 
 /** For a step whose end is not recorded: its workflow has yet to see the outcome, or was ended before that. */
-function judgeTasks({ step, tasks, hasStarted, status }: Evidence): Verdict | undefined {
+function judgeTasks({ step, tasks, hasStarted, isPassed, status }: Evidence): Verdict | undefined {
   if (tasks.some(({ state }) => state === 'running')) return { state: 'running' };
   if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
   if (step.each === undefined) return { state: tasks.some(hasFailed) ? 'failed' : 'succeeded' };
+  if (isPassed)
+    return { state: tasks.filter(hasFailed).length > failuresAllowed(step, tasks.length) ? 'failed' : 'succeeded' };
   // More items may follow.
   return hasStarted ? { state: status === undefined ? 'running' : 'failed' } : undefined;
 }

@@ -120,6 +120,23 @@ test.each([
   expect([summary?.state, summary?.mayFail]).toEqual(['failed', mayFail]);
 });
 
+test.each([
+  ['last', 'succeeded waiting'],
+  ['tidy', 'running open'],
+])('summarizeSteps() judges a fan-out without a recorded end once the step %s has started', (next, expected) => {
+  const own = {
+    all: { task, each: [1] },
+    last: { task, after: 'all' },
+    tidy: { task, after: 'all', run: 'finished' },
+  } as const;
+  const [item, later] = [child('all', 'succeeded', 0), child(next, 'waiting')];
+  const record = new FamilyRecord({ run: 0 }, [
+    { kind: 'child', key: 'all[0]', taskId: item.taskId, run: 0 },
+    { kind: 'child', key: next, taskId: later.taskId, run: 0 },
+  ]);
+  expect(states({ record, status: undefined, children: [item, later] }, own)).toMatch(new RegExp(`^${expected}`));
+});
+
 describe('summarizeSteps() of a failed run with an undo step', () => {
   const own = { charge: { task }, refund: { task, undoes: 'charge' } };
   const charge = (submittedAt: number) => ({ ...child('charge', 'succeeded', undefined, submittedAt), startedAt: 4 });

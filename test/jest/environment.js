@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { devNull } from 'node:os';
 import vm, { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
@@ -10,6 +11,16 @@ const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 /** These projects download packages, so their processes may need the machine's extra certificates. */
 const ONLINE_PROJECTS = ['package', 'installers', 'soak'];
 const { NODE_EXTRA_CA_CERTS } = process.env;
+
+// Tests and their processes must not find the developer's AWS account, the instance metadata service, or any AWS host.
+for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+Object.assign(process.env, {
+  AWS_EC2_METADATA_DISABLED: 'true',
+  AWS_EC2_METADATA_SERVICE_ENDPOINT: 'http://127.0.0.1:1',
+  AWS_ENDPOINT_URL: 'http://127.0.0.1:1',
+  AWS_CONFIG_FILE: devNull,
+  AWS_SHARED_CREDENTIALS_FILE: devNull,
+});
 
 /** On Node 20, every storage that was ever used slows down each later promise, and Jest creates one for each test file. */
 const usedStorages = new Set();

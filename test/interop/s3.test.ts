@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { openDatabase, parseS3Location } from '@reeve/history';
 import { atTestEnd, eventuallyPasses, freePort, temporaryDirectory } from '@reeve/testkit';
+import { readBlob, writeBlob } from '../../apps/history/src/blobs/blob-backend.ts';
 import { SqlBlobCatalog } from '../../apps/history/src/blobs/blob-catalog.ts';
 import { openBackend } from '../../apps/history/src/blobs/open-backend.ts';
 import { S3Backend } from '../../apps/history/src/blobs/s3-backend.ts';
@@ -50,7 +51,7 @@ if (!isAvailable)
     const server = spawn(WEED, args, { cwd, stdio: 'ignore' });
     atTestEnd(async () => void server.kill('SIGKILL'));
     // A PUT without a key creates the bucket.
-    await eventuallyPasses(() => new S3Backend(locate('data')).put('', Buffer.alloc(0)), 120_000);
+    await eventuallyPasses(() => writeBlob(new S3Backend(locate('data')), '', Buffer.alloc(0)), 120_000);
   });
 
   test('the back end stores, deletes, and lists more than one page', () =>
@@ -68,10 +69,10 @@ if (!isAvailable)
     const { driver } = await openDatabase(database);
     atTestEnd(() => driver.close());
     const files = await openBackend(driver, database, undefined);
-    await files.put('shop/a/old', Buffer.from('1'));
+    await writeBlob(files, 'shop/a/old', Buffer.from('1'));
     const s3 = await openBackend(driver, database, locate('data/moved'));
-    expect(String(await s3.get('shop/a/old'))).toBe('1');
-    await s3.put('shop/a/new', Buffer.from('2'));
+    expect(String(await readBlob(s3, 'shop/a/old'))).toBe('1');
+    await writeBlob(s3, 'shop/a/new', Buffer.from('2'));
     const entry = { namespace: 'shop', taskId: idOf(1), id: 'a/new', bytes: 1, uploadedAt: 0, checkAt: 0 };
     await new SqlBlobCatalog(driver).add([{ ...entry, releasedAt: null, erased: 0 }]);
     await expect(files.get('shop/a/new')).rejects.toMatchObject({ code: 'blob_store_unusable' });

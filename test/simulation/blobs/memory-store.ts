@@ -1,12 +1,16 @@
 import type { BlobBackend } from '../../../apps/history/src/blobs/blob-backend.ts';
 import type { BlobCatalog } from '../../../apps/history/src/blobs/blob-catalog.ts';
+import { collect } from '../../../apps/history/src/blobs/blob-content.ts';
 import type { BlobEntry } from '../../../apps/history/src/blobs/blob-fate.ts';
 
 export function createBackend(blobs: Map<string, Buffer>, onDelete: (key: string) => void): BlobBackend {
   return {
     kind: 'files',
-    put: async (key, data) => void blobs.set(key, data),
-    get: async (key) => blobs.get(key),
+    put: async (key, { chunks }) => void blobs.set(key, await collect(chunks)),
+    async get(key) {
+      const data = blobs.get(key);
+      return data && { bytes: data.length, chunks: [data] };
+    },
     async delete(key) {
       onDelete(key);
       blobs.delete(key);

@@ -1,9 +1,10 @@
 import { silent } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
-import { BlobClient, type BlobRequest, type BlobResponse } from '@reeve/task-store';
+import { BLOB_STATUS, BlobClient, type BlobRequest, type BlobResponse } from '@reeve/task-store';
 import { encodeHistoryRecord, HistoryLayout, Layout } from '@reeve/tasks';
 import { BlobCollector } from '../../../apps/history/src/blobs/blob-collector.ts';
+import { collect } from '../../../apps/history/src/blobs/blob-content.ts';
 import type { BlobEntry } from '../../../apps/history/src/blobs/blob-fate.ts';
 import { BlobService, toResponse } from '../../../apps/history/src/blobs/blob-service.ts';
 import { HistoryClient } from '../../../packages/scheduling/sdk/src/history/history-client.ts';
@@ -86,7 +87,10 @@ export class SimulatedStore {
     const service = this.#service;
     if (service === undefined || this.#has('down') || (request.do === 'put' && this.#has('full'))) return FAILED;
     const tree = await service.authorize(request);
-    return tree === undefined ? toResponse('unauthorized', '') : service.answer(request, tree);
+    if (tree === undefined) return toResponse('unauthorized', '');
+    const call = request.do === 'get' ? request : { ...request, bytes: request.data.length, chunks: [request.data] };
+    const answer = await service.answer(call, tree);
+    return 'status' in answer ? answer : { status: BLOB_STATUS.ok, body: await collect(answer.chunks) };
   }
 
   async #run(ledger: BlobLedger, connect: () => Promise<Client>): Promise<void> {

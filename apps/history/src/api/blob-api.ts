@@ -1,67 +1,156 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { finished } from 'node:stream/promises';
-import { type BlobResponse, ByteBudget } from '@reeve/task-store';
+import { setInterval, setTimeout } from '@reeve/base/timers';
+import { BLOB_STATUS, type BlobResponse, ByteBudget, TransferDeadline, toUnavailableError } from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
+import { type BlobContent, TransferError, toDeliveryMs } from '../blobs/blob-content.ts';
 import { type BlobService, toResponse } from '../blobs/blob-service.ts';
 import { describeFailure } from '../database/open-database.ts';
 
 const PATH = /^\/v1\/namespaces\/([^/]+)\/blobs\?(.*)$/;
-/** A client that stops reading or writing loses its share of the budget after this time. */
-const SILENCE_MS_MAX = 20_000;
+const CONTENT_TYPE = 'application/octet-stream';
+/** Each holds a few chunks. The server's limit on connections bounds the requests that wait. */
+const TRANSFERS_MAX = 64;
 
-/** Serves blobs over HTTP in bounded memory. The server's limit on connections bounds the requests that wait. */
+const TIMES = {
+  /** Between the interim responses that tell a waiting client that this process is not frozen. */
+  heartbeatMs: 1_000,
+  /** For a client that stops reading or writing. */
+  clientSilenceMsMax: 30_000,
+  /** For a disk that hangs. S3 and PostgreSQL have shorter limits, whose errors say more. */
+  storeSilenceMsMax: 60_000,
+};
+
+type Service = Pick<BlobService, 'authorize' | 'answer'>;
+
+/** Streams blobs over HTTP, at the pace of the slower side. */
 export class BlobApi {
-  readonly #findService: () => BlobService | undefined;
-  readonly #budget = new ByteBudget({ bytesMax: 2 * VALUE_BYTES_MAX, transfersMax: 64 });
+  readonly #findService: () => Service | undefined;
+  readonly #times: typeof TIMES;
+  readonly #slots = new ByteBudget({ bytesMax: TRANSFERS_MAX, transfersMax: TRANSFERS_MAX });
 
-  constructor(findService: () => BlobService | undefined) {
+  constructor(findService: () => Service | undefined, times: Partial<typeof TIMES> = {}) {
     this.#findService = findService;
+    this.#times = { ...TIMES, ...times };
   }
 
   /** Returns false if the request is not about blobs. */
   accept(request: IncomingMessage, response: ServerResponse): boolean {
     const [, namespace, search] = PATH.exec(request.url ?? '') ?? [];
     if (namespace === undefined || (request.method !== 'GET' && request.method !== 'POST')) return false;
-    response.setTimeout(SILENCE_MS_MAX, () => response.destroy());
-    const closed = finished(response).catch(() => undefined);
-    const send = ({ status, body }: BlobResponse) => {
-      response
-        .writeHead(status, { 'content-type': 'application/octet-stream', 'content-length': body.length })
-        .end(body);
-      return closed;
-    };
-    this.#serve(request, { namespace, query: new URLSearchParams(search) }, send).catch((error: unknown) =>
-      send(toResponse('unavailable', describeFailure(error))),
-    );
+    const transfer = new Transfer(request, response, this.#times);
+    transfer.deadline
+      .race(this.#serve(transfer, namespace, new URLSearchParams(search)))
+      .catch((error: unknown) => transfer.reply(toResponse('unavailable', describeFailure(error))));
     return true;
   }
 
-  async #serve(
-    request: IncomingMessage,
-    { namespace, query }: { readonly namespace: string; readonly query: URLSearchParams },
-    send: (response: BlobResponse) => Promise<void>,
-  ): Promise<void> {
-    const { headers } = request;
-    const isUpload = request.method === 'POST';
+  async #serve(transfer: Transfer, namespace: string, query: URLSearchParams): Promise<void> {
+    const { headers, method } = transfer.request;
+    const isUpload = method === 'POST';
     const caller = { namespace, token: headers.authorization?.replace(/^Bearer /, '') ?? '' };
-    const uploader = { ...caller, permit: `${headers['reeve-permit']}` };
     const service = this.#findService();
-    const tree = await service?.authorize(isUpload ? uploader : caller);
+    const tree = await service?.authorize(isUpload ? { ...caller, permit: `${headers['reeve-permit']}` } : caller);
     if (service === undefined || tree === undefined)
-      return send(toResponse('unauthorized', 'Invalid token or permit.'));
+      return transfer.reply(toResponse('unauthorized', 'Invalid token or permit.'));
     const bytes = Number(isUpload ? headers['content-length'] : query.get('bytes'));
     if (!(Number.isInteger(bytes) && bytes > 0 && bytes <= VALUE_BYTES_MAX))
-      return send(toResponse('invalid', `A blob has 1 to ${VALUE_BYTES_MAX} bytes.`));
-    await this.#budget.run(bytes, async () => {
-      if (request.socket.destroyed) return;
-      if (!isUpload) return send(await service.answer({ ...caller, do: 'get', id: `${query.get('id')}`, bytes }, tree));
-      const data = Buffer.concat(await request.toArray());
-      return send(
-        await service.answer(
-          { ...uploader, do: 'put', taskId: `${query.get('task')}`, sha256: `${query.get('sha256')}`, data },
-          tree,
-        ),
-      );
+      return transfer.reply(toResponse('invalid', `A blob has 1 to ${VALUE_BYTES_MAX} bytes.`));
+    const { deadline } = transfer;
+    const { signal } = deadline;
+    const digests = { sha256: `${query.get('sha256')}`, md5: query.get('md5') || undefined };
+    await this.#slots.run(1, async () => {
+      signal.throwIfAborted();
+      const call = isUpload
+        ? ({ do: 'put', taskId: `${query.get('task')}`, bytes, ...digests, chunks: transfer.receive() } as const)
+        : ({ do: 'get', id: `${query.get('id')}`, bytes } as const);
+      const answer = await deadline.race(service.answer({ ...call, namespace, signal }, tree));
+      return 'status' in answer ? transfer.reply(answer) : deadline.race(transfer.send(answer));
     });
   }
+}
+
+/** One request. It waits for the client and for the store in turn, and each has its own limit on silence. */
+class Transfer {
+  readonly request: IncomingMessage;
+  readonly deadline = new TransferDeadline();
+  readonly #response: ServerResponse;
+  readonly #times: typeof TIMES;
+  readonly #body: AsyncIterator<Buffer>;
+  readonly #heartbeat: NodeJS.Timeout;
+
+  constructor(request: IncomingMessage, response: ServerResponse, times: typeof TIMES) {
+    this.request = request;
+    this.#response = response;
+    this.#times = times;
+    this.#body = request[Symbol.asyncIterator]();
+    this.#heartbeat = setInterval(() => response.writeProcessing(), times.heartbeatMs);
+    response.once('close', () => {
+      clearInterval(this.#heartbeat);
+      this.deadline.abort(toAbandonedError('has closed the connection'));
+    });
+    this.#expectStore(0);
+  }
+
+  async *receive(): AsyncIterable<Buffer> {
+    for (let bytes = 0; ; ) {
+      this.#expectClient();
+      const { done, value } = await this.deadline.race(
+        this.#body.next().catch(() => Promise.reject(toAbandonedError('has closed the connection'))),
+      );
+      bytes += value?.length ?? 0;
+      this.#expectStore(bytes);
+      if (done === true) return;
+      yield value;
+    }
+  }
+
+  async send({ bytes, chunks }: BlobContent): Promise<void> {
+    let sent = 0;
+    for await (const chunk of chunks) {
+      this.deadline.signal.throwIfAborted();
+      // Until the first chunk, the client gets heartbeats, and the reason of a failure.
+      if (!this.#response.headersSent) this.#writeHead(BLOB_STATUS.ok, bytes);
+      this.#expectClient();
+      await this.deadline.race(new Promise((resolve) => this.#response.write(chunk, resolve)));
+      this.#expectStore(0);
+      sent += chunk.length;
+    }
+    if (sent !== bytes) throw toUnavailableError(`the store delivered ${sent} of ${bytes} bytes`);
+    if (!this.#response.headersSent) this.#writeHead(BLOB_STATUS.ok, bytes);
+    this.#response.end();
+  }
+
+  /** After a part of a download, only a broken connection tells the client that the blob is not corrupt. */
+  reply({ status, body }: BlobResponse): void {
+    if (this.#response.writableEnded) return;
+    if (this.#response.headersSent) return void this.#response.destroy();
+    this.#writeHead(status, body.length).end(body);
+    void this.#discardBody();
+  }
+
+  /** Closing the connection during an upload could reset it before the client has read the reply. */
+  async #discardBody(): Promise<void> {
+    const timer = setTimeout(() => this.request.destroy(), this.#times.clientSilenceMsMax).unref();
+    while ((await this.#body.next().catch(() => undefined))?.done === false);
+    clearTimeout(timer);
+  }
+
+  #writeHead(status: number, bytes: number): ServerResponse {
+    clearInterval(this.#heartbeat);
+    return this.#response.writeHead(status, { 'content-type': CONTENT_TYPE, 'content-length': bytes });
+  }
+
+  #expectClient(): void {
+    this.deadline.expectProgress(this.#times.clientSilenceMsMax, (ms) => toAbandonedError(`was silent for ${ms} ms`));
+  }
+
+  #expectStore(bytesInFlight: number): void {
+    this.deadline.expectProgress(this.#times.storeSilenceMsMax + toDeliveryMs(bytesInFlight), (ms) =>
+      toUnavailableError(`the store was silent or busy for ${ms} ms`),
+    );
+  }
+}
+
+function toAbandonedError(problem: string): TransferError {
+  return new TransferError({ code: 'transfer_abandoned' }, `The client ${problem}.`);
 }

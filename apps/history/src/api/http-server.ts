@@ -4,7 +4,9 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import type { AddressInfo } from 'node:net';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
+import { setTimeout } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
+import { TRANSFER_MS_MAX } from '@reeve/task-store';
 import { HistoryError } from '../history-error.ts';
 
 const REQUEST_MS_MAX = 30_000;
@@ -26,7 +28,7 @@ export interface ListenOptions {
   /** The server's certificate chain and private key. Read for each connection, so a getter can supply new ones. */
   readonly certificate?: Certificate | undefined;
   readonly logger: Logger;
-  /** Sees each request first, and returns true if it responds itself. */
+  /** Sees each request first, and returns true if it responds itself, and limits the wait for the body. */
   readonly intercept?: (...call: Parameters<RequestListener>) => boolean;
 }
 
@@ -43,6 +45,8 @@ export async function listen(
 ): Promise<HttpServer> {
   const listener: RequestListener = (request, response) => {
     if (intercept?.(request, response) === true) return;
+    const timer = setTimeout(() => request.complete || request.destroy(), REQUEST_MS_MAX).unref();
+    request.once('close', () => clearTimeout(timer));
     answer(request, request.url?.split('?')[0] ?? '').then(
       ({ status, contentType, body }) => response.writeHead(status, { 'content-type': contentType }).end(body),
       (error: unknown) => {
@@ -52,7 +56,7 @@ export async function listen(
     );
   };
   try {
-    const options = { requestTimeout: REQUEST_MS_MAX, headersTimeout: REQUEST_MS_MAX };
+    const options = { requestTimeout: TRANSFER_MS_MAX, headersTimeout: REQUEST_MS_MAX };
     const server = certificate
       ? followCertificate(createTlsServer(options, listener), certificate, logger)
       : createServer(options, listener);

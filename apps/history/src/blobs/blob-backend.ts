@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { isTaskId, type TaskId } from '@reeve/tasks';
+import { type BlobContent, type BlobUpload, collect, toUpload } from './blob-content.ts';
 
 export interface ListedBlob {
   readonly key: string;
@@ -9,14 +10,24 @@ export interface ListedBlob {
 /** Keeps the bytes of blobs. A key is `<namespace>/<blob id>`, and is written once. */
 export interface BlobBackend {
   readonly kind: 'files' | 'postgres' | 's3';
-  /** Resolves when the data is durable. */
-  put(key: string, data: Buffer): Promise<void>;
-  /** Returns undefined only if the store works and lacks the key. */
-  get(key: string): Promise<Buffer | undefined>;
+  /** Resolves when the data is durable. After a failure, the caller deletes the key. */
+  put(key: string, upload: BlobUpload): Promise<void>;
+  /** Returns undefined only if the store works and lacks the key. `signal` releases content that is not read to its end. */
+  get(key: string, signal?: AbortSignal): Promise<BlobContent | undefined>;
   /** Idempotent. */
   delete(key: string): Promise<void>;
   /** Lists the blobs in `<namespace>/<tree>`, in pages. */
   list(folder: string): AsyncIterable<readonly ListedBlob[]>;
+}
+
+export function writeBlob(backend: BlobBackend, key: string, data: Buffer): Promise<void> {
+  return backend.put(key, toUpload(data));
+}
+
+/** Reads a whole blob into memory. */
+export async function readBlob(backend: BlobBackend, key: string): Promise<Buffer | undefined> {
+  const content = await backend.get(key);
+  return content && collect(content.chunks);
 }
 
 /** Every upload gets a new id, so that a late deletion never hits newer data. */

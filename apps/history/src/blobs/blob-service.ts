@@ -20,6 +20,7 @@ import {
 } from '@reeve/tasks';
 import { type BlobBackend, createBlobId, parseBlobId } from './blob-backend.ts';
 import type { BlobCatalog } from './blob-catalog.ts';
+import { type BlobContent, type BlobUpload, TransferError, verifyUpload } from './blob-content.ts';
 import type { BlobTimes } from './blob-fate.ts';
 
 const READ = { timeoutMs: 2_000 };
@@ -36,6 +37,12 @@ export interface BlobContext extends BlobStore {
   readonly root: string;
   readonly clock: Clock;
 }
+
+/** An authorized request. Its signal aborts when the client has left. */
+type BlobCall = { readonly namespace: string; readonly signal?: AbortSignal | undefined } & (
+  | { readonly do: 'get'; readonly id: string; readonly bytes: number }
+  | ({ readonly do: 'put'; readonly taskId: string } & BlobUpload)
+);
 
 /** Serves the uploads and downloads of one session. Calls reject if the coordinator or the store fails. */
 export class BlobService {
@@ -65,30 +72,39 @@ export class BlobService {
     return isValid ? decodeHistoryRecord('blobs', record)?.tree : undefined;
   }
 
-  /** @param tree the result of `authorize` */
-  async answer(request: BlobRequest, tree: string): Promise<BlobResponse> {
+  /** Returns the content of a blob that was found, and otherwise a response. @param tree the result of `authorize` */
+  async answer(call: BlobCall, tree: string): Promise<BlobResponse | BlobContent> {
+    if (call.do === 'put') return this.#upload(call, tree);
+    const { namespace, id, signal } = call;
+    const content = parseBlobId(id) && (await this.#context.backend.get(`${namespace}/${id}`, signal));
+    return content ?? toResponse('missing', 'No such blob.');
+  }
+
+  async #upload(call: BlobCall & { readonly do: 'put' }, tree: string): Promise<BlobResponse> {
     const { backend, catalog, clock, times } = this.#context;
-    const { namespace } = request;
-    if (request.do === 'get') {
-      const body = parseBlobId(request.id) && (await backend.get(`${namespace}/${request.id}`));
-      return body === undefined ? toResponse('missing', 'No such blob.') : { status: BLOB_STATUS.ok, body };
-    }
-    const { taskId, data, sha256 } = request;
-    if (!isTaskId(taskId) || hashBlob(data) !== sha256) return toResponse('invalid', 'Invalid task id or hash.');
+    const { namespace, taskId, bytes, sha256, md5, signal } = call;
+    if (!isTaskId(taskId) || !/^[\da-f]{64}$/.test(sha256) || !/^([\da-f]{32})?$/.test(md5 ?? ''))
+      return toResponse('invalid', 'Invalid task id or hash.');
     if (await this.#isBeingErased(namespace, taskId))
       return toResponse('unavailable', 'An earlier task with this id is being erased.');
     const id = createBlobId(tree, taskId);
-    await backend.put(`${namespace}/${id}`, data);
-    const now = clock.now();
-    const entry = { namespace, taskId, id, bytes: data.length, uploadedAt: now, checkAt: now + times.checkMsMin };
     try {
-      await catalog.add([{ ...entry, releasedAt: null, erased: 0 }]);
+      await backend.put(`${namespace}/${id}`, { bytes, sha256, md5, chunks: verifyUpload(call) });
+      signal?.throwIfAborted();
+      const now = clock.now();
+      const state = { uploadedAt: now, checkAt: now + times.checkMsMin, releasedAt: null, erased: 0 };
+      const entry = { namespace, taskId, id, bytes, ...state };
+      await catalog.add([entry]);
+      if (signal?.aborted !== true) return toResponse('ok', id);
+      await catalog.settle(new Map([[entry, 'delete']]));
+      throw signal.reason;
     } catch (error) {
-      // Each retry would leave another copy until the next listing.
-      await backend.delete(`${namespace}/${id}`);
+      // No client has learned the id, and each retry would leave another copy. If this fails, the next listing finds it.
+      backend.delete(`${namespace}/${id}`).catch(() => undefined);
+      if (error instanceof TransferError && error.code === 'transfer_invalid')
+        return toResponse('invalid', error.message);
       throw error;
     }
-    return toResponse('ok', id);
   }
 
   /** Such an erasure would take the new blob for one of the deleted task. */

@@ -1,9 +1,12 @@
-import { mkdir, opendir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, opendir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ignoreCodes } from '@reeve/base';
 import { nodeDisk } from '@reeve/storage';
 import type { BlobBackend, ListedBlob } from './blob-backend.ts';
+import type { BlobContent } from './blob-content.ts';
 
+const CHUNK_BYTES = 256 * 1024;
 const PAGE_MAX = 500;
 
 /** Keeps each blob in a file. A crash can leave a partial file, but no record refers to that. */
@@ -18,7 +21,7 @@ export class FileBackend implements BlobBackend {
     this.#requireSpace = requireSpace;
   }
 
-  async put(key: string, data: Buffer): Promise<void> {
+  async put(key: string, { chunks }: BlobContent): Promise<void> {
     const file = join(this.#directory, key);
     const folder = dirname(file);
     await this.#requireSpace();
@@ -28,12 +31,14 @@ export class FileBackend implements BlobBackend {
         await nodeDisk.syncDirectory(parent);
       this.#durableFolders.add(folder);
     }
-    await writeFile(file, data, { mode: 0o600, flush: true });
+    await writeFile(file, chunks, { mode: 0o600, flush: true });
     await nodeDisk.syncDirectory(folder);
   }
 
-  get(key: string): Promise<Buffer | undefined> {
-    return readFile(join(this.#directory, key)).catch(ignoreCodes('ENOENT'));
+  async get(key: string): Promise<BlobContent | undefined> {
+    const file = join(this.#directory, key);
+    const found = await stat(file).catch(ignoreCodes('ENOENT'));
+    return found && { bytes: found.size, chunks: readChunks(file) };
   }
 
   delete(key: string): Promise<void> {
@@ -49,4 +54,9 @@ export class FileBackend implements BlobBackend {
     }
     yield page;
   }
+}
+
+/** Opens the file only if it is read. */
+async function* readChunks(file: string): AsyncIterable<Buffer> {
+  yield* createReadStream(file, { highWaterMark: CHUNK_BYTES });
 }

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { messageOf } from '@reeve/base';
+import { toUnavailableError } from '@reeve/task-store';
 import type { Driver } from '../database/driver.ts';
 import type { DatabaseOptions } from '../database/open-database.ts';
 import { HistoryError } from '../history-error.ts';
-import type { BlobBackend } from './blob-backend.ts';
+import { type BlobBackend, readBlob, writeBlob } from './blob-backend.ts';
 import { FileBackend } from './file-backend.ts';
 import { PostgresBackend } from './postgres-backend.ts';
 import { S3Backend } from './s3-backend.ts';
@@ -38,11 +39,11 @@ export async function openBackend(
   }
   return {
     kind: main.kind,
-    put: (key, data) => main.put(key, data),
-    async get(key) {
+    put: (key, upload) => main.put(key, upload),
+    async get(key, signal) {
       for (const backend of all) {
-        const data = await backend.get(key);
-        if (data !== undefined) return data;
+        const content = await backend.get(key, signal);
+        if (content !== undefined) return content;
       }
       const current = await readName();
       if (current !== name) throw toMovedError(current ?? 'the default store');
@@ -60,11 +61,15 @@ export async function openBackend(
 /** Only a new bucket is tested, so that an outage of S3 does not keep history from starting. */
 async function probe(backend: BlobBackend, name: string): Promise<void> {
   const key = `_probe/${randomUUID()}`;
+  const data = Buffer.from(JSON.stringify(key));
   try {
     // Without the permission to list, Amazon answers 403 for a missing key.
-    await backend.get(key);
-    await backend.put(key, Buffer.from('null'));
-    await backend.delete(key);
+    await readBlob(backend, key);
+    for await (const _ of backend.list('_probe')) break;
+    await writeBlob(backend, key, data);
+    const stored = await readBlob(backend, key).finally(() => backend.delete(key));
+    if (stored?.equals(data) !== true)
+      throw toUnavailableError(`an object that was just written is ${stored === undefined ? 'missing' : 'different'}`);
   } catch (cause) {
     const advice =
       'Check the bucket, region and endpoint, and that the credentials allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket.';
@@ -79,7 +84,7 @@ async function hasRecentBlob(driver: Driver, backend: BlobBackend): Promise<bool
   const [newest] = await driver.query<{ namespace: string; id: string }>(
     'SELECT namespace, id FROM reeve_blobs ORDER BY task_id DESC LIMIT 1',
   );
-  return newest === undefined || (await backend.get(`${newest.namespace}/${newest.id}`)) !== undefined;
+  return newest === undefined || (await readBlob(backend, `${newest.namespace}/${newest.id}`)) !== undefined;
 }
 
 function toMovedError(name: string): HistoryError {

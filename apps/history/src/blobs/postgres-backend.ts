@@ -1,12 +1,20 @@
-import { ByteBudget } from '@reeve/task-store';
+import { ByteBudget, toUnavailableError } from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import type { Sql, SqlValue } from '../database/driver.ts';
 import type { BlobBackend, ListedBlob } from './blob-backend.ts';
+import type { BlobContent } from './blob-content.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
+/** Smaller, because a client sees no progress of a download while a statement runs. */
+const READ_BYTES = 256 * 1024;
 const PAGE_MAX = 500;
 
-/** Keeps blobs in a table, in chunks. Each call is one statement, which does not take the archiver's lock. */
+interface ChunkRow {
+  readonly chunk: number;
+  readonly bytes: number;
+}
+
+/** Keeps blobs in a table, in chunks. Each has its own statement, so that a slow client holds no connection or lock. */
 export class PostgresBackend implements BlobBackend {
   readonly kind = 'postgres';
   readonly #sql: Sql;
@@ -17,24 +25,30 @@ export class PostgresBackend implements BlobBackend {
     this.#sql = sql;
   }
 
-  async put(key: string, data: Buffer): Promise<void> {
-    const rows = Array.from({ length: Math.ceil(data.length / CHUNK_BYTES) }, (_, at) => [
-      key,
-      at,
-      data.subarray(at * CHUNK_BYTES, (at + 1) * CHUNK_BYTES),
-    ]);
-    await this.#query(
-      `INSERT INTO reeve_blob_chunks (key, chunk, data) VALUES ${rows.map(() => '(?,?,?)')}`,
-      rows.flat(),
-    );
+  async put(key: string, { chunks }: BlobContent): Promise<void> {
+    let at = 0;
+    for await (const data of regroup(chunks))
+      await this.#query('INSERT INTO reeve_blob_chunks (key, chunk, data) VALUES (?,?,?)', [key, at++, data]);
   }
 
-  async get(key: string): Promise<Buffer | undefined> {
-    const rows = await this.#query<{ data: Buffer }>(
-      'SELECT data FROM reeve_blob_chunks WHERE key = ? ORDER BY chunk',
+  async get(key: string): Promise<BlobContent | undefined> {
+    const rows = await this.#query<ChunkRow>(
+      'SELECT chunk, octet_length(data) AS bytes FROM reeve_blob_chunks WHERE key = ? ORDER BY chunk',
       [key],
     );
-    return rows.length === 0 ? undefined : Buffer.concat(rows.map(({ data }) => data));
+    if (rows.length === 0) return undefined;
+    return { bytes: rows.reduce((total, { bytes }) => total + bytes, 0), chunks: this.#read(key, rows) };
+  }
+
+  async *#read(key: string, rows: readonly ChunkRow[]): AsyncIterable<Buffer> {
+    const text = `SELECT substr(data, ?, ${READ_BYTES}) AS data FROM reeve_blob_chunks WHERE key = ? AND chunk = ?`;
+    for (const { chunk, bytes } of rows) {
+      for (let offset = 0; offset < bytes; offset += READ_BYTES) {
+        const [row] = await this.#query<{ data: Buffer }>(text, [offset + 1, key, chunk]);
+        if (row === undefined) throw toUnavailableError('the blob was deleted during its download');
+        yield row.data;
+      }
+    }
   }
 
   async delete(key: string): Promise<void> {
@@ -54,4 +68,18 @@ export class PostgresBackend implements BlobBackend {
   #query<Row>(text: string, values: readonly SqlValue[]): Promise<Row[]> {
     return this.#budget.run(0, () => this.#sql.query<Row>(text, values));
   }
+}
+
+/** Yields chunks of `CHUNK_BYTES`, and then the rest. */
+async function* regroup(chunks: BlobContent['chunks']): AsyncIterable<Buffer> {
+  let [held, bytes]: [Buffer[], number] = [[], 0];
+  for await (const chunk of chunks) {
+    held.push(chunk);
+    bytes += chunk.length;
+    if (bytes < CHUNK_BYTES) continue;
+    let data = Buffer.concat(held);
+    for (; data.length >= CHUNK_BYTES; data = data.subarray(CHUNK_BYTES)) yield data.subarray(0, CHUNK_BYTES);
+    [held, bytes] = [[data], data.length];
+  }
+  if (bytes > 0) yield Buffer.concat(held);
 }

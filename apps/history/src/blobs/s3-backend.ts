@@ -1,117 +1,125 @@
-import { type Backoff, CodedError, codeOf, ignoreCodes, messageOf } from '@reeve/base';
-import { retry } from '@reeve/base/async';
-import { timeoutSignal } from '@reeve/base/timers';
-import { hashBlob } from '@reeve/task-store';
-import { AwsV4Signer } from 'aws4fetch';
-import type { BlobBackend, ListedBlob } from './blob-backend.ts';
-import type { S3Location } from './s3-location.ts';
+import { ignoreCodes } from '@reeve/base';
+import { ByteBudget, hashMd5 } from '@reeve/task-store';
+import { VALUE_BYTES_MAX } from '@reeve/tasks';
+import { type BlobBackend, type ListedBlob, parseBlobId } from './blob-backend.ts';
+import { type BlobContent, type BlobUpload, collect } from './blob-content.ts';
+import { S3Client } from './s3-client.ts';
+import { readElement, S3Error } from './s3-error.ts';
+import type { S3Location, S3Place } from './s3-location.ts';
 
-const TRIES_MAX = 3;
-const REQUEST_MS_MAX = 30_000;
-const BACKOFF: Backoff = { baseMs: 100, factor: 3, ceilingMs: 1_000, jitter: 0.5 };
-/** Amazon answers these with a 4xx status, although a retry can succeed. */
-const TRANSIENT_CODES = ['RequestTimeout', 'OperationAborted'];
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+/** A value up to this size is received first, so that history can repeat its request. The client repeats a larger one. */
+const HELD_BYTES_MAX = 1024 * 1024;
 
-class S3Error extends CodedError<{ readonly code: string; readonly isTransient: boolean }> {}
+/** Any other 404, such as `NoSuchBucket`, says nothing about the blob. */
+const ignoreMissingKey = ignoreCodes('NoSuchKey');
 
 /** Keeps blobs in an S3-compatible store. */
 export class S3Backend implements BlobBackend {
   readonly kind = 's3';
   readonly #location: S3Location;
-  readonly #signingKeys = new Map<string, ArrayBuffer>();
+  readonly #client: S3Client;
+  /** For the large values of clients that send no MD5, as those of version 1.2. */
+  readonly #budget = new ByteBudget({ bytesMax: 2 * VALUE_BYTES_MAX, transfersMax: 64 });
+  #place: Promise<S3Place> | undefined;
 
-  constructor(location: S3Location) {
+  constructor(location: S3Location, { silenceMsMax }: { readonly silenceMsMax?: number } = {}) {
     this.#location = location;
+    this.#client = new S3Client(location, silenceMsMax);
   }
 
-  async put(key: string, data: Buffer): Promise<void> {
-    await this.#send('PUT', this.#location.prefix + key, data);
+  async put(key: string, upload: BlobUpload): Promise<void> {
+    const url = await this.#toUrl(key);
+    const send = async (body: BlobUpload) => {
+      const headers = { ...this.#location.encryption, ...toChecksumHeader(body) };
+      await this.#client.send({ method: 'PUT', url, headers, body });
+    };
+    const sendWhole = async () => {
+      const data = await collect(upload.chunks);
+      await send({ ...upload, md5: upload.md5 ?? hashMd5(data), chunks: [data] });
+    };
+    if (upload.bytes <= HELD_BYTES_MAX) return sendWhole();
+    return upload.md5 === undefined ? this.#budget.run(upload.bytes, sendWhole) : send(upload);
   }
 
-  get(key: string): Promise<Buffer | undefined> {
-    return this.#send('GET', this.#location.prefix + key).catch(ignoreMissingKey);
+  async get(key: string, signal?: AbortSignal): Promise<BlobContent | undefined> {
+    const url = await this.#toUrl(key);
+    return this.#client.send({ method: 'GET', url, signal }).catch(ignoreMissingKey);
   }
 
   async delete(key: string): Promise<void> {
-    await this.#send('DELETE', this.#location.prefix + key).catch(ignoreMissingKey);
+    const url = await this.#toUrl(key);
+    await this.#client.send({ method: 'DELETE', url }).catch(ignoreMissingKey);
   }
 
   /** A page may be short or empty without being the last. */
   async *list(folder: string): AsyncIterable<readonly ListedBlob[]> {
-    const { prefix } = this.#location;
-    const query = new URLSearchParams({ 'list-type': '2', prefix: `${prefix}${folder}/` });
-    for (;;) {
-      const xml = (await this.#send('GET', `?${query}`)).toString();
-      yield xml
-        .split('<Contents>')
-        .slice(1)
-        .map((item) => ({
-          key: readElement(item, 'Key').slice(prefix.length),
-          bytes: Number(readElement(item, 'Size')),
-        }));
-      if (readElement(xml, 'IsTruncated') === 'false') return;
-      const token = readElement(xml, 'NextContinuationToken');
-      if (token === '')
-        throw new S3Error({ code: 'InvalidListing', isTransient: false }, 'S3 sent an incomplete listing');
-      query.set('continuation-token', token);
+    const place = await this.#findPlace();
+    let token: string | undefined;
+    do {
+      const page = await this.#readPage(place, { folder: `${folder}/`, token });
+      yield page.blobs;
+      token = page.next;
+    } while (token !== undefined);
+  }
+
+  async #readPage(
+    { bucketUrl, prefix }: S3Place,
+    { folder = '', token }: { folder?: string; token?: string | undefined } = {},
+  ) {
+    const query = new URLSearchParams({ 'list-type': '2', prefix: prefix + folder });
+    if (token !== undefined) query.set('continuation-token', token);
+    const { chunks } = await this.#client.send({ method: 'GET', url: `${bucketUrl}?${query}` });
+    const xml = (await collect(chunks)).toString();
+    const next = readElement(xml, 'IsTruncated') === 'false' ? undefined : readElement(xml, 'NextContinuationToken');
+    if (next === '' || xml.includes('<ListAllMyBucketsResult'))
+      throw new S3Error({ code: 'InvalidListing', isTransient: false }, 'S3 sent no complete listing of the bucket');
+    const blobs = xml
+      .split('<Contents>')
+      .slice(1)
+      .map((item) => ({
+        key: readElement(item, 'Key').slice(prefix.length),
+        bytes: Number(readElement(item, 'Size')),
+      }));
+    return { blobs, next };
+  }
+
+  async #toUrl(key: string): Promise<string> {
+    const { bucketUrl, prefix } = await this.#findPlace();
+    return bucketUrl + prefix + key;
+  }
+
+  #findPlace(): Promise<S3Place> {
+    this.#place ??= this.#resolveEndpoint().catch((error: unknown) => {
+      this.#place = undefined;
+      throw error;
+    });
+    return this.#place;
+  }
+
+  /** Only the store knows whether `https://shop.example.com` is the bucket `shop`, or a server that has it. */
+  async #resolveEndpoint(): Promise<S3Place> {
+    const { bucket, prefix, endpointAsBucketUrl: bucketUrl } = this.#location;
+    if (bucketUrl === undefined) return this.#location;
+    try {
+      await this.#readPage({ bucketUrl, prefix });
+    } catch (error) {
+      if (error instanceof S3Error && error.code === 'Timeout') throw error;
+      await this.#readPage(this.#location).catch(() => Promise.reject(error));
+      return this.#location;
     }
-  }
-
-  #send(method: string, path: string, body?: Buffer): Promise<Buffer> {
-    return retry(() => this.#sendOnce(method, path, body), {
-      backoff: BACKOFF,
-      onError: (error, { failures }) => {
-        if (error instanceof S3Error && (!error.facts.isTransient || failures === TRIES_MAX)) throw error;
-        if (failures < TRIES_MAX) return;
-        const cause = (error as Error).cause ?? error;
-        throw new S3Error(
-          { code: 'Unreachable', isTransient: true },
-          `Cannot reach S3: ${messageOf(cause) || codeOf(cause)}`,
-        );
-      },
-    });
-  }
-
-  async #sendOnce(method: string, path: string, body: Buffer | undefined): Promise<Buffer> {
-    const { bucketUrl, region, credentials } = this.#location;
-    const { url, headers } = await new AwsV4Signer({
-      ...credentials,
-      service: 's3',
-      region,
-      method,
-      url: bucketUrl + path,
-      // The store refuses a body that does not have the signed hash.
-      headers: { 'x-amz-content-sha256': hashBlob(body ?? '') },
-      cache: this.#signingKeys,
-    }).sign();
-    const response = await fetch(url, {
-      method,
-      headers,
-      body: (body as Uint8Array<ArrayBuffer> | undefined) ?? null,
-      redirect: 'manual',
-      signal: timeoutSignal(REQUEST_MS_MAX),
-    });
-    const data = Buffer.from(await response.arrayBuffer());
-    if (response.ok) return data;
-    const [{ status }, xml] = [response, data.toString()];
-    const code = readElement(xml, 'Code');
-    const actual = response.headers.get('x-amz-bucket-region') ?? readElement(xml, 'Region');
-    const hint = actual === '' || actual === region ? '' : ` The bucket is in the region ${actual}.`;
-    const isTransient = status >= 500 || status === 429 || TRANSIENT_CODES.includes(code);
-    throw new S3Error(
-      { code, isTransient },
-      `S3 answered ${method} with ${status} ${code}: ${readElement(xml, 'Message').slice(0, 200)}${hint}`,
-    );
+    // Version 1.2 added the bucket to such an endpoint, which made its name a part of each key.
+    const nested = { bucketUrl, prefix: `${bucket}/${prefix}` };
+    const page = await this.#readPage(nested).catch(ignoreCodes('AccessDenied'));
+    return page?.blobs.some(({ key }) => isOwnKey(key)) === true ? nested : { bucketUrl, prefix };
   }
 }
 
-/** Any other 404, such as `NoSuchBucket`, says nothing about the blob. */
-const ignoreMissingKey = ignoreCodes('NoSuchKey');
+function isOwnKey(key: string): boolean {
+  return key.startsWith('_probe/') || parseBlobId(key.slice(key.indexOf('/') + 1)) !== undefined;
+}
 
-function readElement(xml: string, name: string): string {
-  const [, text = ''] = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml) ?? [];
-  return text.replace(/&(#?)(\w+);/g, (all, isNumeric: string, entity: string) =>
-    isNumeric ? String.fromCharCode(Number(`0${entity}`)) : (ENTITIES[entity] ?? all),
-  );
+/** Object Lock requires a checksum. Every store accepts MD5, but a machine in FIPS mode cannot compute it. */
+function toChecksumHeader({ md5, sha256 }: BlobUpload): Record<string, string> {
+  const toBase64 = (hex: string) => Buffer.from(hex, 'hex').toString('base64');
+  return md5 === undefined ? { 'x-amz-checksum-sha256': toBase64(sha256) } : { 'content-md5': toBase64(md5) };
 }

@@ -4,6 +4,7 @@ export * from './blobs/blob-client.ts';
 export * from './blobs/blob-protocol.ts';
 export { readBlobReferences } from './blobs/blob-references.ts';
 export { ByteBudget } from './blobs/byte-budget.ts';
+export { TRANSFER_MS_MAX, TransferDeadline } from './blobs/transfer-deadline.ts';
 export { readCancellation } from './cancel-requests.ts';
 export { type CancelledTask, CascadeStore, readAncestors } from './cascade-store.ts';
 export * from './change-zxid.ts';

@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs, codeOf } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, ignoreCodes } from '@reeve/base';
 import { BlobClient, BlobError, type StoreOptions } from '@reeve/task-store';
 import type { BlobReference, Layout, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
@@ -22,6 +22,7 @@ const instances = new WeakMap<ReconnectingClient, LargeValues>();
 export class LargeValues {
   readonly blobs: BlobClient;
   readonly #connection: ReconnectingClient;
+  #progressAt = Number.NEGATIVE_INFINITY;
 
   /** All parts of a connection share one instance, which bounds their transfers. */
   static of(place: Place): LargeValues {
@@ -32,7 +33,10 @@ export class LargeValues {
 
   private constructor({ connection, layout }: Place) {
     this.#connection = connection;
-    this.blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls });
+    const onProgress = () => {
+      this.#progressAt = performance.now();
+    };
+    this.blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls, onProgress });
   }
 
   /** Returns undefined if the value stays inline. @throws ReeveError */
@@ -70,7 +74,9 @@ export class LargeValues {
       for (let failures = 1; ; failures += 1) {
         call.check(this.#connection.outage);
         try {
-          const done = await call.until(transfer(abandoned.signal).then((value) => ({ value })));
+          const running = transfer(abandoned.signal).then((value) => ({ value }));
+          const done =
+            (await call.until(running)) ?? (timeoutMs === undefined ? await this.#outlast(running, signal) : undefined);
           if (done !== undefined) return done.value;
           abandoned.abort();
         } catch (error) {
@@ -80,6 +86,7 @@ export class LargeValues {
         }
       }
     } catch (cause) {
+      abandoned.abort();
       if (cause instanceof BlobError && cause.code === 'blob_missing')
         throw new ReeveError({ code: cause.code }, cause.message, { cause });
       if (codeOf(cause) !== 'deadline_exceeded' || this.#connection.outage !== undefined) throw cause;
@@ -89,6 +96,22 @@ export class LargeValues {
       });
     } finally {
       call.dispose();
+    }
+  }
+
+  /** The default timeout limits silence: it waits for a transfer that is slow, or in line behind slow ones. */
+  async #outlast<T>(running: Promise<T>, signal: AbortSignal | undefined): Promise<T | undefined> {
+    for (;;) {
+      const timeoutMs = this.#progressAt + this.#connection.timeoutMs - performance.now();
+      if (!(timeoutMs > 0)) return undefined;
+      const extension = this.#connection.call({ signal, timeoutMs });
+      const done = await extension.until(running).finally(() => extension.dispose());
+      if (done !== undefined) return done;
+      try {
+        extension.check();
+      } catch (error) {
+        ignoreCodes('deadline_exceeded')(error);
+      }
     }
   }
 }

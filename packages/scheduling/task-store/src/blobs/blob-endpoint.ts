@@ -2,20 +2,33 @@ import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
 import { type HistoryState, HistoryStore } from '../history-store.ts';
-import { BLOB_STATUS, BlobError, type BlobResponse, toPermitName, toUnavailableError } from './blob-protocol.ts';
+import {
+  BLOB_STATUS,
+  BlobError,
+  type BlobResponse,
+  hashMd5,
+  toPermitName,
+  toUnavailableError,
+} from './blob-protocol.ts';
 import { BlobTransport } from './blob-transport.ts';
 
 /** After a failure, calls fail at once for this long, and then while one of them tries the store. */
 const REST_MS = 200;
-const SILENCE_MS_MAX = 15_000;
-/** While another process is left to try, so that a call reaches it within the default timeout of 30 seconds. */
-const SILENCE_MS_BEFORE_NEXT = 5_000;
+const SILENCE = {
+  lastMsMax: 15_000,
+  /** While another process is left to try, so that a call reaches it within the default timeout of 30 seconds. */
+  beforeNextMsMax: 5_000,
+};
+/** How the last request to a process ended, from the best to the worst. */
+const RANKS = { served: 0, failed: 1, unreachable: 2 };
 
 export interface BlobEndpointOptions {
   /** Runs requests to the coordinator. */
   readonly run: <T>(work: (client: Coordination) => Promise<T>) => Promise<T>;
   readonly layout: Layout;
   readonly tls?: ClientTls | undefined;
+  /** Called whenever history shows that it is working on a transfer. */
+  readonly onProgress?: () => void;
 }
 
 type Call =
@@ -30,9 +43,12 @@ export class BlobEndpoint {
   readonly #outages = new Map<Call['do'], { readonly error: BlobError; until: number }>();
   #state: HistoryState | undefined;
   #permit: Promise<string> | undefined;
-  #preferred: string | undefined;
+  readonly #silence: typeof SILENCE;
+  /** By address, the least recent first. */
+  readonly #ranks = new Map<string, number>();
 
-  constructor(options: BlobEndpointOptions) {
+  constructor(options: BlobEndpointOptions, silence = SILENCE) {
+    this.#silence = silence;
     this.#options = options;
     this.#transport = new BlobTransport(options.tls);
   }
@@ -66,19 +82,23 @@ export class BlobEndpoint {
     const cached = this.#state;
     this.#state ??= await run((client) => new HistoryStore(client, layout.root).read());
     const { servers = [], token = '' } = this.#state ?? {};
-    const addresses = servers.filter(({ blobs }) => blobs !== undefined).map(({ address }) => address);
-    addresses.sort((a, b) => Number(b === this.#preferred) - Number(a === this.#preferred));
+    const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let reason = 'no history process of version 1.2 or later is running';
-    for (const [at, address] of addresses.entries()) {
-      const next = addresses[at + 1];
-      const silenceMsMax = next === undefined ? SILENCE_MS_MAX : SILENCE_MS_BEFORE_NEXT;
-      const request = call.do === 'get' ? call : { ...call, permit: await this.#ensurePermit(token) };
+    const onProgress = () => {
+      // Other calls need not fail until a slow transfer has finished.
+      this.#outages.delete(call.do);
+      this.#options.onProgress?.();
+    };
+    for (const [at, { address, blobs }] of candidates.entries()) {
+      const silenceMsMax = at === candidates.length - 1 ? this.#silence.lastMsMax : this.#silence.beforeNextMsMax;
+      const md5 = call.do === 'put' && blobs === 's3' ? hashMd5(call.data) : undefined;
+      const request = call.do === 'get' ? call : { ...call, md5, permit: await this.#ensurePermit(token) };
       const response = await this.#transport
-        .send(address, { ...request, namespace, token }, { signal, silenceMsMax })
+        .send(address, { ...request, namespace, token }, { signal, silenceMsMax, onProgress })
         .catch((error: unknown) => ({ status: 0, body: Buffer.from(messageOf(error) || `${codeOf(error)}`) }));
       if (response.status === BLOB_STATUS.ok || (response.status === BLOB_STATUS.missing && call.do === 'get')) {
-        this.#preferred = address;
+        this.#rank(address, RANKS.served);
         return response;
       }
       // A revocation replaces the token, and a permit ends with its session.
@@ -86,11 +106,26 @@ export class BlobEndpoint {
         this.#forget();
         return this.#tryServers(call, signal);
       }
-      // This call may end before the next process has answered.
-      if (signal?.aborted !== true) this.#preferred = next;
-      reason = `${address}: ${response.body.toString('utf8', 0, 300)}`;
+      // A caller's timeout can be too short to show a silence. Its next call still starts elsewhere.
+      this.#rank(address, response.status === 0 && signal?.aborted !== true ? RANKS.unreachable : RANKS.failed);
+      reason = `${address}: ${response.body.toString('utf8', 0, 500)}`;
+      if (signal?.aborted === true) break;
     }
     throw toUnavailableError(reason);
+  }
+
+  /** Among processes that have failed alike, the one that was tried longest ago comes first. */
+  #sort<Server extends { readonly address: string }>(servers: readonly Server[]): Server[] {
+    for (const address of this.#ranks.keys())
+      if (!servers.some((server) => server.address === address)) this.#ranks.delete(address);
+    const tried = [...this.#ranks.keys()];
+    const toRank = ({ address }: Server) => this.#ranks.get(address) ?? RANKS.failed;
+    return servers.toSorted((a, b) => toRank(a) - toRank(b) || tried.indexOf(a.address) - tried.indexOf(b.address));
+  }
+
+  #rank(address: string, rank: number): void {
+    this.#ranks.delete(address);
+    this.#ranks.set(address, rank);
   }
 
   /** The coordinator decides who may upload: only submitters and workers can create this znode. */

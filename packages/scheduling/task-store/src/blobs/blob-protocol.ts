@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, getFips } from 'node:crypto';
 import { CodedError } from '@reeve/base';
 
 /** A request to the blob store of a history process. */
@@ -9,6 +9,8 @@ export type BlobRequest = { readonly namespace: string; readonly token: string }
       readonly taskId: string;
       readonly permit: string;
       readonly sha256: string;
+      /** Lets history stream the data to S3, which takes the checksum as a header. */
+      readonly md5?: string | undefined;
       readonly data: Buffer;
     }
 );
@@ -36,6 +38,11 @@ export function toUnavailableError(message: string): BlobError {
 
 export function hashBlob(data: Uint8Array | string): string {
   return createHash('sha256').update(data).digest('hex');
+}
+
+/** Returns undefined in FIPS mode, which forbids MD5. */
+export function hashMd5(data: Uint8Array): string | undefined {
+  return getFips() === 1 ? undefined : createHash('md5').update(data).digest('hex');
 }
 
 /** Names the znode that proves a permit. Readers cannot derive the permit from it, and a new token voids it. */

@@ -1,0 +1,51 @@
+import { createHash } from 'node:crypto';
+import { CodedError } from '@reeve/base';
+import { hashBlob } from '@reeve/task-store';
+
+/** The slowest link to the store that is not taken for silence while buffers on the way hide its progress. */
+const BYTES_PER_MS_MIN = 256;
+
+/** A blob in transit. Its chunks can be read once. */
+export interface BlobContent {
+  readonly bytes: number;
+  readonly chunks: AsyncIterable<Buffer> | Iterable<Buffer>;
+}
+
+export interface BlobUpload extends BlobContent {
+  /** In hexadecimal, as is `md5`. */
+  readonly sha256: string;
+  /** Without it, S3 has to hold the whole value to compute it. */
+  readonly md5?: string | undefined;
+}
+
+/** The client has ended the transfer, or has sent other data than it announced. The store is not at fault. */
+export class TransferError extends CodedError<{ readonly code: 'transfer_abandoned' | 'transfer_invalid' }> {}
+
+export function toUpload(data: Buffer): BlobUpload {
+  return { bytes: data.length, sha256: hashBlob(data), chunks: [data] };
+}
+
+export async function collect(chunks: BlobContent['chunks']): Promise<Buffer> {
+  const all: Buffer[] = [];
+  for await (const chunk of chunks) all.push(chunk);
+  return Buffer.concat(all);
+}
+
+/** Withholds the last chunk of an upload with a wrong size or hash, so that no store completes it. */
+export async function* verifyUpload({ bytes, sha256, chunks }: BlobUpload): AsyncIterable<Buffer> {
+  const hash = createHash('sha256');
+  let left = bytes;
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    left -= chunk.length;
+    if (left < 0 || (left === 0 && hash.digest('hex') !== sha256)) break;
+    yield chunk;
+    if (left === 0) return;
+  }
+  throw new TransferError({ code: 'transfer_invalid' }, 'The data does not have the announced size and hash.');
+}
+
+/** The time that a store may need for data that has left this process. */
+export function toDeliveryMs(bytes: number): number {
+  return Math.ceil(bytes / BYTES_PER_MS_MIN);
+}

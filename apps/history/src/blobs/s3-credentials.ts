@@ -1,0 +1,65 @@
+import type { Agent } from 'node:https';
+import { messageOf } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { S3Error } from './s3-error.ts';
+import type { S3Keys, S3Location } from './s3-location.ts';
+
+const REQUEST_MS_MAX = 5_000;
+const LOAD_MS_MAX = 20_000;
+/** Keeps a store that refuses every request from turning each one into a call of STS. */
+const RENEWAL_MS_MIN = 5_000;
+const SOURCES = 'Give history a role or a profile, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.';
+
+/** The keys in the environment, or else those of AWS's provider chain, which refreshes them before they expire. */
+export class S3Credentials {
+  readonly #location: S3Location;
+  readonly #httpsAgent: Agent | undefined;
+  #provider: Promise<() => Promise<S3Keys>> | undefined;
+  #renewedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(location: S3Location, httpsAgent: Agent | undefined) {
+    this.#location = location;
+    this.#httpsAgent = httpsAgent;
+  }
+
+  /** @throws S3Error */
+  async read(): Promise<S3Keys> {
+    if (this.#location.keys !== undefined) return this.#location.keys;
+    this.#provider ??= this.#createProvider();
+    const keys = await withTimeout(
+      this.#provider.then((provide) => provide()),
+      LOAD_MS_MAX,
+    ).catch((error: unknown) => this.#fail(messageOf(error)));
+    return keys === TIMED_OUT ? this.#fail(`no response within ${LOAD_MS_MAX} ms`) : keys;
+  }
+
+  /**
+   * Call when S3 has refused the keys. Those of a revoked session, or of a file that a sidecar rewrites, end before any
+   * expiry that the provider knows. Returns whether `read` may return other keys.
+   */
+  renew(): boolean {
+    if (performance.now() >= this.#renewedAt + RENEWAL_MS_MIN) {
+      this.#renewedAt = performance.now();
+      this.#provider = undefined;
+    }
+    return this.#location.keys === undefined;
+  }
+
+  async #createProvider(): Promise<() => Promise<S3Keys>> {
+    const { defaultProvider } = await import('./aws-providers.ts');
+    const requestHandler = {
+      connectionTimeout: REQUEST_MS_MAX,
+      socketTimeout: REQUEST_MS_MAX,
+      ...(this.#httpsAgent && { httpsAgent: this.#httpsAgent }),
+    };
+    const parentClientConfig = { region: this.#location.region };
+    return defaultProvider({ ignoreCache: true, clientConfig: { requestHandler }, parentClientConfig });
+  }
+
+  #fail(reason: string): never {
+    // The provider shares one request among all callers, so one that hangs would block them for good.
+    this.renew();
+    const message = `Cannot get AWS credentials: ${reason.slice(0, 300).replace(/\.$/, '')}. ${SOURCES}`;
+    throw new S3Error({ code: 'NoCredentials', isTransient: false }, message);
+  }
+}

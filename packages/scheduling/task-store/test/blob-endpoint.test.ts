@@ -32,3 +32,18 @@ test('BlobEndpoint leaves a silent process sooner while another is left, and sta
     ['healthy', 5_000],
   ]);
 });
+
+test("BlobEndpoint starts elsewhere after a caller's timeout that was too short to show a silence", async () => {
+  const servers = ['frozen', 'healthy'].map((address) => ({ address, blobs: 'files' }));
+  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
+  const deadline = new AbortController();
+  const send = jest.spyOn(BlobTransport.prototype, 'send').mockImplementation(async (address) => {
+    if (address === 'healthy') return { status: BLOB_STATUS.ok, body: Buffer.alloc(1) };
+    deadline.abort();
+    throw deadline.signal.reason;
+  });
+  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
+  await expect(endpoint.send(DOWNLOAD, deadline.signal)).rejects.toMatchObject({ code: 'blob_store_unavailable' });
+  await endpoint.send(DOWNLOAD, undefined);
+  expect(send.mock.calls.map(([address]) => address)).toEqual(['frozen', 'healthy']);
+});

@@ -41,7 +41,7 @@ async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}
   const service = new BlobService({ ...store, client: coordinator.client, root: '/reeve', clock: Date });
   jest.spyOn(service, 'authorize').mockResolvedValue(TREE);
   const api = new BlobApi(() => service, { heartbeatMs: HEARTBEAT_MS, ...times });
-  return { s3, entries, address: await serve((request, response) => api.accept(request, response)) };
+  return { s3, entries, service, address: await serve((request, response) => api.accept(request, response)) };
 }
 
 function createClient(...addresses: string[]) {
@@ -129,13 +129,15 @@ test('heartbeats end with an error if the store hangs', async () => {
 });
 
 test('an upload that S3 completes after its client has left is deleted', async () => {
-  const { s3, entries, address } = await startHistory();
+  const { s3, entries, service, address } = await startHistory();
+  const answer = jest.spyOn(service, 'answer');
   const sent = startUpload(address, `sha256=${UPLOAD.sha256}&md5=${hashMd5(DATA)}`).end(DATA);
-  s3.script.push((request, response) => {
-    request.once('end', () => sent.destroy());
-    const end = response.end.bind(response);
-    response.end = (() => sent.once('close', () => end())) as never;
-    void s3.answer(request, response);
+  s3.script.push(async (request, response) => {
+    const data = Buffer.concat(await request.toArray());
+    sent.destroy();
+    await once(answer.mock.calls[0]?.[0].signal as AbortSignal, 'abort');
+    s3.objects.set(`${request.url}`.replace('/shop/', ''), data);
+    response.end();
   });
   await eventuallyPasses(() => expect(s3.requests.map(({ method }) => method)).toEqual(['PUT', 'DELETE']));
   await eventuallyPasses(() => expect([s3.objects.size, entries.size]).toEqual([0, 0]));

@@ -94,7 +94,10 @@ describe('S3Backend', () => {
     ['region=eu-west-1', refuse(301, 'PermanentRedirect', { 'x-amz-bucket-region': 'eu-west-1' })],
     ['404 InvalidResponse: No route', (_, response) => response.writeHead(404).end('No route')],
     ['200 InvalidResponse: Sign in', (_, response) => response.end('<!DOCTYPE html><html><p>Sign in</p></html>')],
-    ['Cannot reach S3', (_, response) => response.writeHead(200, { 'content-length': 99 }).write(VALUE, () => response.destroy())],
+    [
+      'Cannot reach S3',
+      (_, response) => response.writeHead(200, { 'content-length': 99 }).write(VALUE, () => response.destroy()),
+    ],
   ])('reports "%s" instead of a missing or corrupt blob', async (text, fault) => {
     const s3 = await FakeS3.start();
     s3.script.push(fault, fault, fault);

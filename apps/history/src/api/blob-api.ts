@@ -79,15 +79,20 @@ class Transfer {
   readonly #heartbeat: NodeJS.Timeout;
 
   constructor(request: IncomingMessage, response: ServerResponse, times: typeof TIMES) {
+    const { socket } = request;
     this.request = request;
     this.#response = response;
     this.#times = times;
     this.#body = request[Symbol.asyncIterator]();
     this.#heartbeat = setInterval(() => response.writeProcessing(), times.heartbeatMs);
-    response.once('close', () => {
+    const leave = () => {
       clearInterval(this.#heartbeat);
+      socket.off('end', leave);
       this.deadline.abort(toAbandonedError('has closed the connection'));
-    });
+    };
+    // A process that was frozen reads the end of the connection together with the store's answer, and `close` comes later.
+    socket.once('end', leave);
+    response.once('close', leave);
     this.#expectStore(0);
   }
 

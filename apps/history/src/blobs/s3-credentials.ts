@@ -46,6 +46,8 @@ export class S3Credentials {
   }
 
   async #createProvider(): Promise<() => Promise<S3Keys>> {
+    // The warning is about later releases of the bundled library, and would break a log of JSON lines.
+    process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
     const { defaultProvider } = await import('./aws-providers.ts');
     const requestHandler = {
       connectionTimeout: REQUEST_MS_MAX,

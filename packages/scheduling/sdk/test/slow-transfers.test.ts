@@ -1,0 +1,51 @@
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { sleep } from '@reeve/base/timers';
+import { BLOB_STATUS, HistoryStore, hashBlob } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
+import { BlobTransport } from '../../task-store/src/blobs/blob-transport.ts';
+import { Call, type CallOptions } from '../src/connection/call.ts';
+import { LargeValues } from '../src/values/large-values.ts';
+
+const BLOB = { id: 'id', bytes: 1, sha256: hashBlob('7'), preview: '7' };
+
+beforeEach(() => {
+  jest.useFakeTimers();
+});
+
+afterEach(() => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
+});
+
+/** Loads a value whose transfer takes 100 seconds, and shows progress for the first `movingSeconds`. */
+async function load(movingSeconds: number, options: CallOptions): Promise<unknown> {
+  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers: [{ address: 'a', blobs: 's3' }] } as never);
+  jest.spyOn(BlobTransport.prototype, 'send').mockImplementation(async (_, __, { onProgress }) => {
+    for (let second = 0; second < 100; second += 1) {
+      await sleep(1_000);
+      if (second < movingSeconds) onProgress();
+    }
+    return { status: BLOB_STATUS.ok, body: Buffer.from('7') };
+  });
+  const connection = {
+    timeoutMs: 30_000,
+    call: (given: CallOptions) => new Call(given, new AbortController().signal),
+    run: (work: () => unknown) => work(),
+  };
+  const values = LargeValues.of({ connection: connection as never, layout: new Layout() });
+  const outcome = values.load(BLOB, options).catch(({ code }) => code);
+  await jest.advanceTimersByTimeAsync(101_000);
+  return outcome;
+}
+
+test('the default timeout lets a slow transfer finish, and ends one that has fallen silent', async () => {
+  expect(await load(100, {})).toBe(7);
+  expect(await load(40, {})).toBe('blob_store_unavailable');
+});
+
+test("a call's own timeout or signal ends a slow transfer", async () => {
+  expect(await load(100, { timeoutMs: 30_000 })).toBe('blob_store_unavailable');
+  const caller = new AbortController();
+  void sleep(50_000).then(() => caller.abort());
+  expect(await load(100, { signal: caller.signal })).toBe('aborted');
+});

@@ -100,8 +100,10 @@ history:
   # The number of pods with PostgreSQL.
   replicas: 2
   # Keeps large values in S3, such as s3://bucket/reeve?region=eu-west-1, instead of PostgreSQL or the volume.
-  # The Secret has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-  blobs: { url: "", secretName: "" }
+  # Without a role, `secretName` has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. `caSecretName` has a private CA in ca.crt.
+  blobs: { url: "", secretName: "", caSecretName: "" }
+  # Creates a service account for history with these annotations, such as eks.amazonaws.com/role-arn.
+  serviceAccountAnnotations: {}
   # The volume for SQLite. It must exceed --retain-size (10G) plus --min-free (1G), plus a day of large values.
   storage: { size: 16Gi, className: "" }
   # A Secret with the keys tls.crt and tls.key, issued by the CA in `tls.secretName` for the history Service.

@@ -1,33 +1,34 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, jest, test } from '@jest/globals';
 import { openDatabase, parseS3Location } from '@reeve/history';
+import { hashMd5 } from '@reeve/task-store';
 import { atTestEnd, eventuallyPasses, freePort, temporaryDirectory } from '@reeve/testkit';
 import { readBlob, writeBlob } from '../../apps/history/src/blobs/blob-backend.ts';
 import { SqlBlobCatalog } from '../../apps/history/src/blobs/blob-catalog.ts';
+import { toUpload } from '../../apps/history/src/blobs/blob-content.ts';
 import { openBackend } from '../../apps/history/src/blobs/open-backend.ts';
 import { S3Backend } from '../../apps/history/src/blobs/s3-backend.ts';
 import { checkBackend } from '../../apps/history/test/backend-contract.ts';
 import { idOf } from '../../apps/history/test/runs.ts';
+import { describeWith } from './foreign-cases.ts';
 
 jest.setTimeout(300_000);
 
-const PREFIX = join(tmpdir(), 'reeve-seaweedfs');
-const WEED = process.env.REEVE_WEED ?? join(PREFIX, 'bin/weed');
-const isAvailable = existsSync(WEED) || spawnSync('micromamba', ['--version']).status === 0;
-if (!isAvailable)
-  process.stderr.write('SKIPPED: the S3 tests need micromamba, or REEVE_WEED with the path of SeaweedFS\n');
+/** The default is the location that `.ci/install-peers` installs to. */
+const WEED = process.env.REEVE_WEED ?? join(homedir(), '.cache/reeve-s3/bin/weed');
 
-(isAvailable ? describe : describe.skip)('blobs in SeaweedFS', () => {
+describeWith('seaweedfs', WEED)('blobs in SeaweedFS', () => {
   let endpoint: string;
-  const locate = (path: string, secret = 'secret') =>
-    parseS3Location(`s3://${path}?endpoint=${endpoint}`, { AWS_ACCESS_KEY_ID: 'reeve', AWS_SECRET_ACCESS_KEY: secret });
+  const locate = (path: string, secret = 'secret', suffix = '') =>
+    parseS3Location(`s3://${path}?endpoint=${endpoint}${suffix}`, {
+      AWS_ACCESS_KEY_ID: 'reeve',
+      AWS_SECRET_ACCESS_KEY: secret,
+    });
 
   beforeAll(async () => {
-    if (!existsSync(WEED))
-      execFileSync('micromamba', ['create', '-y', '-q', '-p', PREFIX, '-c', 'conda-forge', 'seaweedfs']);
     const cwd = temporaryDirectory();
     const identity = { name: 'reeve', credentials: [{ accessKey: 'reeve', secretKey: 'secret' }], actions: ['Admin'] };
     writeFileSync(join(cwd, 's3.json'), JSON.stringify({ identities: [identity] }));
@@ -62,6 +63,16 @@ if (!isAvailable)
     await expect(new S3Backend(locate('data', 'wrong')).get('a')).rejects.toMatchObject({
       code: 'SignatureDoesNotMatch',
     });
+  });
+
+  test('an endpoint that ends in the bucket reaches the same objects', async () => {
+    await writeBlob(new S3Backend(locate('data/same', 'secret', '/data')), 'a', Buffer.from('1'));
+    expect(String(await readBlob(new S3Backend(locate('data/same')), 'a'))).toBe('1');
+  });
+
+  test('the store verifies the checksum of an upload', async () => {
+    const upload = { ...toUpload(Buffer.from('1')), md5: hashMd5(Buffer.from('2')) };
+    await expect(new S3Backend(locate('data')).put('a', upload)).rejects.toMatchObject({ code: 'BadDigest' });
   });
 
   test('a database moves from files to S3, and then refuses a store without its blobs', async () => {

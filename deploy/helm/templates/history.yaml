@@ -22,21 +22,43 @@
 {{- $args = concat $args (list "--data-dir" "/data/history") }}
 {{- $mounts = append $mounts (dict "name" "data" "mountPath" "/data") }}
 {{- end }}
-{{- if and ($values.blobs).secretName (not ($values.blobs).url) }}
-{{- fail "history.blobs.secretName requires history.blobs.url" }}
+{{- if and (or ($values.blobs).secretName ($values.blobs).caSecretName) (not ($values.blobs).url) }}
+{{- fail "history.blobs.secretName and history.blobs.caSecretName require history.blobs.url" }}
 {{- end }}
 {{- with ($values.blobs).url }}
 {{- $args = concat $args (list "--blobs" .) }}
-{{- $secret := required "history.blobs.url requires history.blobs.secretName" $values.blobs.secretName }}
+{{- end }}
+{{- with $secret := ($values.blobs).secretName }}
 {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
 {{- $env = append $env (dict "name" . "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" .))) }}
 {{- end }}
+{{- end }}
+{{- with ($values.blobs).caSecretName }}
+{{- $env = append $env (dict "name" "AWS_CA_BUNDLE" "value" "/etc/reeve/s3/ca.crt") }}
+{{- $volume := dict "name" "s3-ca" "secret" (dict "secretName" . "items" (list (dict "key" "ca.crt" "path" "ca.crt"))) }}
+{{- $_ := set $pod "volumes" (append ($pod.volumes | default list) $volume) }}
+{{- $mounts = append $mounts (dict "name" "s3-ca" "mountPath" "/etc/reeve/s3" "readOnly" true) }}
 {{- end }}
 {{- $_ := set $pod "args" (concat $args $values.args) }}
 {{- $_ = set $pod "env" $env }}
 {{- $_ = set $pod "volumeMounts" $mounts }}
 {{- $_ = set $pod "ports" (dict $port 7181) }}
 {{- $_ = set $pod "health" $port }}
+{{- with $values.serviceAccountAnnotations }}
+{{- if $values.serviceAccountName }}
+{{- fail "history.serviceAccountAnnotations creates a service account. Remove history.serviceAccountName, or annotate that account yourself." }}
+{{- end }}
+{{- $_ := set $pod "values" (set (deepCopy $values) "serviceAccountName" (printf "%s-history" (include "reeve.name" $))) }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "reeve.metadata" $pod | nindent 2 }}
+  annotations:
+    {{- range $key, $value := . }}
+    {{ $key | quote }}: {{ include "reeve.text" $value | quote }}
+    {{- end }}
+---
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:

@@ -47,6 +47,11 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     [{ master: { image: { tags: '1' } } }, /tags/],
     [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
     [{ history: { tlsSecretName: 'history' } }, /requires tls.secretName/],
+    [{ history: { blobs: { caSecretName: 'ca' } } }, /require history.blobs.url/],
+    [
+      { history: { serviceAccountName: 'own', serviceAccountAnnotations: { a: 'b' } } },
+      /Remove history.serviceAccountName/,
+    ],
     [{ image: { tag: 1.1 } }, /Put it in quotes/],
     [{ ...AUTOSCALED, pod: { env: [{ name: 'REEVE_NAMESPACE', valueFrom: {} }] } }, /as a plain value/],
     [{ workers: AUTOSCALED.workers }, /requires prometheus.url/],
@@ -113,6 +118,23 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     );
     const disabled = render({ history: { enabled: false } });
     expect(disabled.filter(({ metadata }) => metadata.name.includes('history'))).toEqual([]);
+  });
+
+  test('gives history access to S3 through a service account or through keys', () => {
+    const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/reeve' };
+    const findPod = (manifests: readonly Manifest[]) =>
+      find(manifests, 'StatefulSet', 'reeve-history')?.spec?.template?.spec;
+    const listVariables = (manifests: readonly Manifest[]) =>
+      findPod(manifests)?.containers[0].env.flatMap(({ name }) => (name.startsWith('AWS_') ? name : []));
+    const withRole = render({
+      history: { blobs: { url: 's3://shop', caSecretName: 'ca' }, serviceAccountAnnotations: annotations },
+    });
+    expect(find(withRole, 'ServiceAccount', 'reeve-history')?.metadata).toMatchObject({ annotations });
+    expect(findPod(withRole)).toMatchObject({ serviceAccountName: 'reeve-history' });
+    expect(findPod(withRole)?.volumes.map(({ secret }) => secret?.secretName)).toContain('ca');
+    expect(listVariables(withRole)).toEqual(['AWS_CA_BUNDLE']);
+    const withKeys = render({ history: { blobs: { url: 's3://shop', secretName: 'keys' } } });
+    expect(listVariables(withKeys)).toEqual(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']);
   });
 
   test('gives workers a grace period that covers their drain time', () => {

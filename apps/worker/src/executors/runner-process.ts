@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
-import { signalGroup } from '@reeve/base/platform';
+import { memoryLimitBytes, signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import {
   type AbortReason,
@@ -18,6 +18,7 @@ import { toDeviceVariables } from '../protocol/device-variables.ts';
 import { LineSplitter } from '../protocol/line-splitter.ts';
 import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
 import { OutputLog } from './output-log.ts';
+import { chooseHeapMb } from './runner-heap.ts';
 import { spawnOptionsFor } from './runner-user.ts';
 
 const STDERR_CHARACTERS_MAX = 4_096;
@@ -190,8 +191,13 @@ export class RunnerProcess {
 }
 
 function spawnRunner(options: RunnerOptions): ChildProcess {
-  const { memoryMaxMb } = options.settings;
-  const memory = memoryMaxMb === undefined ? [] : [`--max-old-space-size=${memoryMaxMb}`];
+  const heapMb = chooseHeapMb({
+    memoryMaxMb: options.settings.memoryMaxMb,
+    limitBytes: memoryLimitBytes(),
+    constrainedBytes: process.constrainedMemory(),
+    nodeOptions: process.env.NODE_OPTIONS,
+  });
+  const memory = heapMb === undefined ? [] : [`--max-old-space-size=${heapMb}`];
   const argv = [...memory, fileURLToPath(options.entry), JSON.stringify(options.settings)];
   const ledger = options.ledger ?? 'ignore';
   const { env = process.env, ...user } = spawnOptionsFor(options.runAs);

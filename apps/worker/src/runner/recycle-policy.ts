@@ -1,4 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
+import { memoryLimitBytes } from '@reeve/base/platform';
 import type { RecycleReason, RunnerSettings } from '../protocol/messages.ts';
 import { collectGarbage } from './collect-garbage.ts';
 
@@ -19,7 +20,8 @@ export interface MemoryProbe {
 }
 
 const processMemory: MemoryProbe = {
-  heapLimit: () => getHeapStatistics().heap_size_limit,
+  // Under the limit of a parent cgroup, Node.js allows a heap that the kernel does not.
+  heapLimit: () => Math.min(getHeapStatistics().heap_size_limit, memoryLimitBytes()),
   used: () => {
     const heap = getHeapStatistics();
     return heap.used_heap_size + heap.external_memory;

@@ -1,6 +1,8 @@
 /** The differences between operating systems. Functions take the platform as an argument so that tests can vary it. */
 
+import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { findCgroupLimitBytes } from './cgroup.ts';
 import { CodedError, ignoreCodes } from './errors.ts';
 
 export interface PlatformFacts {
@@ -50,11 +52,21 @@ export function signalGroup(
   }
 }
 
-/** The memory that this process and its children may use: the container's limit, or else the machine's memory. */
-export function memoryLimitBytes(
-  container: number | undefined = process.constrainedMemory(),
-  machine = totalmem(),
-): number {
-  // Without a limit, Node reports undefined, 0 or the largest 64-bit integer, depending on its version and the cgroup.
-  return Math.min(container || machine, machine);
+/** The memory that this process and its children may use: the limit of its cgroups, or else the machine's memory. */
+export function memoryLimitBytes(cgroup = cgroupLimitBytes(), machine = totalmem()): number {
+  return Math.min(cgroup, machine);
+}
+
+/** The memory limit of this process's container, pod or systemd slice. Infinity if there is none. */
+export function cgroupLimitBytes(): number {
+  return findCgroupLimitBytes(readKernelFile);
+}
+
+/** Reads a file under `/proc` or `/sys`. It is empty on a system that lacks or hides the file. */
+export function readKernelFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
 }

@@ -34,8 +34,8 @@ test('signalGroup() fails on Windows instead of leaving the process running', ()
 
 test.each([
   ['the limit of a container', 2 * GIB, 2 * GIB],
-  ["the machine's memory without a cgroup", 0, 64 * GIB],
-  ["the machine's memory in an unlimited cgroup", 2 ** 64, 64 * GIB],
+  ["the machine's memory without a cgroup", Number.POSITIVE_INFINITY, 64 * GIB],
+  ["the machine's memory under a higher limit", 128 * GIB, 64 * GIB],
 ])('memoryLimitBytes() returns %s', (_, container, expected) => {
   expect(memoryLimitBytes(container, 64 * GIB)).toBe(expected);
 });

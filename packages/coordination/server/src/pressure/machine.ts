@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { cgroupLimitBytes, readKernelFile } from '@reeve/base/platform';
 import type { DiskSpace } from './capacity.ts';
 
 /** The most memory that this process can use, and what imposes the limit. */
@@ -22,8 +22,11 @@ export const thisMachine: Machine = {
   memoryLimit: () =>
     findSmallestLimit([
       { source: 'machine', bytes: totalmem() },
-      { source: 'container', bytes: process.constrainedMemory() },
-      { source: 'ulimit', bytes: parseUlimit(readProc('limits'), readProc('status')) },
+      { source: 'container', bytes: cgroupLimitBytes() },
+      {
+        source: 'ulimit',
+        bytes: parseUlimit(readKernelFile('/proc/self/limits'), readKernelFile('/proc/self/status')),
+      },
     ]),
   heap() {
     const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
@@ -36,7 +39,7 @@ export const thisMachine: Machine = {
   },
 };
 
-/** Ignores limits that are not set, which Node.js reports as 0 or undefined. */
+/** Ignores a limit of 0, which is not set. */
 export function findSmallestLimit(limits: readonly [MemoryLimit, ...MemoryLimit[]]): MemoryLimit {
   return limits.reduce((smallest, limit) => (limit.bytes > 0 && limit.bytes < smallest.bytes ? limit : smallest));
 }
@@ -49,12 +52,4 @@ export function parseUlimit(limits: string, status: string): number {
   const limit = (name: string) => Number(new RegExp(`^Max ${name} +(\\d+)`, 'm').exec(limits)?.[1] ?? Infinity);
   const size = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1024;
   return Math.min(limit('data size'), limit('address space') - (size('VmSize') - size('VmData')));
-}
-
-function readProc(name: string): string {
-  try {
-    return readFileSync(`/proc/self/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
 }

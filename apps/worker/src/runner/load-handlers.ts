@@ -55,7 +55,10 @@ async function load(module: string): Promise<Record<string, unknown>> {
     if (!TYPESCRIPT.test(module)) return await import(pathToFileURL(module).href);
     // Loaded lazily: most workers need no compiler, and runners must start fast.
     const { importTypeScript } = await import('./typescript/import-typescript.ts');
-    return await importTypeScript(module);
+    const exported = await importTypeScript(module);
+    // With `export =`, the module is its own default export.
+    if (isHandler(exported) || isWorkerDefinition(exported)) return { default: exported };
+    return typeof exported === 'function' ? { default: exported, ...(exported as object) } : exported;
   } catch (error) {
     const message = `Cannot load ${module}: ${describeLoadError(error)}`;
     throw new ModuleError({ code: 'module_unloadable', module }, message, { cause: error });

@@ -4,9 +4,10 @@ import { rememberScript } from '@reeve/execution/script-texts';
 import { warnOnce } from '@reeve/sdk/in-handler';
 import type { createJiti as CreateJiti, JitiOptions, JSXOptions, TransformOptions } from 'jiti';
 import { findTsconfig, type Tsconfig } from '../../tsconfig.ts';
-import { withNamedImports } from './commonjs-imports.ts';
 import { COMPILER_VERSION, compile, needsCompiler, toEmitOptions } from './compile.ts';
 import { keepLines } from './keep-lines.ts';
+import { linkImports } from './link-imports.ts';
+import { isInEsPackage, type ModuleRules, toModuleRules } from './module-rules.ts';
 
 /** Imports a TypeScript or JSX module with the path aliases and compiler options of its project. */
 export async function importTypeScript(module: string): Promise<Record<string, unknown>> {
@@ -21,7 +22,7 @@ export async function importTypeScript(module: string): Promise<Record<string, u
     fsCache: false,
     jsx: toJsxOptions(tsconfig),
     transform: (file) => {
-      const code = withNamedImports(transformer.transform(file));
+      const code = transformer.transform(file);
       rememberScript(file.filename ?? '', toScriptText(code, file));
       return { code };
     },
@@ -59,8 +60,9 @@ class Transformer {
   transform(file: TransformOptions): string {
     const tsconfig = this.#findTsconfig(file.filename ?? '');
     const emit = toEmitOptions(tsconfig);
+    const settings = JSON.stringify([COMPILER_VERSION, emit, file.jsx, this.#findRules(file.filename ?? '')]);
     // jiti validates a cached file only by its source, so the settings become part of that.
-    const source = `${file.source}\n// ${Buffer.from(JSON.stringify([COMPILER_VERSION, emit, file.jsx])).toString('hex')}`;
+    const source = `${file.source}\n// ${Buffer.from(settings).toString('hex')}`;
     const code = this.#cached({ ...file, source });
     if (tsconfig.kind !== 'found' && file.ts === true && code.includes('__decorate(')) {
       const reason =
@@ -78,14 +80,20 @@ class Transformer {
     const emit = toEmitOptions(this.#findTsconfig(filename));
     // Babel's own handling of a JSX factory would drop its import as unused.
     const hasFactory = filename.endsWith('x') && emit.jsxFactory !== undefined;
-    if (file.ts !== true || !(hasFactory || needsCompiler(source, emit))) return this.#babel(file);
+    const link = linkImports(this.#findRules(filename));
+    if (file.ts !== true || !(hasFactory || needsCompiler(source, emit)))
+      return this.#babel({ ...file, babel: { plugins: [link] } });
     const { code, sourceMap } = compile(source, filename, emit);
     return this.#babel({
       ...file,
       source: code,
       ts: false,
-      babel: { comments: false, inputSourceMap: false, plugins: [keepLines(sourceMap)] },
+      babel: { comments: false, inputSourceMap: false, plugins: [keepLines(sourceMap), link] },
     });
+  }
+
+  #findRules(file: string): ModuleRules {
+    return toModuleRules(file, { tsconfig: this.#findTsconfig(file), isInEsPackage: isInEsPackage(file) });
   }
 
   /** In a monorepo, each package has its own settings. */

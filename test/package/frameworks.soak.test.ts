@@ -43,6 +43,7 @@ void NestFactory.createApplicationContext(Root, { logger: ['error'] }).then((app
 
 test.each([
   // Without require() of ES modules, as under Jest, the application gets Reeve's CommonJS copy.
+  { nest: '10.4.22', module: 'commonjs', flags: ['--no-experimental-require-module'] },
   { nest: '11.1.6', module: 'commonjs', flags: ['--no-experimental-require-module'] },
   { nest: '12.6.3', module: 'preserve', flags: [] },
 ])(

@@ -1,4 +1,5 @@
 /** The NestJS integration, `reeve/nestjs`. */
+export { type DeclareHandlerOptions, declareHandler, type HandlerDeclaration } from './nestjs/declare-handler.ts';
 export {
   InjectReeve,
   Process,

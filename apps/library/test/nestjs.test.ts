@@ -3,8 +3,8 @@ import { type DynamicModule, Inject, type Provider, Scope, type Type } from '@ne
 import { NestFactory } from '@nestjs/core';
 import { deferred } from '@reeve/base';
 import { atTestEnd, eventually } from '@reeve/testkit';
-import { type DurableContext, Reeve, type RunContext } from '../src/index.ts';
-import { Process, Processor, ReeveModule, ReeveWorkers, TASK_CONTEXT } from '../src/nestjs.ts';
+import { type DurableContext, connect as openClient, Reeve, type RunContext, type Schema } from '../src/index.ts';
+import { declareHandler, Process, Processor, ReeveModule, ReeveWorkers, TASK_CONTEXT } from '../src/nestjs.ts';
 import { startReeve } from '../src/testing.ts';
 
 let connect: string;
@@ -88,32 +88,43 @@ test.each([Scope.REQUEST, Scope.TRANSIENT])('a processor from a factory of scope
   await app.close();
 });
 
-test('close() drains the workers before any provider is destroyed, and closes the client last', async () => {
-  const [started, released] = [deferred(), deferred()];
-  const events: string[] = [];
-  class Slow {
-    async slow() {
-      started.resolve();
-      await released.promise;
-      events.push('finished');
+test.each([
+  ['the reverse order of their start', false],
+  ['the order of their start, like NestJS 10', true],
+])(
+  'close() drains the workers first and closes the client last, if Nest destroys modules in %s',
+  async (_, isForward) => {
+    const [started, released] = [deferred(), deferred()];
+    const events: string[] = [];
+    class Slow {
+      async slow() {
+        started.resolve();
+        await released.promise;
+        events.push('finished');
+      }
+      async onModuleDestroy() {
+        events.push((await task.finished()).outcome);
+      }
     }
-    async onModuleDestroy() {
-      events.push('destroyed');
-      events.push((await task.finished()).outcome);
-    }
-  }
-  const app = await start([decorate(Slow, Processor(), { slow: Process() })]);
-  const task = await app.get(Reeve).submit('slow');
-  await started.promise;
-  const closed = app.close();
-  await eventually(() => app.get(ReeveWorkers).byQueue.get('default')?.report().state === 'stopping', {
-    what: 'the worker drains',
-  });
-  released.resolve();
-  await closed;
-  expect(events).toEqual(['finished', 'destroyed', 'succeeded']);
-  await expect(app.get(Reeve).submit('slow')).rejects.toMatchObject({ code: 'closed' });
-});
+    const database = { provide: 'database', useValue: { onModuleDestroy: () => void events.push('destroyed') } };
+    const global = { module: class Database {}, global: true, providers: [database] };
+    const app = await start(
+      [decorate(Slow, Processor(), { slow: Process() })],
+      [global, ReeveModule.forRoot({ connect })],
+    );
+    if (isForward) (Reflect.get(app, '_moduleRefsForHooksByDistance') as unknown[]).reverse();
+    const task = await app.get(Reeve).submit('slow');
+    await started.promise;
+    const closed = app.close();
+    await eventually(() => app.get(ReeveWorkers).byQueue.get('default')?.report().state === 'stopping', {
+      what: 'the worker drains',
+    });
+    released.resolve();
+    await closed;
+    expect(events).toEqual(['finished', ...(isForward ? ['destroyed', 'succeeded'] : ['succeeded', 'destroyed'])]);
+    await expect(app.get(Reeve).submit('slow')).rejects.toMatchObject({ code: 'closed' });
+  },
+);
 
 const processor = (name: string, concurrency = 1) =>
   decorate(
@@ -137,6 +148,18 @@ test.each([
   ['handle "a"', [processor('a'), processor('a')]],
   ['disagree on "concurrency"', [processor('a'), processor('b', 2)]],
   ['has no handler', [decorate(class {}, Processor('q'), {})]],
+  [
+    "Add defaults: { queue: 'q' }",
+    [
+      decorate(
+        class {
+          run() {}
+        },
+        Processor('q'),
+        { run: Process(declareHandler({ name: 'a' })) as MethodDecorator },
+      ),
+    ],
+  ],
   ['positive integer', [processor('a', 0)]],
 ])('start-up fails with: %s', async (message, providers) => {
   await expect(start(providers)).rejects.toThrow(message);
@@ -146,4 +169,57 @@ test('start-up fails if the module is configured twice', async () => {
   await expect(start([], [ReeveModule.forRoot({ connect }), ReeveModule.forRoot({ connect })])).rejects.toThrow(
     'more than once',
   );
+});
+
+test.each<[string, () => unknown, number]>([
+  ['a mock', () => ({ submit: () => {} }), 0],
+  ['a mock with the prototype of the client', () => Object.create(Reeve.prototype, { close: {} }), 0],
+  ['a client of another root', () => openClient({ connect, root: '/other' }), 0],
+  ['another client of the same cluster', () => openClient({ connect }), 1],
+])("with %s as the Reeve provider, workers start only for the module's cluster", async (_, useFactory, workers) => {
+  const { providers = [], ...module } = ReeveModule.forRoot({ connect });
+  // Like `overrideProvider()`, the last provider of a token replaces the others.
+  const app = await start([processor('a')], [{ ...module, providers: [...providers, { provide: Reeve, useFactory }] }]);
+  expect(app.get(ReeveWorkers).byQueue.size).toBe(workers);
+  await app.close();
+});
+
+const LENGTH: Schema<string, number> = {
+  '~standard': {
+    version: 1,
+    vendor: 'test',
+    validate: (value) => (typeof value === 'string' ? { value: value.length } : { issues: [{ message: 'not text' }] }),
+  },
+};
+
+const method = <Method>(value: Method): TypedPropertyDescriptor<Method> => ({ value });
+
+test('declareHandler() gives a submit the queue, the schema and the types of its method', async () => {
+  const stamp = declareHandler<{ ms: number }, { at: Date }>({ name: 'stamp', defaults: { queue: 'declared' } });
+  const measure = declareHandler({ name: 'measure', payload: LENGTH, result: LENGTH, durable: true });
+  class Declared {
+    at = async ({ ms }: { ms: number }, _: RunContext) => ({ at: new Date(ms) });
+    twice = (length: number, { step }: DurableContext) => step('repeat', () => 'ab'.repeat(length));
+  }
+  Process(stamp)(Declared.prototype, 'at', method(new Declared().at));
+  Process(measure)(Declared.prototype, 'twice', method(new Declared().twice));
+  const reeve = (await start([Declared])).get(Reeve);
+  const stamped: { at: string } = await (await reeve.submit(stamp, { ms: 0 })).result();
+  const measured: number = await (await reeve.submit(measure, 'abc')).result();
+  expect([stamped, measured]).toEqual([{ at: '1970-01-01T00:00:00.000Z' }, 6]);
+  // @ts-expect-error The payload is the input of the schema.
+  await expect(reeve.submit(measure, 3)).rejects.toMatchObject({ code: 'invalid_task' });
+
+  const _checkedByTheCompiler = async () => {
+    // @ts-expect-error The payload lacks `ms`.
+    await reeve.submit(stamp, {});
+    // @ts-expect-error The result has passed through JSON.
+    const _: { at: Date } = await (await reeve.submit(stamp, { ms: 0 })).result();
+    const wrongPayload = method((_: { ms: string }) => ({ at: new Date() }));
+    // @ts-expect-error The method takes another payload.
+    Process(stamp)({}, 'at', wrongPayload);
+    const wrongResult = method(async (length: number) => length);
+    // @ts-expect-error The method has to return the input of the result's schema.
+    Process(measure)({}, 'twice', wrongResult);
+  };
 });

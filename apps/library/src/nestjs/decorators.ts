@@ -1,6 +1,7 @@
 import { Inject, Injectable, type ScopeOptions } from '@nestjs/common';
 import { REQUEST } from '@nestjs/core';
 import { type HandlerParts, Reeve } from '../index.ts';
+import { findDeclaredOptions, type HandlerDeclaration } from './declare-handler.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { QueueWorkerSettings } from './module-options.ts';
 
@@ -19,7 +20,11 @@ export interface ProcessOptions extends Omit<HandlerParts<unknown, unknown, unkn
 /** What the decorators have recorded about a class and its base classes. */
 export interface ProcessorMetadata {
   readonly processor: { readonly queue: string; readonly settings: QueueWorkerSettings } | undefined;
-  readonly methods: ReadonlyMap<string, ProcessOptions>;
+  readonly methods: ReadonlyMap<string, RecordedMethod>;
+}
+
+interface RecordedMethod extends ProcessOptions {
+  readonly isDeclared?: boolean;
 }
 
 const PROCESSOR = 'reeve:processor';
@@ -48,15 +53,27 @@ export function Processor(queue: string | ProcessorOptions = {}, settings: Queue
   };
 }
 
+/** Marks a method as the implementation of a declared handler. The compiler checks its payload and its result. */
+export function Process<Input, Payload, Result, Returned>(
+  declaration: HandlerDeclaration<Input, Payload, Result, Returned>,
+): <Method extends (payload: Payload, context: never) => Returned | Promise<Returned>>(
+  prototype: object,
+  key: string | symbol,
+  descriptor: TypedPropertyDescriptor<Method>,
+) => void;
 /** Marks a method as a handler. It receives the payload and the context. The name `'*'` takes all other names of its queue. */
+export function Process(options?: string | ProcessOptions): MethodDecorator;
 export function Process(options: string | ProcessOptions = {}): MethodDecorator {
+  const given = typeof options === 'string' ? { name: options } : options;
+  const declared = findDeclaredOptions(given);
+  const method: RecordedMethod = declared === undefined ? given : { ...declared, isDeclared: true };
   return (prototype, key) => {
     if (typeof prototype === 'function' || typeof key !== 'string')
       throw invalidSetup('@Process() requires a named instance method, and "experimentalDecorators" in tsconfig.json.');
-    const own = (Reflect.getOwnMetadata(METHODS, prototype) ?? new Map()) as Map<string, ProcessOptions>;
+    const own = (Reflect.getOwnMetadata(METHODS, prototype) ?? new Map()) as Map<string, RecordedMethod>;
     if (own.has(key)) throw invalidSetup(`The method ${key} has @Process() twice. Use one method for each name.`);
     // Recorded by name, because another decorator may replace the function.
-    Reflect.defineMetadata(METHODS, own.set(key, typeof options === 'string' ? { name: options } : options), prototype);
+    Reflect.defineMetadata(METHODS, own.set(key, method), prototype);
   };
 }
 

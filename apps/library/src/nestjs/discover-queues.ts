@@ -50,9 +50,13 @@ function addHandlers(
     throw invalidSetup(
       `The processor ${prototype.constructor.name} has no handler. Add @Process() to a method, or @Process('*') for all names.`,
     );
-  for (const [key, { name = key, durable, ...parts }] of methods) {
+  for (const [key, { name = key, durable, isDeclared, ...parts }] of methods) {
     const method = `${prototype.constructor.name}.${key}`;
     const queue = parts.defaults?.queue ?? processor?.queue ?? 'default';
+    if (isDeclared === true && parts.defaults?.queue === undefined && queue !== 'default')
+      throw invalidSetup(
+        `${method} serves the queue ${queue}, but its declaration submits to the queue default. Add defaults: { queue: '${queue}' } to declareHandler().`,
+      );
     const found: DiscoveredQueue = queues.get(queue) ?? { settings: {}, handlers: new Map() };
     queues.set(queue, found);
     const other = found.handlers.get(name);

@@ -4,7 +4,7 @@ import { connect, Reeve } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleAsyncOptions, ReeveModuleOptions, ReeveOptionsFactory } from './module-options.ts';
 import { createNestLogger } from './nest-logger.ts';
-import { MODULE_OPTIONS, WORKER_MODULE } from './worker-lifecycle.ts';
+import { DRAIN_MODULE, MODULE_OPTIONS, WORKER_MODULE } from './worker-lifecycle.ts';
 
 /** Provides the `Reeve` client to all modules, and runs the application's `@Process()` methods. Import it once. */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class.
@@ -19,7 +19,7 @@ export class ReeveModule {
     return {
       module: ReeveModule,
       global: true,
-      imports: [...(options.imports ?? []), WORKER_MODULE],
+      imports: [...(options.imports ?? []), WORKER_MODULE, DRAIN_MODULE],
       providers: [
         ...toOptionProviders(options),
         { provide: Reeve, inject: [MODULE_OPTIONS, ModulesContainer], useFactory: openClient },

@@ -1,5 +1,6 @@
-import type { DynamicModule, OnApplicationBootstrap, OnModuleDestroy } from '@nestjs/common';
+import { type DynamicModule, Logger, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { isConnectedTo } from '@reeve/sdk/connecting';
 import { defineWorker, type ProgramWorker, Reeve, runWorker } from '../index.ts';
 import { type DiscoveredQueue, discoverQueues } from './discover-queues.ts';
 import { invalidSetup } from './invalid-setup.ts';
@@ -10,6 +11,7 @@ import { ReeveWorkers } from './reeve-workers.ts';
 export const MODULE_OPTIONS = Symbol('ReeveModuleOptions');
 
 class ReeveWorkerModule {}
+class ReeveDrainModule {}
 
 /** Starts one worker per queue when the application has started, and drains them before it shuts down. */
 class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleDestroy {
@@ -22,8 +24,12 @@ class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleD
     this.#client = client;
     this.#options = options;
     this.#modules = modules;
-    // Handlers may use any provider. Nest starts the module with the lowest distance last, and destroys it first.
-    for (const module of modules.values()) if (module.metatype === ReeveWorkerModule) module.distance = -1;
+    // Handlers may use any provider. Nest starts modules from the highest distance to the lowest. Version 10 destroys
+    // them in the same order and later versions in reverse, so a module at each end drains the workers.
+    for (const module of modules.values()) {
+      if (module.metatype === ReeveWorkerModule) module.distance = -1;
+      if (module.metatype === ReeveDrainModule) module.distance = Number.POSITIVE_INFINITY;
+    }
   }
 
   async onApplicationBootstrap(): Promise<void> {
@@ -31,6 +37,11 @@ class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleD
     try {
       const queues = discoverQueues(this.#modules);
       this.#rejectSharedResources(queues.size);
+      // Workers have connections of their own, so those of a test with a mocked client would take real tasks.
+      if (!isConnectedTo(this.#client, this.#options)) {
+        new Logger('Reeve').log("Starting no workers: the Reeve provider is not a client of this module's cluster.");
+        return;
+      }
       const started = await Promise.allSettled([...queues].map(([queue, found]) => this.#start(queue, found)));
       const failure = started.find((result) => result.status === 'rejected');
       if (failure !== undefined) throw failure.reason;
@@ -82,4 +93,19 @@ export const WORKER_MODULE: DynamicModule = {
     },
   ],
   exports: [ReeveWorkers],
+};
+
+/** Drains the workers where Nest would otherwise destroy other modules first. */
+export const DRAIN_MODULE: DynamicModule = {
+  module: ReeveDrainModule,
+  providers: [
+    {
+      provide: 'ReeveDrain',
+      inject: [ReeveWorkers],
+      // A test may have replaced the provider.
+      useFactory: (workers: Partial<OnModuleDestroy>): OnModuleDestroy => ({
+        onModuleDestroy: () => workers.onModuleDestroy?.(),
+      }),
+    },
+  ],
 };

@@ -8,7 +8,7 @@ import { Tasks } from './admin/tasks.ts';
 import { TenantWeights } from './admin/weights.ts';
 import type { CallOptions } from './connection/call.ts';
 import { resolveSecurity } from './connection/connection-security.ts';
-import { resolveNamespace, resolveTarget } from './connection/connection-target.ts';
+import { recordTarget, resolveNamespace, resolveTarget } from './connection/connection-target.ts';
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
@@ -357,7 +357,8 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   warnUnknownOptions(options, { of: 'connect()', known: CONNECT_OPTIONS });
   const { middleware = [] } = options;
   requireMiddleware(middleware);
-  const { connect: servers, root } = resolveTarget(options);
+  const target = resolveTarget(options);
+  const { connect: servers, root } = target;
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { logger = silent, timeoutMs = TIMEOUT_MS } = options;
   requireMilliseconds(timeoutMs, 'timeoutMs');
@@ -374,7 +375,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   });
   await connection.open();
   await requireNamespace(connection, layout, resolveNamespace(options));
-  return new Reeve(connection, layout, process.env.REEVE_TASK_ID, [...middleware]);
+  return recordTarget(new Reeve(connection, layout, process.env.REEVE_TASK_ID, [...middleware]), target);
 }
 
 /** Fails on connect for a mistyped namespace, instead of accepting tasks that never run. */

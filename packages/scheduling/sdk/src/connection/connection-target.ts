@@ -28,6 +28,26 @@ export function resolveTarget(options: ConnectionTarget): { readonly connect: st
   return { connect, ...(root === undefined ? {} : { root }) };
 }
 
+type ResolvedTarget = ReturnType<typeof resolveTarget>;
+
+// A global symbol, because each CommonJS entry point has its own copy of this module.
+const TARGET = Symbol.for('reeve.target');
+
+/** Records where a client is connected. Copies of the client and objects that inherit from it do not count. */
+export function recordTarget<Client extends object>(client: Client, target: ResolvedTarget): Client {
+  return Object.defineProperty(client, TARGET, { value: toKey(target) });
+}
+
+/** Whether a value is a client from `connect()`, for the same coordinators, root and namespace as these options. */
+export function isConnectedTo(client: unknown, options: ConnectionTarget): boolean {
+  const recorded: unknown = Object.getOwnPropertyDescriptor(Object(client), TARGET)?.value;
+  return recorded !== undefined && recorded === toKey(resolveTarget(options));
+}
+
+function toKey({ connect, root = ROOT_DEFAULT }: ResolvedTarget): string {
+  return `${connect} ${root}`;
+}
+
 /** Resolves the namespace from the options, the environment and the default. @throws ReeveError `invalid_argument` */
 export function resolveNamespace({ namespace }: ConnectionTarget): string {
   // An empty variable counts as unset.

@@ -69,6 +69,11 @@ const ROWS: readonly (readonly [string, string, unknown, Partial<Record<keyof ty
   ["import n from 'named'; import * as f from 'function'", '[typeof n.add, f.default()]', ['function', 'called']],
   ['', "await import('compiled').then((m) => m.default.default.id)", 1],
   ['const load = (name: string) => import(name)', "(await load('function')).default()", 'called'],
+  [
+    "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url)",
+    "require('compiled').default.id",
+    1,
+  ],
   ["import n from '../compiled.cts'", '[n, typeof import.meta.url]', [4, 'string']],
 ];
 

@@ -2,8 +2,9 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
+import { isAbsolute } from 'node:path';
 import { types } from 'node:util';
-import type { ImportRule, ModuleRules } from './module-rules.ts';
+import { type ImportRule, isInEsPackage, type ModuleRules } from './module-rules.ts';
 
 type Namespace = Record<PropertyKey, unknown>;
 type Import = (specifier: string) => Promise<unknown>;
@@ -80,9 +81,10 @@ function resolve(jitiRequire: JitiRequire, specifier: string, condition: ImportR
   }
 }
 
-/** jiti would compile a second instance of an ES module. It is needed for one that imports TypeScript or an alias. */
+/** jiti would compile a second instance of an ES module, so it gets only those that Node.js cannot load. */
 function requireFile(jitiRequire: JitiRequire, file: string): unknown {
-  if (!/^\/.*\.m?js$/.test(file)) return jitiRequire(file);
+  const isEsModule = file.endsWith('.mjs') || (file.endsWith('.js') && isInEsPackage(file));
+  if (!isAbsolute(file) || !isEsModule) return jitiRequire(file);
   try {
     return nodeRequire(file);
   } catch {

@@ -207,6 +207,12 @@ describe('on a cluster', () => {
     const events = await parse(task.streamResponse({ headers: {} }));
     expect(events).toMatchObject([{ value: 'a\n\nb' }, { value: 'c' }, { type: 'published' }, { result: 'done' }]);
     expect(await parse(task.streamResponse(resume(events[0].id)))).toEqual(events.slice(1));
+    const url = `/events?chat=1&lastEventId=${events[0].id}`;
+    expect(await parse(task.streamResponse({ url, headers: {} }))).toEqual(events.slice(1));
+    expect(await parse(task.streamResponse({ url, headers: { 'last-event-id': events[1].id } }))).toEqual(
+      events.slice(2),
+    );
+    expect(await parse(task.streamResponse(new Request('http://localhost/?lastEventId=')))).toEqual(events);
     // A restore leaves readers with ids of another history.
     expect(await parse(task.streamResponse(resume('1-0')))).toEqual([{ type: 'reset', id: '0' }, ...events]);
     expect([events[3].id, 'nonsense'].map((id) => task.streamResponse(resume(id)).status)).toEqual([204, 400]);

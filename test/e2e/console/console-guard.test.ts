@@ -148,7 +148,7 @@ describe('a cross-origin page', () => {
     const allowed = { 'access-control-allow-origin': origin };
     const asked = await preflight(origin);
     expect(asked).toMatchObject({ status: 204, headers: allowed });
-    expect(asked.headers['access-control-allow-headers']).toContain('authorization');
+    expect(asked.headers['access-control-allow-headers']).toMatch(/authorization.*last-event-id/);
     const done = await other.send('/api/v1/tasks', json('POST', TASK, { ...sender, ...bearer(other.key) }));
     expect(done).toMatchObject({ status: 201, headers: allowed });
     const refused = await other.send('/api/v1/tasks', json('POST', TASK, { ...sender, ...bearer(other.readOnlyKey) }));

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@jest/globals';
@@ -13,19 +15,25 @@ const EXAMPLE = fileURLToPath(new URL('../../../examples/agent', import.meta.url
 const LOCAL_FILES = ['node_modules', 'reeve-data'];
 
 (browserPath === undefined ? test.skip : test)(
-  'examples/agent shows the answer exactly once after a reload and a killed worker',
+  'examples/agent shows the answer exactly once after a reload, a deployment and a killed worker',
   async () => {
     const project = temporaryDirectory();
     cpSync(EXAMPLE, project, { recursive: true, filter: (path) => !LOCAL_FILES.includes(basename(path)) });
     linkModules(project);
     const cluster = await startReeve({ history: true });
     atTestEnd(cluster.stop);
-    const env = { REEVE_CONNECT: cluster.connect, PORT: '0' };
+    const env = { REEVE_CONNECT: cluster.connect };
     const argv = reeve('worker', '--handlers', join(project, 'handlers.js'), '--slots', '1', '--session-timeout', '4s');
+    const startServer = (port: string) =>
+      startProcess([process.execPath, join(project, 'server.js')], {
+        env: { ...env, PORT: port },
+        ready: /http.*\n/,
+        readyDeadlineMs: 60_000,
+      });
     const [worker, server, browser] = await Promise.all([
       // This model stalls after its first word.
       startProcess(argv, { env: { ...env, TOKEN_MS: '1000000' } }),
-      startProcess([process.execPath, join(project, 'server.js')], { env, ready: /http.*\n/, readyDeadlineMs: 60_000 }),
+      startServer('0'),
       startBrowser(),
     ]);
     const errors: string[] = [];
@@ -39,6 +47,21 @@ const LOCAL_FILES = ['node_modules', 'reeve-data'];
     await expectTexts(answer, ['You ']);
     await page.reload();
     await expectTexts(answer, ['You ']);
+
+    server.kill('SIGKILL');
+    await server.exited;
+    const { port } = new URL(origin);
+    const proxy = createServer((_, reply) => reply.writeHead(502, { connection: 'close' }).end());
+    const refused = page.waitForResponse((response) => response.request().resourceType() === 'eventsource');
+    proxy.listen(Number(port), '127.0.0.1');
+    expect((await refused).status()).toBe(502);
+    await once(proxy.close(), 'close');
+    await startServer(port);
+    await page.getByText('Status: answering').waitFor();
+    await expectTexts(answer, ['You ']);
+    // The browser has logged the failed requests.
+    errors.length = 0;
+
     worker.kill('SIGKILL');
     await startProcess(argv, { env: { ...env, TOKEN_MS: '1' } });
 

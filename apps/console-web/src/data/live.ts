@@ -1,6 +1,7 @@
 import type { Overview } from '@reeve/console/answers';
 import { type OverviewChanges, withChanges } from '@reeve/console/overview-changes';
 import { request } from './api.ts';
+import { reconnectDelayMs } from './reconnect.ts';
 import { authState, checkKey } from './session.ts';
 import { Store } from './store.ts';
 
@@ -20,10 +21,11 @@ export const updateCount = new Store(0);
 
 /** A hidden tab disconnects from the event stream after this delay. */
 const HIDDEN_MS = 30_000;
-const RETRY_MS = 1_000;
 
 let events: EventSource | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
+/** Failures since the console last responded. */
+let failures = 0;
 
 /** Subscribes to live updates while the tab is visible. */
 export function startLive(): void {
@@ -70,11 +72,13 @@ function open(): void {
   let wasOpen = false;
   source.addEventListener('open', () => {
     wasOpen = true;
+    failures = 0;
   });
   source.addEventListener('error', () => {
     if (events !== source) return;
     close();
-    timer = setTimeout(open, RETRY_MS);
+    timer = setTimeout(open, reconnectDelayMs(failures));
+    failures += 1;
     if (wasOpen) markOffline();
     else void pollOverview();
   });
@@ -88,6 +92,7 @@ function markOffline(): void {
 async function pollOverview(): Promise<void> {
   try {
     const now = await request<Overview>('/overview');
+    failures = 0;
     if (liveState.value.is === 'held') return;
     liveState.set({ is: 'live' });
     overview.set(now);

@@ -1,5 +1,6 @@
 import type { ChunkEvent, TaskEvent } from '@reeve/sdk';
 import { useEffect, useState } from 'preact/hooks';
+import { followEvents } from './reconnect.ts';
 
 /** A task may write thousands of chunks a second. */
 const RENDER_MS = 100;
@@ -8,6 +9,7 @@ export interface Streamed {
   readonly chunks: ReadonlyMap<string, readonly ChunkEvent[]>;
   readonly published?: unknown;
   readonly isUnavailable?: boolean;
+  readonly isReconnecting?: boolean;
 }
 
 /** Follows the streams of a task while the page is visible, because a browser has only six connections to a server. */
@@ -15,9 +17,9 @@ export function useStreams(taskId: string): Streamed {
   const [streamed, setStreamed] = useState<Streamed>({ chunks: new Map() });
   useEffect(() => {
     const chunks = new Map<string, ChunkEvent[]>();
-    const latest = { chunks, published: undefined as unknown, isUnavailable: false };
+    const latest = { chunks, published: undefined as unknown, isUnavailable: false, isReconnecting: false };
     let after = '0';
-    let source: EventSource | undefined;
+    let stop: (() => void) | undefined;
     let timer: number | undefined;
     const render = () => {
       timer = undefined;
@@ -25,7 +27,7 @@ export function useStreams(taskId: string): Streamed {
     };
     const onEvent = (event: TaskEvent | { readonly type: 'unavailable' }) => {
       latest.isUnavailable = event.type === 'unavailable';
-      if (event.type === 'finished' || event.type === 'unavailable') source?.close();
+      if (event.type === 'finished' || event.type === 'unavailable') stop?.();
       else if (event.type === 'published') latest.published = event.value;
       else {
         after = event.id;
@@ -33,18 +35,21 @@ export function useStreams(taskId: string): Streamed {
       }
       timer ??= window.setTimeout(render, RENDER_MS);
     };
+    const onConnection = (state: 'open' | 'lost') => {
+      latest.isReconnecting = state === 'lost';
+      timer ??= window.setTimeout(render, RENDER_MS);
+    };
+    const buildUrl = () => `/api/v1/tasks/${encodeURIComponent(taskId)}/stream?after=${after}`;
     const follow = () => {
-      source?.close();
+      stop?.();
       if (document.hidden) return;
-      source = new EventSource(`/api/v1/tasks/${encodeURIComponent(taskId)}/stream?after=${after}`);
-      source.onmessage = ({ data }) => onEvent(JSON.parse(data));
-      source.onerror = () => source?.readyState === EventSource.CLOSED && onEvent({ type: 'unavailable' });
+      stop = followEvents({ buildUrl, onConnection, onMessage: (data) => onEvent(JSON.parse(data)) });
     };
     follow();
     document.addEventListener('visibilitychange', follow);
     return () => {
       document.removeEventListener('visibilitychange', follow);
-      source?.close();
+      stop?.();
       window.clearTimeout(timer);
     };
   }, [taskId]);

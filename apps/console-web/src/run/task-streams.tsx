@@ -9,7 +9,7 @@ const STREAMS_MAX = 20;
 
 /** A task's published state and its streams, live. */
 export function TaskStreams({ taskId }: { readonly taskId: string }) {
-  const { chunks, published, isUnavailable } = useStreams(taskId);
+  const { chunks, published, isUnavailable, isReconnecting } = useStreams(taskId);
   return (
     <>
       {published !== undefined && (
@@ -21,6 +21,7 @@ export function TaskStreams({ taskId }: { readonly taskId: string }) {
         <Stream key={name} name={name} chunks={list} />
       ))}
       {chunks.size > STREAMS_MAX && <p class="card detail">"reeve tasks stream" shows all {chunks.size} streams.</p>}
+      {isReconnecting && <p class="card detail">The streams were interrupted. Reconnecting…</p>}
       {isUnavailable && <p class="card detail">The streams are no longer updated. Reload the page.</p>}
     </>
   );

@@ -4,7 +4,7 @@ import type { Guard } from '../auth/guard.ts';
 /** Preflight response headers. Credentials are deliberately not allowed. */
 const PREFLIGHT_HEADERS = {
   'access-control-allow-methods': 'GET, POST, PUT, PATCH, DELETE',
-  'access-control-allow-headers': 'authorization, cache-control, content-type, idempotency-key',
+  'access-control-allow-headers': 'authorization, cache-control, content-type, idempotency-key, last-event-id',
   'access-control-max-age': 600,
 };
 const EXPOSED_HEADERS = 'location, retry-after, x-log-attempt, x-log-from, x-log-bytes, x-log-state';

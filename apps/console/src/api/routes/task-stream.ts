@@ -24,6 +24,10 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .refine((id) => parseEventId(id) !== undefined, 'expected the id of an earlier event, such as "4294967310-17"')
       .optional()
       .describe('Resume after the event with this id.'),
+    lastEventId: z
+      .string()
+      .optional()
+      .describe('Stands in for the header `Last-Event-ID`, which a new `EventSource` cannot set.'),
     waits: z
       .enum(['', 'true', 'false'])
       .optional()
@@ -35,13 +39,14 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
   run: async (context) => {
     const { state, query, headers, signal, whileWaiting } = context;
     const task = state.reeve.task((await readRequestedTask(context)).taskId);
-    const { after, name } = query;
+    const { after, name, lastEventId = '' } = query;
+    const request = { headers, url: `?${new URLSearchParams({ lastEventId })}` };
     const waits = query.waits !== undefined && query.waits !== 'false';
     const options = { after, waits, streams: name === undefined ? undefined : [name] };
     // The response counts as a long poll until the client has left.
     return new Promise((resolve, reject) => {
       whileWaiting(async (stopping) => {
-        resolve(task.streamResponse({ headers }, { ...options, signal: AbortSignal.any([signal, stopping]) }));
+        resolve(task.streamResponse(request, { ...options, signal: AbortSignal.any([signal, stopping]) }));
         if (!signal.aborted) await new Promise<void>((left) => onAbort(signal, left));
       }).catch(reject);
     });

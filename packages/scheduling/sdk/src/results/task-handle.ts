@@ -215,7 +215,7 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
   /** With `waits: true`, it also yields the open signal waits. */
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  /** Returns `events()` as server-sent events, from the request's `Last-Event-ID` on. Check the user's access first. */
+  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & Partial<RetryResult>>;
 }

@@ -48,7 +48,10 @@ function readLastEventId(request: StreamRequest): string | undefined {
     throw invalidArgument(message);
   }
   const name = 'last-event-id';
-  return (typeof headers.get === 'function' ? headers.get(name) : Reflect.get(headers, name))?.toString();
+  const header = (typeof headers.get === 'function' ? headers.get(name) : Reflect.get(headers, name))?.toString();
+  // A page cannot set the header of a new EventSource. Once that reconnects by itself, its header is the later position.
+  const [, query] = /\?([^#]*)/.exec(request.url ?? '') ?? [];
+  return header || (new URLSearchParams(query).get('lastEventId') ?? undefined);
 }
 
 async function* writeEvents(reader: StreamReader): AsyncGenerator<string, void> {

@@ -51,4 +51,6 @@ export interface WaitEventOptions extends TaskEventOptions {
 /** A Fetch API `Request`, or a request of Node.js, Express or Fastify. */
 export interface StreamRequest {
   readonly headers: { get(name: string): string | null } | Readonly<Record<string, string | string[] | undefined>>;
+  /** Its query parameter `lastEventId` applies if the header `Last-Event-ID` is absent. */
+  readonly url?: string | undefined;
 }

@@ -8,6 +8,7 @@ import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
 import { type OpenTasks, surveyRows, TaskIndex } from '@reeve/task-index';
+import { BlobClient } from '@reeve/task-store';
 import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
@@ -30,6 +31,7 @@ import { startNotifier } from './notifications/notifier.ts';
 import { readDetailedReasons } from './overview/detailed-reasons.ts';
 import { buildOverview } from './overview/overview.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
+import { TRANSFERS, WorkerValues } from './remote-workers/worker-values.ts';
 
 /** Maximum age of the cached overview. */
 const OVERVIEW_MS_MAX = 250;
@@ -157,7 +159,9 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
   const attempts = new AttemptMetrics(registry, { labels: new BoundedLabels(logger), namespace });
   const onAttempt: WorkerSettings['onAttempt'] = (attempt) => attempts.count(attempt);
   const servers = resolveTarget(options).connect;
-  return new TurnWorkers({ servers, auth, tls, layout: getSession(reeve).layout, onAttempt, logger });
+  const { connection, layout } = getSession(reeve);
+  const blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls }, TRANSFERS);
+  return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), onAttempt, logger });
 }
 
 /** Returns the bound port. @throws HttpError */

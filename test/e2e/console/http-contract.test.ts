@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { FleetReport } from '@reeve/console/fleet-answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { Statistics } from '@reeve/console/statistics-answers';
+import type { TurnAnswer } from '@reeve/console/turns';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
@@ -41,7 +42,7 @@ let first: TestConsole;
 let second: TestConsole;
 
 beforeAll(async () => {
-  cluster = await startReeve({ handlers, onError: () => {} });
+  cluster = await startReeve({ handlers, history: true, onError: () => {} });
   atTestEnd(cluster.stop);
   await addFleet(cluster.connect, 'listening\n');
   const secret = Buffer.alloc(32, 7);
@@ -173,6 +174,26 @@ describe('Idempotency-Key', () => {
     const next = await call<{ lease: string }>(`POST /workers/${workerId}/turn`, { lease, free: 1 });
     await call(`DELETE /workers/${workerId}`, { lease: next.lease });
   });
+});
+
+test('a worker downloads and uploads large values at another console than it polls', async () => {
+  const registration = { handlers: ['large'], queues: ['large'] };
+  const { workerId, lease } = await call<{ workerId: string; lease: string }>('POST /workers', registration);
+  const value = 'x'.repeat(300_000);
+  const { taskId } = await call('POST /tasks', { handler: 'large', queue: 'large', payload: value });
+  const path = `POST /workers/${workerId}`;
+  const given = await call<TurnAnswer>(`${path}/turn`, { lease, free: 1, waitMs: 10_000, downloads: true });
+  const { fence, payload, payloadReference } = given.tasks[0] ?? {};
+  expect(payload).toBeUndefined();
+  for (const via of [first, second])
+    expect(await call(`${path}/download`, { reference: payloadReference }, { via })).toEqual({ value });
+  const upload = { lease: given.lease, taskId, fence, of: 'result', value };
+  expect((await send(`${path}/upload`, { ...upload, lease })).status).toBe(404);
+  const { reference } = await call<{ reference: string }>(`${path}/upload`, upload, { via: second });
+  const finished = [{ taskId, fence, resultReference: reference }];
+  await call(`${path}/turn`, { lease: given.lease, free: 0, finished });
+  expect(await finish(taskId)).toMatchObject({ status: { result: value } });
+  await call(`DELETE /workers/${workerId}`, { lease: given.lease });
 });
 
 describe('request bodies', () => {

@@ -53,6 +53,8 @@ export interface ApiRoute {
   readonly may: Right;
   /** Set when the route enforces queue restrictions itself. Other routes reject restricted API keys. */
   readonly enforcesQueues?: boolean;
+  /** Set for slow requests with large values. They have their own concurrency limit, so that they crowd out no poll. */
+  readonly isTransfer?: boolean;
   readonly operationId: string;
   readonly summary: string;
   readonly description?: string;

@@ -85,7 +85,7 @@ export class Guard {
     // "none" is a typed URL. "same-site" is not enough, because it includes every other port of localhost.
     const isSameOrigin =
       site === undefined
-        ? origin === undefined || originMatches(origin, host)
+        ? origin === undefined || this.#isOwnOrigin(origin, host)
         : site === 'same-origin' || site === 'none';
     if (isSameOrigin) return;
     const advice = 'To allow it, start the console with --allow-origin set to the origin of the page.';
@@ -95,7 +95,12 @@ export class Guard {
   /** Returns the origin of an allowed cross-origin request. */
   otherOrigin({ headers: { origin, host = '' } }: Request): string | undefined {
     const isAllowed = origin !== undefined && this.#options.allowOrigins?.includes(origin) === true;
-    return isAllowed && !originMatches(origin, host) ? origin : undefined;
+    return isAllowed && !this.#isOwnOrigin(origin, host) ? origin : undefined;
+  }
+
+  /** A proxy may replace the `Host` header, as nginx does by default. */
+  #isOwnOrigin(origin: string, host: string): boolean {
+    return [`http://${host}`, `https://${host}`, this.#options.publicUrl?.origin].includes(origin);
   }
 
   /** @throws ApiError `no_key`, `not_allowed`, `other_origin` or `too_many_requests` */
@@ -200,8 +205,4 @@ function unauthenticated(message: string): ApiError {
   const advice =
     'In a browser, open the link from "reeve console link". In an application, send "Authorization: Bearer KEY".';
   return new ApiError({ code: 'no_key', advice }, message);
-}
-
-function originMatches(origin: string, host: string): boolean {
-  return origin === `http://${host}` || origin === `https://${host}`;
 }

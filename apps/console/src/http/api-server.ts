@@ -1,5 +1,4 @@
 import { setMaxListeners } from 'node:events';
-import type { Readable } from 'node:stream';
 import { type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
@@ -25,7 +24,7 @@ import { RequestDrain } from './request-drain.ts';
 import { hasJsonLines, limitRequestTime } from './request-timeout.ts';
 import type { ServerOptions } from './server-options.ts';
 import { addSession } from './session-routes.ts';
-import { sendLines, sendText } from './streaming.ts';
+import { receiveLines, sendLines, sendText } from './streaming.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const HEAD_MS_MAX = 5_000;
@@ -37,6 +36,7 @@ const IDLE_MS_MAX = 75_000;
 const CONNECTIONS_MAX = 1_000;
 /** Per API key. */
 const REQUESTS_AT_ONCE = 64;
+const TRANSFERS_AT_ONCE = 32;
 /** Long polls have their own, higher limit, because each costs only a connection. */
 const WAITING_AT_ONCE = 800;
 
@@ -74,7 +74,9 @@ export function createServer(options: ServerOptions): FastifyInstance {
 function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestDrain): void {
   const working = new KeyedLimiter('requests for one API key', REQUESTS_AT_ONCE);
   const waiting = new ConcurrencyLimiter('long polls', WAITING_AT_ONCE);
-  for (const route of ROUTES) addRoute(app, route, { ...options, working, waiting, drain });
+  const transferring = new KeyedLimiter('uploads and downloads for one API key', TRANSFERS_AT_ONCE);
+  for (const route of ROUTES)
+    addRoute(app, route, { ...options, working: route.isTransfer === true ? transferring : working, waiting, drain });
   // Generating the document takes longer than any other request.
   let apiDocument: object | undefined;
   app.get(
@@ -169,7 +171,7 @@ function addRoute(
       if (isLines && route.lines !== undefined) {
         const lines = { ...context, query: {}, body: undefined };
         await auditRequest(route, lines);
-        return sendLines(reply, route.lines(request.body as Readable, lines), logger);
+        return sendLines(reply, route.lines(await receiveLines(request), lines), logger);
       }
       const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
       const whole = { ...context, query, body: parseBody(route, request.body) };

@@ -1,7 +1,9 @@
 import type { IncomingMessage } from 'node:http';
-import { setTimeout } from '@reeve/base/timers';
+import { setInterval } from '@reeve/base/timers';
 
 const ARRIVAL_MS_MAX = 60_000;
+/** A large value on a slow link gets more time, as long as this much of it arrives in each period. */
+const ARRIVAL_BYTES_MIN = 1024 * 1024;
 
 /** Closes a request whose body arrives too slowly. A stream of JSON lines only has an idle timeout. */
 export function limitRequestTime(request: IncomingMessage, msMax = ARRIVAL_MS_MAX): void {
@@ -10,9 +12,15 @@ export function limitRequestTime(request: IncomingMessage, msMax = ARRIVAL_MS_MA
     request.setTimeout(msMax);
     return;
   }
-  const timer = setTimeout(() => request.complete || request.destroy(), msMax);
+  let arrived = request.socket.bytesRead;
+  const timer = setInterval(() => {
+    const { bytesRead } = request.socket;
+    if (request.complete) clearInterval(timer);
+    else if (bytesRead - arrived < ARRIVAL_BYTES_MIN) request.destroy();
+    arrived = bytesRead;
+  }, msMax);
   timer.unref();
-  request.once('close', () => clearTimeout(timer));
+  request.once('close', () => clearInterval(timer));
 }
 
 /** Whether the body of a request is a stream of JSON lines. Media types are case-insensitive. */

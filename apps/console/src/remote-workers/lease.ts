@@ -2,7 +2,9 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { TakenTask } from '@reeve/execution/remote';
+import type { BlobReference } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
+import type { StoredValue } from './worker-values.ts';
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
@@ -18,6 +20,18 @@ export interface Lease {
   readonly tasks: readonly TakenTask[];
   /** The stop requests in that response. */
   readonly stops: readonly string[];
+  /** The slots that the worker has registered with. Its record also counts those that it lends. */
+  readonly slots?: number;
+  /** When a response last had `unstored` tasks, in epoch milliseconds. */
+  readonly unstoredAt?: number | undefined;
+}
+
+/** A blob of one attempt: an input that its worker may download, or a value that its worker has uploaded. */
+export interface ValueReference {
+  readonly taskId: string;
+  readonly fence: number;
+  readonly of: 'payload' | 'saved' | 'upload';
+  readonly blob: BlobReference;
 }
 
 /** The key with which all consoles of a namespace encrypt leases. The first console that needs it creates it. */
@@ -36,25 +50,62 @@ export async function leaseKey(client: Coordination, root: string): Promise<Buff
   }
 }
 
-/** Encrypts and authenticates a lease. */
 export function sealLease(key: Buffer, lease: Lease): string {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, key, nonce);
-  const sealed = Buffer.concat([cipher.update(JSON.stringify(lease)), cipher.final()]);
-  return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString('base64url');
+  return seal(key, lease, '');
 }
 
 /** @throws ApiError `worker_gone` if no console of this namespace issued the lease */
 export function openLease(key: Buffer, text: string): Lease {
+  const lease = open<Lease>(key, text, '');
+  if (lease === undefined) throw workerGone('the lease was not issued by a console of this namespace');
+  return lease;
+}
+
+/** Seals the references that one worker holds, so that it can neither read nor report the blobs of other tasks. */
+export class ValueReferences {
+  readonly #key: Buffer;
+  readonly #scope: string;
+
+  constructor(key: Buffer, workerId: string) {
+    this.#key = key;
+    this.#scope = `values of ${workerId}`;
+  }
+
+  seal(reference: ValueReference): string {
+    return seal(this.#key, reference, this.#scope);
+  }
+
+  open(text: string): ValueReference | undefined {
+    return open<ValueReference>(this.#key, text, this.#scope);
+  }
+
+  /** Resolves a reference that the worker reports for an attempt. */
+  toStored(text: string, { taskId, fence }: Pick<ValueReference, 'taskId' | 'fence'>): StoredValue {
+    const found = this.open(text);
+    if (found?.of === 'upload' && found.taskId === taskId && found.fence === fence)
+      return { kind: 'blob', blob: found.blob };
+    return { kind: 'refused', message: 'The worker reported a reference that is not from an upload of this attempt' };
+  }
+}
+
+/** Encrypts and authenticates a value. It opens only with the same `scope`. */
+function seal(key: Buffer, value: object, scope: string): string {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(scope));
+  const sealed = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
+  return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString('base64url');
+}
+
+function open<T>(key: Buffer, text: string, scope: string): T | undefined {
   const bytes = Buffer.from(text, 'base64url');
   const [nonce, tag] = [bytes.subarray(0, NONCE_BYTES), bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES)];
   try {
     const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES });
-    decipher.setAuthTag(tag);
+    decipher.setAAD(Buffer.from(scope)).setAuthTag(tag);
     const opened = [decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()];
-    return JSON.parse(Buffer.concat(opened).toString()) as Lease;
+    return JSON.parse(Buffer.concat(opened).toString()) as T;
   } catch {
-    throw workerGone('the lease was not issued by a console of this namespace');
+    return undefined;
   }
 }
 

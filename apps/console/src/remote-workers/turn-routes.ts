@@ -3,12 +3,12 @@ import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
 import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
 import * as schemas from './turn-schemas.ts';
 
-/** Fits 50 results of the maximum size. */
+/** Fits a result and a checkpoint of the maximum size. */
 const TURN_BYTES_MAX = 2 * VALUE_BODY_BYTES_MAX;
 
 const workerIdParam = (params: Readonly<Record<string, string>>) => params.id ?? '';
 
-/** The protocol for workers in any language: register, poll, unregister. */
+/** The protocol for workers in any language: register, poll, transfer large values, unregister. */
 export const TURN_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'POST',
@@ -49,6 +49,35 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     bodyBytesMax: TURN_BYTES_MAX,
     response: schemas.turnAnswer,
     run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(workerIdParam(params), body, patience),
+  }),
+  route({
+    method: 'POST',
+    path: '/workers/{id}/upload',
+    may: 'work',
+    enforcesQueues: true,
+    isTransfer: true,
+    operationId: 'uploadValue',
+    summary: 'Upload a large result or checkpoint',
+    description: 'After `blob_store_unavailable`, repeat the request. A slow upload to the store continues meanwhile.',
+    body: schemas.upload,
+    bodyBytesMax: VALUE_BODY_BYTES_MAX,
+    response: schemas.uploaded,
+    run: ({ state, params, body }) => state.turnWorkers.upload(workerIdParam(params), body),
+  }),
+  route({
+    method: 'POST',
+    path: '/workers/{id}/download',
+    may: 'work',
+    enforcesQueues: true,
+    isTransfer: true,
+    operationId: 'downloadValue',
+    summary: 'Download a large payload or checkpoint',
+    description: 'After `blob_store_unavailable`, repeat the request.',
+    body: schemas.download,
+    response: schemas.downloaded,
+    run: async ({ state, params, body }) => ({
+      value: await state.turnWorkers.download(workerIdParam(params), body.reference),
+    }),
   }),
   route({
     method: 'DELETE',

@@ -50,12 +50,21 @@ const leaseMs = z.int().meta({
     'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
 });
 
-export const registered = z.object({ workerId: z.string(), lease, leaseMs }).meta({ id: 'RegisteredWorker' });
+const inlineBytesMax = z
+  .int()
+  .optional()
+  .describe('Upload a larger result or checkpoint with its own request. Absent if the console is too old for that.');
+
+export const registered = z
+  .object({ workerId: z.string(), lease, leaseMs, inlineBytesMax })
+  .meta({ id: 'RegisteredWorker' });
 
 const save = z
   .unknown()
   .optional()
   .meta({ description: 'Checkpoint for the next attempt. Resend it until a poll that carries it is answered.' });
+
+const saveReference = z.string().optional().describe('An uploaded checkpoint. Replaces `save`.');
 
 const writes = z
   .array(
@@ -73,7 +82,14 @@ const running = z.strictObject({
   fence,
   progress: z.number().optional().meta({ description: 'Progress, from 0 to 1.' }),
   note: z.string().optional().meta({ description: 'Short progress message.' }),
+  uploading: z
+    .literal(true)
+    .optional()
+    .describe(
+      'The handler has returned, and a value of it is not stored yet. Stops the timeout, and `free` may include its slot.',
+    ),
   save,
+  saveReference,
   writes,
 });
 
@@ -85,6 +101,7 @@ const finished = z.strictObject({
   taskId,
   fence,
   result: z.unknown().optional(),
+  resultReference: z.string().optional().describe('An uploaded result. Replaces `result`.'),
   error: z
     .strictObject({
       code: z.string().optional(),
@@ -107,6 +124,7 @@ const finished = z.strictObject({
   }),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   save,
+  saveReference,
   writes,
   log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
 });
@@ -122,6 +140,10 @@ export const turnRequest = z
       .default(0)
       .meta({ description: 'Long polling: wait up to this long for work.' }),
     phase: z.literal('draining').optional().meta({ description: 'The worker accepts no new tasks.' }),
+    downloads: z
+      .literal(true)
+      .optional()
+      .describe('Send a reference instead of a payload or checkpoint above `inlineBytesMax`.'),
     running: z.array(running).default([]).meta({ description: 'All unfinished tasks of the worker.' }),
     finished: z.array(finished).default([]).meta({ description: 'Tasks that finished since the last answered poll.' }),
   })
@@ -134,6 +156,7 @@ export const turnAnswer = z
   .object({
     lease,
     leaseMs,
+    inlineBytesMax,
     tasks: z
       .array(
         z.object({
@@ -143,6 +166,7 @@ export const turnAnswer = z
           deferrals: z.int().optional().meta({ description: 'Number of earlier attempts that were deferred, if any.' }),
           handler: z.string(),
           payload: z.unknown().optional(),
+          payloadReference: z.string().optional().describe('Replaces `payload`, which the worker downloads.'),
           queue: z.string(),
           timeoutMs: z.int().optional(),
           shard: z
@@ -151,6 +175,7 @@ export const turnAnswer = z
             .meta({ description: 'The part of a sharded task to run. "index" starts at 0.' }),
           once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
           saved: z.unknown().optional().meta({ description: 'Checkpoint saved by an earlier attempt.' }),
+          savedReference: z.string().optional().describe('Replaces `saved`, which the worker downloads.'),
           trace: z
             .object({
               traceparent: z.string(),
@@ -172,7 +197,7 @@ export const turnAnswer = z
       .array(z.string())
       .optional()
       .describe(
-        'The tasks whose large result or state the blob store has not taken. Keep reporting them as running, and send the value again in a few seconds.',
+        'The tasks whose large result or state the blob store has not taken yet. Keep reporting them as running, and send the value again in a few seconds.',
       ),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
@@ -180,6 +205,24 @@ export const turnAnswer = z
   })
   .meta({ id: 'PollResponse' });
 export type TurnAnswer = z.infer<typeof turnAnswer>;
+
+export const upload = z.strictObject({
+  lease,
+  taskId: taskId.describe('A task that the worker holds.'),
+  fence,
+  of: z.enum(['result', 'save']).describe('The field of a poll that the value is for.'),
+  value: z.unknown().default(null).describe('Any JSON value of up to 32 MiB.'),
+});
+export type Upload = z.infer<typeof upload>;
+export const uploaded = z.object({
+  reference: z
+    .string()
+    .optional()
+    .describe('Report it as `resultReference` or `saveReference`. If it is absent, report the value itself.'),
+});
+
+export const download = z.strictObject({ reference: z.string().describe('A `payloadReference` or `savedReference`.') });
+export const downloaded = z.object({ value: z.unknown() });
 
 export const leaving = z.strictObject({ lease });
 export const left = z.object({ workerId: z.string() });

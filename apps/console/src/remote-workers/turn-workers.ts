@@ -6,24 +6,30 @@ import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
 import { tryRecordStop } from '@reeve/execution/remote';
+import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk/connecting';
-import { requireRoomForWorker, WorkerStore } from '@reeve/task-store';
-import { decodeWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
+import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
-import { type Lease, leaseKey, openLease, sealLease, workerGone } from './lease.ts';
-import { interrupted, RemoteWorker, type WaitOptions } from './remote-worker.ts';
-import type { Registration, TurnAnswer, TurnRequest } from './turn-schemas.ts';
+import { interrupted } from './interrupted.ts';
+import { type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
+import { RemoteWorker, type WaitOptions } from './remote-worker.ts';
+import type { Registration, TurnAnswer, TurnRequest, Upload } from './turn-schemas.ts';
+import { INLINE_BYTES_MAX, type WorkerValues } from './worker-values.ts';
 
 /** Per console. Each worker has its own connection to a coordinator. */
 const WORKERS_MAX = 500;
 /** A worker that has not polled for this time, or this share of its lease, gets no new tasks. */
 const IDLE = { msMax: 3_000, share: 1 / 5 };
+/** How long an upload or a download waits for the blob store. A proxy would end a long wait. */
+const TRANSFER_WAIT_MS = 5_000;
 
 export interface TurnWorkersOptions {
   readonly servers: string;
   readonly auth?: ClientOptions['auth'] | undefined;
   readonly tls?: ClientOptions['tls'] | undefined;
   readonly layout: Layout;
+  readonly values: WorkerValues;
   /** Called for each attempt whose result was recorded. */
   readonly onAttempt: WorkerSettings['onAttempt'];
   readonly logger: Logger;
@@ -63,7 +69,7 @@ export class TurnWorkers {
   /** Registers a worker. It gets tasks only from its first poll on, because this response may be lost. */
   async register(
     registration: Registration,
-  ): Promise<Pick<TurnAnswer, 'lease' | 'leaseMs'> & { readonly workerId: string }> {
+  ): Promise<Pick<TurnAnswer, 'lease' | 'leaseMs' | 'inlineBytesMax'> & { readonly workerId: string }> {
     const { layout } = this.#options;
     this.#requireCapacity();
     const record = buildRecord(registration);
@@ -76,7 +82,8 @@ export class TurnWorkers {
         await new WorkerStore(client, workerId, layout).register(record);
         const { sessionKey: session, sessionTimeoutMs: leaseMs } = client;
         client.detach();
-        return { workerId, leaseMs, lease: sealLease(key, { workerId, session, leaseMs, tasks: [], stops: [] }) };
+        const lease = sealLease(key, { workerId, session, leaseMs, tasks: [], stops: [], slots: record.slots });
+        return { workerId, leaseMs, lease, inlineBytesMax: INLINE_BYTES_MAX };
       } catch (error) {
         await client.close();
         throw error;
@@ -95,11 +102,44 @@ export class TurnWorkers {
       clearTimeout(connected.idleTimer);
       try {
         const { nextLease, ...answer } = await (await connected.worker).turn(request, lease, waitOptions);
-        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }) };
+        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }), inlineBytesMax: INLINE_BYTES_MAX };
       } finally {
         connected.turns -= 1;
         if (connected.turns === 0) this.#releaseWhenIdle(connected, lease);
       }
+    });
+  }
+
+  /**
+   * Stores a result or checkpoint, and returns the reference to report. It leaves the worker's session alone, because a
+   * load balancer may send the worker's polls to another console meanwhile.
+   *
+   * @throws ReeveError `blob_store_unavailable` if the request has to be repeated
+   */
+  upload(workerId: string, { lease, taskId, fence, of, value }: Upload): Promise<{ readonly reference?: string }> {
+    return this.#translated(async () => {
+      const key = await this.#leaseKey();
+      if (!verifyLease(key, lease, workerId).tasks.some((task) => task.taskId === taskId && task.fence === fence))
+        throw new ApiError({ code: 'not_found' }, 'The lease does not list this attempt. Send the latest lease.');
+      const until = AbortSignal.timeout(TRANSFER_WAIT_MS);
+      const stored = await this.#options.values
+        .store({ taskId: taskId as TaskId, of, value }, until)
+        .catch(throwTransferError);
+      if (stored.kind === 'refused') throw new ApiError({ code: 'invalid_argument' }, stored.message);
+      if (stored.kind === 'inline') return {};
+      return { reference: new ValueReferences(key, workerId).seal({ taskId, fence, of: 'upload', blob: stored.blob }) };
+    });
+  }
+
+  /** Returns a payload or checkpoint. Like `upload`, it leaves the session alone. @throws ReeveError */
+  download(workerId: string, text: string): Promise<unknown> {
+    return this.#translated(async () => {
+      const reference = new ValueReferences(await this.#leaseKey(), workerId).open(text);
+      if (reference === undefined)
+        throw new ApiError({ code: 'invalid_argument' }, 'The reference was not issued to this worker.');
+      const worker = await this.#workers.get(workerId)?.worker.catch(() => undefined);
+      const load = () => this.#options.values.load(reference.blob, AbortSignal.timeout(TRANSFER_WAIT_MS));
+      return worker?.inputs.find(reference) ?? load().catch(throwTransferError);
     });
   }
 
@@ -116,6 +156,7 @@ export class TurnWorkers {
 
   /** Releases all sessions for other consoles. */
   async stop(): Promise<void> {
+    this.#options.values.stop();
     await Promise.all([...this.#workers.values()].map((connected) => this.#release(connected, 'moving')));
   }
 
@@ -152,7 +193,8 @@ export class TurnWorkers {
 
   /** Resumes a worker's session, whichever console held it before. */
   async #resume(lease: Lease, onClosed: () => void): Promise<RemoteWorker> {
-    const { layout, onAttempt, logger } = this.#options;
+    const { layout, values, onAttempt, logger } = this.#options;
+    const references = new ValueReferences(await this.#leaseKey(), lease.workerId);
     const client = await this.#open(lease.leaseMs, lease.session);
     try {
       // This coordinator may lag behind the one that accepted the latest write.
@@ -168,6 +210,8 @@ export class TurnWorkers {
         logger,
         record,
         lease,
+        values,
+        references,
         onAttempt,
         tls: this.#options.tls,
         onClosed: over,
@@ -252,6 +296,11 @@ export class TurnWorkers {
 }
 
 const KEY_SESSION_MS = 5_000;
+
+function throwTransferError(cause: unknown): never {
+  if (isFinalBlobError(cause)) throw new ReeveError({ code: 'blob_missing' }, cause.message, { cause });
+  throw new ReeveError({ code: 'blob_store_unavailable', advice: 'Repeat the request.' }, messageOf(cause), { cause });
+}
 
 /**
  * A console that was paused receives polls that the workers have since repeated elsewhere. Resuming their sessions

@@ -4,3 +4,4 @@ export * from './remote/remote-worker-store.ts';
 export { tryRecordStop } from './session/record-stop.ts';
 export { checkStreamName, toStreamFailure } from './streams/attempt-streams.ts';
 export { encodeStreamValue } from './streams/chunk-encoder.ts';
+export { AttemptValues, toCheckpointRecord } from './values/attempt-values.ts';

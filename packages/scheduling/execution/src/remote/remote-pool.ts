@@ -15,6 +15,8 @@ export interface TakenTask {
   readonly at: number;
   /** Set if a console has asked the worker to stop it. */
   readonly stoppedFor?: Exclude<StopReason, 'taken'> | undefined;
+  /** Set if its handler has returned, and a value waits for the blob store. */
+  hasReturned?: true | undefined;
 }
 
 /** Why the worker must stop a task. `taken`: the task was reassigned. */
@@ -58,7 +60,8 @@ export interface PollRequest {
  * It is not an `AttemptPool`, because the worker decides when and how many attempts start.
  */
 export class RemotePool implements WorkerPool {
-  readonly extraSlots = 0;
+  /** The slots that the worker fills with other tasks while results wait for the blob store. */
+  extraSlots = 0;
   readonly #options: RemotePoolOptions;
   readonly #waiting = new Map<string, AttemptSpec>();
   readonly #delivered = new Map<string, Delivery>();
@@ -138,6 +141,14 @@ export class RemotePool implements WorkerPool {
     return given?.fence === fence ? given : undefined;
   }
 
+  /** Stops the timeout of an attempt, which covers only its handler. */
+  markReturned({ taskId }: DeliveredTask): void {
+    const given = this.#delivered.get(taskId);
+    if (given === undefined || given.stop !== undefined) return;
+    given.hasReturned = true;
+    clearTimeout(given.timer);
+  }
+
   /** Finishes an attempt. One that was asked to stop fails with that error, whatever the worker reports. */
   end({ taskId }: DeliveredTask, end: AttemptResult): void {
     const given = this.#delivered.get(taskId);
@@ -213,7 +224,7 @@ export class RemotePool implements WorkerPool {
     // The first poll after a failover may bring the partial result of a handler that the previous console has stopped.
     if (task.stoppedFor !== undefined)
       this.#requestStop(given, task.stoppedFor === 'timed_out' ? timeoutError(timeoutMs) : abortError('cancelled'));
-    else if (timeoutMs > 0) {
+    else if (timeoutMs > 0 && task.hasReturned !== true) {
       const leftMs = Math.max(0, task.at + timeoutMs - Date.now());
       given.timer = setTimeout(() => this.#requestStop(given, timeoutError(timeoutMs)), leftMs);
     }

@@ -243,8 +243,9 @@ export class WorkerSession {
     if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
     else if (end.kind === 'failed' && end.error.code === 'worker_stopped') this.#onStopped(active, end);
-    else if (this.values.needsStore(end)) this.#transfers.upload(active, end, (stored) => this.#finish(active, stored));
-    else this.#finish(active, end);
+    // The console has stored a large result of an HTTP worker, or chosen to keep it inline.
+    else if (this.#options.remote !== undefined || !this.values.needsStore(end)) this.#finish(active, end);
+    else this.#transfers.upload(active, end, (stored) => this.#finish(active, stored));
   }
 
   /** Accepts no new tasks, requeues those that have not started or only wait, and waits until all results are recorded. */

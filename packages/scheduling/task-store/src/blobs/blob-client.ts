@@ -61,12 +61,14 @@ export function encodeBlob(value: unknown, what: StoreOptions['what']): Buffer {
 export class BlobClient {
   readonly #endpoint: BlobEndpoint;
   readonly #policy: BlobPolicy;
-  readonly #budget = new ByteBudget(TRANSFERS);
+  readonly #budget: ByteBudget;
   /** By blob id, least recently used first. */
   readonly #cache = new Map<string, Buffer>();
   #cachedBytes = 0;
 
-  constructor(options: BlobEndpointOptions) {
+  /** @param transfers bounds the transfers in progress */
+  constructor(options: BlobEndpointOptions, transfers = TRANSFERS) {
+    this.#budget = new ByteBudget(transfers);
     this.#endpoint = new BlobEndpoint(options);
     this.#policy = new BlobPolicy(options);
   }

@@ -1,0 +1,109 @@
+import type { AttemptSpec, WorkerSession } from '@reeve/execution';
+import type { DeliveredTask, RemotePool } from '@reeve/execution/remote';
+import { isFinalBlobError } from '@reeve/task-store';
+import { type BlobReference, estimateJsonSize } from '@reeve/tasks';
+import type { ValueReference, ValueReferences } from './lease.ts';
+import type { TurnAnswer, TurnRequest } from './turn-schemas.ts';
+import { INLINE_BYTES_MAX } from './worker-values.ts';
+
+/** A response takes no further tasks once it has this many bytes of inputs. The next poll gets the others. */
+const RESPONSE_BYTES_TARGET = 1024 * 1024;
+
+type ApiTask = TurnAnswer['tasks'][number];
+
+export interface TaskInputsOptions {
+  readonly pool: RemotePool;
+  readonly values: WorkerSession['values'];
+  readonly references: ValueReferences;
+  /** Called when a task that was held back can be sent. */
+  readonly onLoaded: () => void;
+  /** Fires when this console stops serving the worker. */
+  readonly closed: AbortSignal;
+}
+
+/** Puts tasks with their payloads and checkpoints into a response, without waiting for the blob store. */
+export class TaskInputs {
+  readonly #options: TaskInputsOptions;
+  readonly #loading = new WeakSet<AttemptSpec>();
+
+  constructor(options: TaskInputsOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the tasks to send now. The lease omits the others, so the pool delivers them again. */
+  toApiTasks(tasks: readonly DeliveredTask[], { downloads }: Pick<TurnRequest, 'downloads'>): ApiTask[] {
+    const { values, references } = this.#options;
+    const isSeparate = (blob?: BlobReference) => downloads === true && (blob?.bytes ?? 0) > INLINE_BYTES_MAX;
+    const sent: ApiTask[] = [];
+    let room = RESPONSE_BYTES_TARGET;
+    for (const task of tasks) {
+      if (room <= 0) break;
+      const { taskId, fence, spec } = task;
+      const blobs = values.findInputBlobs(spec);
+      // A task that another console has delivered was added without its values.
+      if (values.needsLoad(spec) && Object.values(blobs).some((blob) => blob && !isSeparate(blob))) {
+        this.#load(task);
+        continue;
+      }
+      const one = toApiTask(task);
+      for (const input of ['payload', 'saved'] as const) {
+        const blob = blobs[input];
+        if (blob !== undefined && isSeparate(blob))
+          one[`${input}Reference`] = references.seal({ taskId, fence, of: input, blob });
+        else one[input] = readInput(spec, input);
+        room -= estimateJsonSize(one[input], RESPONSE_BYTES_TARGET);
+      }
+      sent.push(one);
+    }
+    return sent;
+  }
+
+  /** Returns a delivered task's input, if it is in memory. */
+  find({ taskId, fence, of }: ValueReference): unknown {
+    const { pool, values } = this.#options;
+    const spec = pool.given(taskId, fence)?.spec;
+    return spec === undefined || of === 'upload' || values.needsLoad(spec) ? undefined : readInput(spec, of);
+  }
+
+  /** After a failure that may pass, the next poll tries again. */
+  #load(task: DeliveredTask): void {
+    const { pool, values, onLoaded, closed } = this.#options;
+    const { taskId, fence, spec, at: startedAt } = task;
+    if (this.#loading.has(spec)) return;
+    this.#loading.add(spec);
+    const onError = (cause: unknown) => {
+      if (!isFinalBlobError(cause) || pool.given(taskId, fence) !== task) return;
+      pool.end(task, {
+        kind: 'failed',
+        error: { code: cause.code, message: cause.message },
+        retry: 'never',
+        startedAt,
+      });
+    };
+    void values
+      .load(spec, { signal: closed })
+      .then(onLoaded, onError)
+      .finally(() => this.#loading.delete(spec));
+  }
+}
+
+function readInput({ work, checkpoint }: AttemptSpec, of: 'payload' | 'saved'): unknown {
+  if (of === 'saved') return checkpoint?.state;
+  return work.kind === 'handler' ? work.payload : undefined;
+}
+
+function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
+  const { attempt, work, queue, timeoutMs, repeat, trace, deferrals } = spec;
+  return {
+    taskId,
+    fence,
+    attempt,
+    handler: work.kind === 'handler' ? work.handler : '',
+    queue,
+    ...(deferrals && { deferrals }),
+    ...(timeoutMs > 0 && { timeoutMs }),
+    ...(spec.shard && { shard: spec.shard }),
+    ...(repeat === 'once' && { once: true }),
+    ...(trace && { trace }),
+  };
+}

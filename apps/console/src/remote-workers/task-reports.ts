@@ -1,0 +1,194 @@
+import { isDeepStrictEqual } from 'node:util';
+import { codeOf, type Deferred, deferred } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { type AttemptSpec, clampFraction, toProgressNote, type WorkerSession } from '@reeve/execution';
+import { type DeliveredTask, type RemotePool, toCheckpointRecord, toStreamFailure } from '@reeve/execution/remote';
+import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
+import type { AttemptResult, TaskId } from '@reeve/tasks';
+import { interrupted } from './interrupted.ts';
+import type { ValueReferences } from './lease.ts';
+import { parseReportedResult } from './reported-result.ts';
+import { parseReportedWrites } from './reported-writes.ts';
+import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
+import type { StoredValue, WorkerValues } from './worker-values.ts';
+
+/** How long a poll waits for the blob store. It also carries the lease and the results of other tasks. */
+const STORE_WAIT_MS = 300;
+
+export interface TaskReportsOptions {
+  readonly pool: RemotePool;
+  readonly requests: WorkerSession['requests'];
+  readonly values: WorkerValues;
+  readonly references: ValueReferences;
+  /** For a result that is repeated because the response was lost: looks up whether it was written. */
+  readonly lookUpResult: (taskId: TaskId) => Promise<CompletionResult>;
+  /** Fires when this console stops serving the worker. */
+  readonly closed: AbortSignal;
+}
+
+/** Records what an HTTP worker reports about its tasks: progress, stream writes, checkpoints and results. */
+export class TaskReports {
+  readonly #options: TaskReportsOptions;
+  /** Results that are being written. */
+  readonly #completions = new Map<string, Deferred<CompletionResult>>();
+  /** The latest published progress of each task. */
+  readonly #progress = new Map<string, string>();
+  /** The attempts with a value on its way to the blob store. Their later values wait, so that none overtakes it. */
+  readonly #storing = new WeakSet<AttemptSpec>();
+
+  constructor(options: TaskReportsOptions) {
+    this.#options = options;
+    options.closed.addEventListener('abort', () => {
+      for (const completion of this.#completions.values()) completion.reject(interrupted());
+    });
+  }
+
+  /** Resolves when everything is durable, except the values of the tasks in `unstored`. */
+  async record({ finished, running }: TurnRequest): Promise<Pick<TurnAnswer, 'finished'> & { unstored: string[] }> {
+    const unstored: string[] = [];
+    const keepUnstored =
+      ({ taskId }: ReportedRunning) =>
+      (error: unknown) => {
+        if (codeOf(error) !== 'blob_store_unavailable') throw error;
+        return void unstored.push(taskId);
+      };
+    const [answers] = await Promise.all([
+      Promise.all(finished.map((one) => this.#onFinished(one).catch(keepUnstored(one)))),
+      Promise.all(running.map((one) => this.#onRunning(one).catch(keepUnstored(one)))),
+    ]);
+    return { finished: answers.filter((answer) => answer !== undefined), unstored };
+  }
+
+  /** Call it when a task is finished, handed back or reassigned. */
+  released(taskId: string, result: CompletionResult | 'handed_back'): void {
+    this.#completions.get(taskId)?.resolve(result === 'taken' ? 'taken' : 'written');
+    this.#completions.delete(taskId);
+    this.#progress.delete(taskId);
+  }
+
+  async #onRunning(reported: ReportedRunning): Promise<void> {
+    const { pool, requests } = this.#options;
+    const given = pool.given(reported.taskId, reported.fence);
+    if (given === undefined) return;
+    if (reported.uploading === true) pool.markReturned(given);
+    const { progress: fraction, note = '' } = reported;
+    if (fraction !== undefined && this.#progress.get(reported.taskId) !== `${fraction} ${note}`) {
+      this.#progress.set(reported.taskId, `${fraction} ${note}`);
+      requests.reportProgress(given.spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
+    }
+    // First, because the worker does not resend its writes if only its checkpoint was not stored.
+    const failure = await this.#storeStreams(reported, given);
+    if (failure === undefined) await this.#save(reported, given);
+    else this.#end(given, failure);
+  }
+
+  /** Finishes an attempt. Resolves when the result is durable. */
+  async #onFinished(reported: ReportedFinished): Promise<TurnAnswer['finished'][number]> {
+    const { pool, lookUpResult } = this.#options;
+    const { taskId, fence } = reported;
+    const given = pool.given(taskId, fence);
+    if (given !== undefined) {
+      pool.markReturned(given);
+      await this.#save(reported, given);
+      const failure = await this.#storeStreams(reported, given);
+      if (failure === undefined) await this.#storeResult(reported, given);
+      else this.#finish(reported, given, failure);
+    }
+    return { taskId, is: await (this.#completions.get(taskId)?.promise ?? lookUpResult(taskId as TaskId)) };
+  }
+
+  async #storeResult(reported: ReportedFinished, given: DeliveredTask): Promise<void> {
+    const { pool, values, references, closed } = this.#options;
+    const result = parseReportedResult(reported, given.at);
+    // The result of an attempt that was asked to stop is discarded.
+    if (result.kind !== 'succeeded' || pool.reasonToStop(given.taskId, given.fence) !== undefined)
+      return this.#finish(reported, given, result);
+    const finish = (stored: StoredValue) => {
+      if (stored.kind === 'inline') this.#finish(reported, given, result);
+      else if (stored.kind === 'blob')
+        this.#finish(reported, given, { ...result, result: undefined, resultBlob: stored.blob });
+      else this.#finish(reported, given, toRefusal(given, { code: 'result_invalid', message: stored.message }));
+    };
+    if (reported.resultReference !== undefined) return finish(references.toStored(reported.resultReference, given));
+    const value = { taskId: given.spec.taskId, of: 'result', value: result.result } as const;
+    if (!values.needsStore(value)) return finish({ kind: 'inline' });
+    await this.#inBackground(given, async () => finish(await values.store(value, closed)));
+  }
+
+  #finish(reported: ReportedFinished, given: DeliveredTask, result: AttemptResult): void {
+    const { pool, requests } = this.#options;
+    if (!this.#isOpen(given)) return;
+    if (reported.log !== undefined)
+      requests.onOutput(given.spec, [{ at: Date.now(), stream: 'log', text: reported.log }]);
+    if (reported.returned !== true || given.spec.repeat !== 'once') return this.#end(given, result);
+    this.#completions.set(given.taskId, deferred());
+    pool.takeBack(given);
+  }
+
+  #end(given: DeliveredTask, result: AttemptResult): void {
+    if (!this.#isOpen(given)) return;
+    this.#completions.set(given.taskId, deferred());
+    this.#options.pool.end(given, result);
+  }
+
+  /** False if a concurrent poll has reported the same result, or the attempt has lost its task. */
+  #isOpen(given: DeliveredTask): boolean {
+    if (this.#options.closed.aborted) throw interrupted();
+    return this.#options.pool.given(given.taskId, given.fence) === given;
+  }
+
+  /** Also voids the chunks of earlier attempts. Returns the failure of an attempt whose writes cannot be stored. */
+  async #storeStreams(reported: ReportedRunning, { spec, at }: DeliveredTask): Promise<AttemptResult | undefined> {
+    const { requests } = this.#options;
+    if (!reported.writes?.length && spec.hasStreams !== true) return undefined;
+    const writes = parseReportedWrites(reported);
+    if (Array.isArray(writes)) for (const write of writes) requests.writeStream(spec, write);
+    const failure = Array.isArray(writes) ? await requests.flushStreams(spec) : writes;
+    return failure && { ...toStreamFailure(failure), startedAt: at };
+  }
+
+  async #save(reported: ReportedRunning, given: DeliveredTask): Promise<void> {
+    const { requests, values, references, closed } = this.#options;
+    const { save: state, saveReference } = reported;
+    const { spec } = given;
+    if ((!('save' in reported) && saveReference === undefined) || !this.#isOpen(given)) return;
+    this.#requireIdle(given);
+    const write = async (stored: StoredValue) => {
+      if (!this.#isOpen(given)) return;
+      // The worker cannot know the cluster's limit, and rejecting the poll would stop its other tasks.
+      if (stored.kind === 'refused')
+        this.#end(
+          given,
+          toRefusal(given, { code: 'handler_failed', errorCode: 'state_invalid', message: stored.message }),
+        );
+      else
+        await requests.save(
+          spec,
+          state,
+          toCheckpointRecord(spec, state, stored.kind === 'blob' ? stored.blob : undefined),
+        );
+    };
+    if (saveReference !== undefined) return write(references.toStored(saveReference, given));
+    // Workers repeat the state in each poll, so an unchanged one is skipped.
+    if (isDeepStrictEqual(state, spec.checkpoint?.state)) return;
+    const value = { taskId: spec.taskId, of: 'save', value: state } as const;
+    if (!values.needsStore(value)) return write({ kind: 'inline' });
+    await this.#inBackground(given, async () => write(await values.store(value, closed)));
+  }
+
+  /** Waits briefly for `work`, which then continues without the poll. @throws BlobError `blob_store_unavailable` */
+  async #inBackground(given: DeliveredTask, work: () => Promise<void>): Promise<void> {
+    this.#requireIdle(given);
+    this.#storing.add(given.spec);
+    const done = work().finally(() => this.#storing.delete(given.spec));
+    if ((await withTimeout(done, STORE_WAIT_MS)) === TIMED_OUT) this.#requireIdle(given);
+  }
+
+  #requireIdle({ spec }: DeliveredTask): void {
+    if (this.#storing.has(spec)) throw toUnavailableError('A value of the task is on its way to the blob store.');
+  }
+}
+
+function toRefusal({ at }: DeliveredTask, error: Extract<AttemptResult, { kind: 'failed' }>['error']): AttemptResult {
+  return { kind: 'failed', error, retry: 'never', startedAt: at };
+}

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { createServer, request } from 'node:http';
+import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -67,14 +68,7 @@ export async function forgetAnswers(
     onRequest(Number(headers['content-length'] ?? 0));
     asked.pipe(passed);
   });
-  await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve);
-  });
-  atTestEnd(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  return (server.address() as AddressInfo).port;
+  return listenUntilTestEnd(server);
 }
 
 /** Starts a proxy whose console is down: it answers every request with this status and a web page. Returns its port. */
@@ -83,9 +77,36 @@ export async function startBrokenProxy(status: number): Promise<number> {
     incoming.resume();
     reply.writeHead(status, { 'content-type': 'text/html' }).end('<h1>Maintenance</h1>');
   });
-  await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve);
+  return listenUntilTestEnd(server);
+}
+
+/** Starts a proxy that takes turns between consoles, and refuses larger requests in the given way. Returns its port. */
+export async function startLimitingProxy(
+  consoles: readonly { readonly port: number }[],
+  { bytesMax, refusal }: { readonly bytesMax: number; readonly refusal: '413' | 'reset' | 'silence' },
+): Promise<number> {
+  let requests = 0;
+  const server = createServer((incoming, reply) => {
+    const { method, url: path, headers } = incoming;
+    if (Number(headers['content-length']) > bytesMax) {
+      if (refusal === 'reset') incoming.socket.resetAndDestroy();
+      else if (refusal === '413') reply.writeHead(413, { 'content-type': 'text/html' }).end('<h1>Too large</h1>');
+      return;
+    }
+    requests += 1;
+    const { port } = consoles[requests % consoles.length] as { readonly port: number };
+    const passed = request({ host: '127.0.0.1', port, method, path, headers }, (answer) =>
+      answer.pipe(reply.writeHead(answer.statusCode ?? 500, answer.headers)),
+    );
+    passed.on('error', () => reply.destroy());
+    reply.on('close', () => passed.destroy());
+    incoming.pipe(passed);
   });
+  return listenUntilTestEnd(server);
+}
+
+async function listenUntilTestEnd(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
   atTestEnd(() => {
     server.closeAllConnections();
     server.close();

@@ -4,6 +4,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -83,6 +84,43 @@ func main() {
 				task.Save(int64(1<<60 + 1))
 			}
 			return int64(1<<60 + 1), nil
+		},
+		"sized": func(_ context.Context, task *reeve.Task) (any, error) {
+			var sizes struct {
+				Chunk, Save, Result int
+				Resumes             bool
+			}
+			if err := json.Unmarshal(task.Payload, &sizes); err != nil || task.Saved != nil {
+				return task.Saved, err
+			}
+			if sizes.Chunk > 0 {
+				_ = task.Write("out", strings.Repeat("c", sizes.Chunk))
+			}
+			if sizes.Save > 0 {
+				task.Save(strings.Repeat("s", sizes.Save))
+			}
+			if sizes.Resumes {
+				return nil, errors.New("again")
+			}
+			return strings.Repeat("r", sizes.Result), nil
+		},
+		"submit": func(ctx context.Context, task *reeve.Task) (any, error) {
+			var given struct {
+				Link    string
+				Options map[string]any
+			}
+			_ = json.Unmarshal(task.Payload, &given)
+			target := client
+			if given.Link != "" {
+				short, end := context.WithTimeout(ctx, 500*time.Millisecond)
+				defer end()
+				ctx, target = short, reeve.Connect(given.Link)
+			}
+			id, err := target.Submit(ctx, "none", nil, given.Options)
+			if apiErr := (&reeve.Error{}); errors.As(err, &apiErr) {
+				return map[string]string{"id": id, "code": apiErr.Code}, nil
+			}
+			return map[string]string{"id": id}, err
 		},
 		"child": func(ctx context.Context, task *reeve.Task) (any, error) {
 			return client.Submit(ctx, "add", task.Payload, map[string]any{"queue": os.Getenv("QUEUE")})

@@ -6,7 +6,7 @@ import os
 import time
 from typing import Any
 
-from reeve_worker import Failure, Reeve, RetryAfter, Task, Worker
+from reeve_worker import Failure, Reeve, ReeveError, RetryAfter, Task, Worker
 
 logging.basicConfig(level=logging.INFO)
 reeve = Reeve()
@@ -68,7 +68,7 @@ def hoard(payload: Any, task: Task) -> int:
     if task.saved is None:
         task.save("x" * 60_000)
         task.stopped.wait()
-    return len(task.saved)
+    return len(task.saved or "")
 
 
 @worker.handler
@@ -82,6 +82,30 @@ def unfit(payload: Any, task: Task) -> int:
 @worker.handler
 def child(payload: Any, task: Task) -> str:
     return reeve.submit("add", payload, queue=os.environ["QUEUE"])
+
+
+@worker.handler
+def sized(payload: Any, task: Task) -> Any:
+    """Produces values of the given lengths. With `resumes`, it fails once, and then returns its checkpoint."""
+    if task.saved is not None:
+        return task.saved
+    if "chunk" in payload:
+        task.write("out", "c" * payload["chunk"])
+    if "save" in payload:
+        task.save("s" * payload["save"])
+    if "resumes" in payload:
+        raise Failure("again")
+    return "r" * payload.get("result", 0)
+
+
+@worker.handler
+def submit(payload: Any, task: Task) -> Any:
+    """Submits a task, with a short deadline if the payload names another console."""
+    client = Reeve(payload["link"], submit_seconds=0.5) if "link" in payload else reeve
+    try:
+        return {"id": client.submit("none", **payload["options"])}
+    except ReeveError as error:
+        return {"id": error.task_id, "code": error.code}
 
 
 worker.run()

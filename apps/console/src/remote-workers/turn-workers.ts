@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { AccessRules } from '@reeve/access';
 import { codeOf, fallBackOn, type Logger, messageOf } from '@reeve/base';
-import { setTimeout, sleep } from '@reeve/base/timers';
+import { setTimeout, sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
 import { tryRecordStop } from '@reeve/execution/remote';
@@ -121,7 +121,7 @@ export class TurnWorkers {
       const key = await this.#leaseKey();
       if (!verifyLease(key, lease, workerId).tasks.some((task) => task.taskId === taskId && task.fence === fence))
         throw new ApiError({ code: 'not_found' }, 'The lease does not list this attempt. Send the latest lease.');
-      const until = AbortSignal.timeout(TRANSFER_WAIT_MS);
+      const until = timeoutSignal(TRANSFER_WAIT_MS);
       const stored = await this.#options.values
         .store({ taskId: taskId as TaskId, of, value }, until)
         .catch(throwTransferError);
@@ -138,7 +138,7 @@ export class TurnWorkers {
       if (reference === undefined)
         throw new ApiError({ code: 'invalid_argument' }, 'The reference was not issued to this worker.');
       const worker = await this.#workers.get(workerId)?.worker.catch(() => undefined);
-      const load = () => this.#options.values.load(reference.blob, AbortSignal.timeout(TRANSFER_WAIT_MS));
+      const load = () => this.#options.values.load(reference.blob, timeoutSignal(TRANSFER_WAIT_MS));
       return worker?.inputs.find(reference) ?? load().catch(throwTransferError);
     });
   }

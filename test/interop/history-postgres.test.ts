@@ -68,6 +68,18 @@ describeWith('postgresql', POSTGRES)('history on PostgreSQL', () => {
     },
   );
 
+  test.each([
+    ['off', 'on'],
+    ['remote_apply', 'remote_apply'],
+  ])('with synchronous_commit=%s, statements commit with %s', async (setting, level) => {
+    const driver = await open(`${toUrl(port, 'postgres')}?options=-c%20synchronous_commit=${setting}`);
+    const text = "SELECT current_setting('synchronous_commit') AS level";
+    expect([await driver.query(text), await driver.transaction((sql) => sql.query(text))]).toEqual([
+      [{ level }],
+      [{ level }],
+    ]);
+  });
+
   test('a query that waits for a lock is ended by the server', async () => {
     const [driver, session] = [await open(toUrl(port, 'postgres')), await openSession('postgres')];
     await session.query('BEGIN; LOCK TABLE reeve_runs');

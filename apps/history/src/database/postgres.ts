@@ -19,11 +19,14 @@ const WRITE_LOCK = 0x72656576;
  *
  * Every statement is written for one index, in that index's order. The planner settings keep missing or stale statistics
  * from choosing another plan. A plan that needs a disabled step gets a huge cost, which would trigger the JIT compiler.
+ *
+ * A task refers to a blob as soon as its commit is acknowledged, so that must not be asynchronous. A stricter level stays.
  */
 const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED;
   SET LOCAL statement_timeout = ${STATEMENT_MS_MAX};
   SET LOCAL idle_in_transaction_session_timeout = ${STATEMENT_MS_MAX};
-  SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL enable_sort = off; SET LOCAL jit = off`;
+  SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL enable_sort = off; SET LOCAL jit = off;
+  SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`;
 const BEGIN_READ = `${BEGIN}; SET LOCAL lock_timeout = ${READ_LOCK_MS_MAX}`;
 const BEGIN_WRITE = `${BEGIN}; SELECT pg_advisory_xact_lock(${WRITE_LOCK})`;
 

@@ -99,6 +99,22 @@ groups:
           summary: Finished tasks wait {{ $value | humanizeDuration }} to be archived
           description: Tasks are deleted unarchived once twice the retention is used. Check the database and "reeve history status".
 
+      - alert: ReeveBlobStoreFailing
+        expr: reeve_history_blob_store_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The blob store of {{ $labels.instance }} fails or is the wrong one
+          description: Tasks with large values wait for it. "reeve history status" shows the cause.
+
+      - alert: ReeveBlobsLost
+        expr: max by (reeve_namespace) (reeve_history_lost_blob_tasks) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The blob store has lost data of {{ $value }} tasks in namespace {{ $labels.reeve_namespace }}
+          description: They wait until it is restored. "reeve history verify" lists them, and "reeve history accept-loss" gives it up.
+
       - alert: ReeveCoordinatorNearlyFull
         expr: 75 <= reeve_coordinator_memory_usage_percent < 95 or 75 <= reeve_coordinator_disk_pressure_percent < 95
         for: 2m

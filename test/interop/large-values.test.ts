@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
@@ -12,6 +12,7 @@ import { getSession, verifyBlobs } from '@reeve/sdk/following';
 import { HistoryStore, hashBlob } from '@reeve/task-store';
 import { encodeWorker, findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
+import { recordAcceptance } from '../../apps/cli/src/commands/cluster/history-accept-loss.ts';
 import { startCoordinator } from '../../apps/history/test/cluster.ts';
 
 const LARGE = 'é'.repeat(150_000);
@@ -143,17 +144,29 @@ test('the retry of an archived task keeps its payload when the original is erase
   expect([(await again.result()) === LARGE, existsSync(await findFile(again))]).toEqual([true, true]);
 });
 
-test('a missing or corrupt payload fails its task without a retry, and verifyBlobs() finds it', async () => {
-  for (const damage of [rmSync, (file: string) => writeFileSync(file, '1')]) {
-    const task = await reeve.submit('echo', LARGE, { delay: '1h', retries: 3 });
-    damage(await findFile(task));
-    await task.start();
-    expect(await task.finished()).toMatchObject({ attempts: 1, error: { code: 'blob_missing' } });
-  }
+test('a lost payload is reported, and its task waits until it is restored', async () => {
+  const submit = (options = {}) => reeve.submit('echo', LARGE, { delay: '1h', repeat: 'once', ...options });
+  const tasks = [await submit(), await submit({ unique: 'held' })];
+  const files = await Promise.all(tasks.map(findFile));
+  for (const file of files) renameSync(file, `${file}.away`);
+  for (const task of tasks) await task.start();
+  for (const task of tasks)
+    await eventuallyPasses(async () => expect((await task.describe()).reason?.code).toBe('awaiting_blob'));
+  expect((await new HistoryStore(client, layout.root).read())?.lost?.tasks).toBe(2);
   expect(await verifyBlobs(reeve, {})).toMatchObject({ failed: 2 });
+  for (const file of files) renameSync(`${file}.away`, file);
+  await tasks[0]?.start().catch(() => {});
+  for (const task of tasks) expect(await task.finished()).toMatchObject({ outcome: 'succeeded', attempts: 1 });
 });
 
-test('a replay that misses the result of a child fails its task without a retry', async () => {
+test('a corrupt payload fails its task without a retry', async () => {
+  const task = await reeve.submit('echo', LARGE, { delay: '1h', retries: 3 });
+  writeFileSync(await findFile(task), `"${LARGE.replace('é', 'è')}"`);
+  await task.start();
+  expect(await task.finished()).toMatchObject({ attempts: 1, error: { code: 'blob_missing' } });
+});
+
+test('a replay that misses the result of a child fails its task without a retry, once the loss is accepted', async () => {
   let childId = '';
   const parent = durableHandler({
     async run(_: unknown, { submit, waitForSignal, step }) {
@@ -174,6 +187,9 @@ test('a replay that misses the result of a child fails its task without a retry'
   const second = await start();
   atTestEnd(() => second.stop());
   await task.sendSignal('go');
+  await expect(reeve.task(childId).result()).rejects.toMatchObject({ code: 'blob_missing' });
+  expect((await task.describe()).status).toBeUndefined();
+  expect(await recordAcceptance(client, layout.root)).toBe('blobs');
   expect(await task.finished()).toMatchObject({ outcome: 'failed', error: { code: 'blob_missing' } });
 });
 

@@ -13,6 +13,15 @@ test.each<[string, HistoryState | undefined, readonly string[]]>([
   ['a healthy history', healthy, []],
   ['no process', { ...healthy, servers: [] }, ['history_unavailable']],
   ['a database outage', { ...healthy, problem: 'disk full', gaps: [gap(NOW)] }, ['history_failing', 'history_gap']],
+  [
+    'a failing store that has lost data',
+    {
+      ...healthy,
+      servers: [{ ...server, blobProblem: { kind: 'failing', message: '' } }],
+      lost: { tasks: 1, taskIds: [] },
+    },
+    ['blob_store_failing', 'blobs_lost'],
+  ],
   ['an old gap', { ...healthy, gaps: [gap(NOW - DAY_MS)] }, []],
 ])('findHistoryProblems() for %s', (_, history, codes) => {
   expect(findHistoryProblems(history, NOW).map(({ code }) => code)).toEqual(codes);

@@ -1,14 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { AccessRules } from '@reeve/access';
 import type { Coordination } from '@reeve/client';
-import {
-  type BlobStoreRecord,
-  decodeHistoryRecord,
-  encodeHistoryRecord,
-  Layout,
-  NAMESPACE_DEFAULT,
-  namespaceRoot,
-} from '@reeve/tasks';
+import { updateBlobRecord } from '@reeve/task-store';
+import { type BlobStoreRecord, decodeHistoryRecord, Layout, NAMESPACE_DEFAULT, namespaceRoot } from '@reeve/tasks';
 import type { Driver } from './database/driver.ts';
 import { HistoryReader } from './database/history-reader.ts';
 import type { HistoryWriter } from './database/history-writer.ts';
@@ -44,8 +38,8 @@ export class ArchiveGuard {
   /** @throws HistoryError `database_conflict` if this cluster may neither read nor change the namespace's archive */
   async check(namespace: string): Promise<void> {
     const stored = await new HistoryReader(this.#options.driver, namespace).readGuard();
-    if (stored === undefined || stored === (await this.#read(namespace)).record?.guard) return;
-    const cluster = (await this.#read(NAMESPACE_DEFAULT)).record?.tree;
+    if (stored === undefined || stored === (await this.#read(namespace))?.guard) return;
+    const cluster = (await this.#read(NAMESPACE_DEFAULT))?.tree;
     if (cluster !== undefined && cluster === this.#options.confirmedCluster) return;
     const fix = `Restore a later backup, or check the roles and restart history with --confirm-cluster ${cluster}`;
     throw new HistoryError(
@@ -57,21 +51,19 @@ export class ArchiveGuard {
   /** Like `check`, and then binds the archive to the current roles, if there are any. Idempotent. */
   async bind(namespace: string, writer: HistoryWriter): Promise<void> {
     await this.check(namespace);
-    const { record, version } = await this.#read(namespace);
+    const record = await this.#read(namespace);
     if (record === undefined) return;
     const guard = record.guard ?? (this.hasRoles(namespace) ? randomBytes(16).toString('hex') : undefined);
-    if (guard !== record.guard) {
-      const data = encodeHistoryRecord({ ...record, guard });
-      await this.#options.client.setData(this.#toLayout(namespace).blobs, data, { version });
-    }
+    if (guard !== record.guard)
+      await updateBlobRecord(this.#options.client, this.#toLayout(namespace), () => ({ guard }));
     if (guard !== (await new HistoryReader(this.#options.driver, namespace).readGuard()))
       await writer.saveGuard(namespace, guard);
   }
 
   /** Unlike history's own folder, this znode outlives `reeve history disable`. */
-  async #read(namespace: string): Promise<{ readonly record: BlobStoreRecord | undefined; readonly version: number }> {
-    const { data, stat } = await this.#options.client.getData(this.#toLayout(namespace).blobs, REQUEST);
-    return { record: decodeHistoryRecord('blobs', data), version: stat.version };
+  async #read(namespace: string): Promise<BlobStoreRecord | undefined> {
+    const { data } = await this.#options.client.getData(this.#toLayout(namespace).blobs, REQUEST);
+    return decodeHistoryRecord('blobs', data);
   }
 
   #toLayout(namespace: string): Layout {

@@ -2,6 +2,7 @@ import { CodedError } from '@reeve/base';
 
 export interface HistoryFacts {
   readonly code:
+    | 'blob_store_failing'
     | 'blob_store_unusable'
     | 'database_unavailable'
     | 'database_conflict'

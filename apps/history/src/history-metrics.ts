@@ -27,10 +27,16 @@ export class HistoryMetrics {
   readonly #gapRuns = new Gauge(
     define('reeve_history_gap_runs', 'Finished runs that may be missing from history', 'reeve_namespace'),
   );
+  readonly #isStoreUp = new Gauge(
+    define('reeve_history_blob_store_up', '1 if the blob store works and is the right one'),
+  );
+  readonly #lostTasks = new Gauge(
+    define('reeve_history_lost_blob_tasks', 'Tasks whose large values the blob store has lost', 'reeve_namespace'),
+  );
 
   constructor() {
     const gauges = [this.#isArchiver, this.#isUp, this.#bytes, this.#pending, this.#lag, this.#stalled, this.#gapRuns];
-    for (const gauge of gauges) this.registry.registerMetric(gauge);
+    for (const gauge of [...gauges, this.#isStoreUp, this.#lostTasks]) this.registry.registerMetric(gauge);
     collectDefaultMetrics({ register: this.registry });
   }
 
@@ -44,7 +50,8 @@ export class HistoryMetrics {
     this.#isArchiver.set(archiver === undefined ? 0 : 1);
     this.#isUp.set(bytes === undefined ? 0 : 1);
     if (bytes !== undefined) this.#bytes.set(bytes);
-    for (const gauge of [this.#pending, this.#lag, this.#stalled, this.#gapRuns]) gauge.reset();
+    this.#isStoreUp.set(session?.storeMonitor.problem === undefined ? 1 : 0);
+    for (const gauge of [this.#pending, this.#lag, this.#stalled, this.#gapRuns, this.#lostTasks]) gauge.reset();
     if (session === undefined || archiver === undefined) return;
     const refreshOne = async (namespace: string) => {
       const labels = { reeve_namespace: namespace };
@@ -56,6 +63,7 @@ export class HistoryMetrics {
       const state = await store.read({ timeoutMs: READ_MS_MAX }).catch(() => undefined);
       const missing = state?.gaps.reduce((sum, { count }) => sum + Math.max(1, count), 0);
       if (missing !== undefined) this.#gapRuns.set(labels, missing);
+      if (state !== undefined) this.#lostTasks.set(labels, state.lost?.tasks ?? 0);
     };
     await Promise.all([...session.registrations.keys()].map(refreshOne));
   }

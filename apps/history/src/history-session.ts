@@ -15,15 +15,18 @@ import {
 } from '@reeve/tasks';
 import { ArchiveGuard } from './archive-guard.ts';
 import { Archiver } from './archiver/archiver.ts';
+import { BlobAuditor } from './blobs/blob-auditor.ts';
 import { BlobCollector } from './blobs/blob-collector.ts';
 import { BlobService, type BlobStore } from './blobs/blob-service.ts';
+import { StoreGuard, type StorePlace } from './blobs/store-guard.ts';
+import { StoreMonitor } from './blobs/store-monitor.ts';
 import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
 import { HistoryError } from './history-error.ts';
 import { Registrar, type Registration } from './registrar.ts';
 
-/** Finds changes that no watch reports, such as new roles. */
+/** Finds changes that no watch reports, such as new roles or a failing blob store. */
 const RECONCILE_INTERVAL_MS = 5_000;
 const TOKEN_MS_MAX = 2_000;
 
@@ -32,7 +35,9 @@ export interface SessionOptions {
   readonly root: string;
   readonly record: HistoryServerRecord;
   readonly driver: Driver;
-  readonly blobs: BlobStore;
+  readonly blobs: BlobStore & { readonly place: StorePlace };
+  /** The first session of a process fails on a wrong store. A later one reports it, and waits for the right one. */
+  readonly isFirst: boolean;
   readonly retention: RetentionSettings;
   readonly confirmedCluster: string | undefined;
   readonly clock: Clock;
@@ -44,16 +49,20 @@ export interface SessionOptions {
 export class HistorySession {
   readonly client: Client;
   readonly blobs: BlobService;
-  readonly guard: ArchiveGuard;
+  readonly storeMonitor: StoreMonitor;
   /** Resolves when the session or its candidacy is lost, or `stop` is called. */
   readonly ended: Promise<void>;
   readonly #options: SessionOptions;
   readonly #access = new AccessRules();
   readonly #registrar: Registrar;
+  readonly #guard: ArchiveGuard;
+  readonly #storeGuard: StoreGuard;
   readonly #reconciling = new SingleFlight(() => this.#reconcile());
   #end: () => void = () => {};
   #archiver: Archiver | undefined;
   #collector: BlobCollector | undefined;
+  #auditor: BlobAuditor | undefined;
+  #isCheckingStore = false;
   #timer: NodeJS.Timeout | undefined;
   #reconciled: Promise<void> | undefined;
   #isStopped = false;
@@ -61,8 +70,17 @@ export class HistorySession {
   constructor(options: SessionOptions) {
     this.#options = options;
     this.client = createClient({ ...options.connection, aclOf: this.#access.aclOf });
-    this.blobs = new BlobService({ ...options, ...options.blobs, client: this.client });
-    this.guard = new ArchiveGuard({ ...options, client: this.client, access: this.#access });
+    const store = { ...options, ...options.blobs, client: this.client };
+    const guard = new StoreGuard({ ...store, mayMove: options.isFirst });
+    this.#storeGuard = guard;
+    this.storeMonitor = new StoreMonitor({ ...store, guard, onChanged: () => this.#onStoreChanged() });
+    this.blobs = new BlobService({
+      ...store,
+      guard,
+      onTransfer: (kind, error) => this.storeMonitor.noteTransfer(kind, error),
+      onMissing: (namespace, taskId) => this.#auditor?.noteMissing(namespace, taskId),
+    });
+    this.#guard = new ArchiveGuard({ ...options, client: this.client, access: this.#access });
     this.#registrar = new Registrar({
       ...options,
       client: withRoleCheck(this.client, options.root),
@@ -84,6 +102,13 @@ export class HistorySession {
     return this.#archiver;
   }
 
+  /** Rejects if this process may not answer queries about the namespace's archive. */
+  async checkArchive(namespace: string): Promise<void> {
+    // With a wrong bucket, the archive is still the right one.
+    if (this.#storeGuard.refusal !== undefined) await this.#storeGuard.verifyDatabase();
+    await this.#guard.check(namespace);
+  }
+
   /** Reads the token for each query, because a revocation replaces it. Returns null until the namespaces are known. */
   async readToken(namespace: string): Promise<string | undefined | null> {
     if (this.#reconciled === undefined) return null;
@@ -103,9 +128,10 @@ export class HistorySession {
     await this.#access.follow(client, root);
     if ((await client.exists(new Layout(root).primary)) === undefined) await initialise(client, new Layout(root));
     for (const folder of [paths.servers, paths.archivers]) await this.#checkOthers(folder);
+    await this.#checkFirst();
     await client.watch(namespacesFolder(root), 'persistent', () => this.#reconcileSoon());
     await this.#reconciling.run();
-    this.#timer = setInterval(() => this.#reconcileSoon(), RECONCILE_INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.#tick(), RECONCILE_INTERVAL_MS).unref();
     const election = new LeaderElection(client, { path: paths.archivers, data: encodeHistoryRecord(record) });
     election.events.subscribe((event) => (event.kind === 'elected' ? this.#lead(event.candidate.path) : this.#end()));
     await election.start();
@@ -116,11 +142,40 @@ export class HistorySession {
     this.#isStopped = true;
     clearInterval(this.#timer);
     this.#collector?.stop();
+    this.#auditor?.stop();
     const stopped = this.#archiver?.stop();
     this.#archiver = undefined;
     await this.client.close();
     await stopped;
     this.#end();
+  }
+
+  /** Runs before the registration, so that a wrong process neither serves clients nor keeps the right one from starting. */
+  async #checkFirst(): Promise<void> {
+    await this.storeMonitor.check();
+    const { refusal } = this.#storeGuard;
+    if (refusal !== undefined && this.#options.isFirst) throw refusal;
+  }
+
+  #tick(): void {
+    this.#reconcileSoon();
+    if (this.#isCheckingStore) return;
+    this.#isCheckingStore = true;
+    void this.storeMonitor
+      .check()
+      .catch((error: unknown) =>
+        this.#options.logger.debug({ reason: messageOf(error) }, 'cannot check the blob store'),
+      )
+      .finally(() => {
+        this.#isCheckingStore = false;
+      });
+  }
+
+  #onStoreChanged(): void {
+    this.#registrar.blobProblem = this.storeMonitor.problem;
+    this.#auditor?.wake();
+    // Otherwise the session is still starting.
+    if (this.#reconciled !== undefined) this.#reconcileSoon();
   }
 
   /** Processes with different databases would each hold and serve only a part of history. */
@@ -146,12 +201,19 @@ export class HistorySession {
     const { driver, logger } = this.#options;
     const context = { ...this.#options, client: this.client, candidatePath, writer: new HistoryWriter(driver) };
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
-    this.#archiver = new Archiver({ ...context, retention, guard: this.guard }, () => this.registrations);
-    this.#collector = new BlobCollector({
+    const beforeClaim = async () => {
+      await this.#storeGuard.verifyDatabase();
+      this.#auditor?.wake();
+    };
+    this.#archiver = new Archiver({ ...context, retention, guard: this.#guard, beforeClaim }, () => this.registrations);
+    const store = {
       ...context,
       ...context.blobs,
+      guard: this.#storeGuard,
       listNamespaces: () => this.registrations.keys(),
-    });
+    };
+    this.#collector = new BlobCollector(store);
+    this.#auditor = new BlobAuditor(store);
     logger.info({ event: 'history_elected' }, 'this history process is the archiver');
   }
 

@@ -4,6 +4,7 @@ import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import type { Coordination, Watch } from '@reeve/client';
 import { NamespaceStore, readAll } from '@reeve/task-store';
 import {
+  type BlobStoreProblem,
   encodeHistoryRecord,
   HistoryLayout,
   type HistoryServerRecord,
@@ -31,6 +32,8 @@ export interface RegistrarOptions {
 /** Creates the history znodes of every namespace, and registers one session in each. */
 export class Registrar {
   readonly registrations = new Map<string, Registration>();
+  /** The next `reconcile` publishes it with the registrations. */
+  blobProblem: BlobStoreProblem | undefined;
   readonly #options: RegistrarOptions;
   readonly #refused = new Set<string>();
   readonly #watches = new Map<string, Watch>();
@@ -78,7 +81,8 @@ export class Registrar {
   }
 
   async #register(name: string): Promise<void> {
-    const { client, access, record } = this.#options;
+    const { client, access } = this.#options;
+    const record = encodeHistoryRecord({ ...this.#options.record, blobProblem: this.blobProblem });
     const root = namespaceRoot({ root: this.#options.root, namespace: name });
     const paths = new HistoryLayout(root);
     const own = `${paths.servers}/${client.sessionId}`;
@@ -100,10 +104,18 @@ export class Registrar {
       await create(blobs, encodeHistoryRecord({ tree: randomBytes(6).toString('hex'), bytes: 0 }));
       // Readers take `servers` as the sign that the others exist.
       for (const path of [...folders, paths.servers]) await create(path);
-      await client.create(own, encodeHistoryRecord(record), { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
+      await client.create(own, record, { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
       results = await read();
     }
-    const [token, cursor] = results.map((result) => ('data' in result ? result : undefined));
+    const znodes = results.map((result) => ('data' in result ? result : undefined));
+    // The master role may replace a registration, but not write to it.
+    if (znodes.at(-1)?.data?.equals(record) === false) {
+      await client.multi([
+        { op: 'delete', path: own },
+        { op: 'create', path: own, data: record, mode: 'ephemeral' },
+      ]);
+    }
+    const [token, cursor] = znodes;
     if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
     const origin = cursor.stat.czxid;
     if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });

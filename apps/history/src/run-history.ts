@@ -12,6 +12,7 @@ import { SqlBlobCatalog } from './blobs/blob-catalog.ts';
 import { BLOB_TIMES } from './blobs/blob-fate.ts';
 import { openBackend } from './blobs/open-backend.ts';
 import type { S3Location } from './blobs/s3-location.ts';
+import type { StorePlace } from './blobs/store-guard.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
@@ -85,6 +86,11 @@ export async function runHistory(options: HistoryOptions): Promise<RunningHistor
   }
 }
 
+function toStorePlace({ database, s3 }: HistoryOptions): StorePlace {
+  const own = database.kind === 'sqlite' ? `${database.directory} on ${hostname()}` : 'PostgreSQL';
+  return { bucket: s3?.name ?? null, description: s3 === undefined ? own : `${own} with ${s3.name}` };
+}
+
 class History {
   readonly #options: HistoryOptions;
   readonly #database: Database;
@@ -111,7 +117,7 @@ class History {
     this.#api = new QueryApi({
       driver: database.driver,
       findToken: async (namespace) => (this.#session ? this.#session.readToken(namespace) : null),
-      checkGuard: (namespace) => (this.#session as HistorySession).guard.check(namespace),
+      checkGuard: (namespace) => (this.#session as HistorySession).checkArchive(namespace),
       readDeleted: (namespace) => {
         // A session has checked the query's token.
         const { client } = this.#session as HistorySession;
@@ -142,7 +148,8 @@ class History {
         databaseId,
         blobs: backend.kind,
       },
-      blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES },
+      blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES, place: toStorePlace(this.#options) },
+      isFirst: true,
       root: this.#root,
       retention: { ...this.#retention, confirmed: this.#options.confirmed },
       confirmedCluster: this.#options.confirmedCluster,
@@ -153,7 +160,7 @@ class History {
     };
     await this.#openSession(options);
     // It rejects only with the reason of `#stopping`.
-    this.#running = this.#keepRunning(options).catch(() => undefined);
+    this.#running = this.#keepRunning({ ...options, isFirst: false }).catch(() => undefined);
     return { address, port: this.#server.port, stop: () => this.stop() };
   }
 
@@ -210,6 +217,8 @@ class History {
     }
     const toReply = (status: number, text: string) => ({ status, contentType: 'text/plain', body: `${text}\n` });
     if (this.#session?.client.state !== 'connected') return toReply(503, 'not connected to a coordinator');
+    // A failing bucket leaves the process ready, because it still answers queries.
+    if (this.#session.storeMonitor.problem?.kind === 'wrong') return toReply(503, 'wrong blob store');
     return bytes === undefined ? toReply(503, 'the database is unavailable') : toReply(200, 'ok');
   }
 

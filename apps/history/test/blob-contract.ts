@@ -39,6 +39,9 @@ export async function checkBlobTables(options: DatabaseOptions): Promise<void> {
   expect(Object.fromEntries(due.map(({ id, erased }) => [id, erased]))).toEqual({ expired: 1, erased: 1, pruned: 0 });
   await catalog.settle(new Map(due.map((entry) => [entry, 'delete'])));
   expect(await catalog.readTotals()).toEqual([{ namespace: 'shop', count: 1, bytes: BYTES, liveBytes: 0 }]);
+  for await (const page of catalog.listAll()) expect(page).toMatchObject([{ id: 'kept', bytes: BYTES }]);
+  await catalog.giveUp(await catalog.listNewest(5));
+  expect([[...(await catalog.listGivenUp('shop', taskIds))], await catalog.listNewest(5)]).toEqual([['kept'], []]);
   await writer.eraseNamespace('shop');
   expect(await catalog.listDue(0)).toMatchObject([{ id: 'kept', erased: 1 }]);
 }

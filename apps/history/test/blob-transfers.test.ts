@@ -38,7 +38,9 @@ async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}
     settle: async (fates) => void entries.delete([...fates.keys()][0]),
   };
   const store = { backend: s3.open(), catalog: catalog as BlobCatalog, times: BLOB_TIMES };
-  const service = new BlobService({ ...store, client: coordinator.client, root: '/reeve', clock: Date });
+  const pass = async () => {};
+  const guard = { refusal: undefined, verify: pass, verifyDatabase: pass, admitUpload: pass };
+  const service = new BlobService({ guard, ...store, client: coordinator.client, root: '/reeve', clock: Date });
   jest.spyOn(service, 'authorize').mockResolvedValue(TREE);
   const api = new BlobApi(() => service, { heartbeatMs: HEARTBEAT_MS, ...times });
   return { s3, entries, service, address: await serve((request, response) => api.accept(request, response)) };

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
@@ -55,6 +55,13 @@ async function startService(...args: readonly string[]): Promise<TestProcess> {
   const service = await startProcess(argv, { ready: /"metricsPort":\d+/, readyDeadlineMs: 60_000 });
   urls.push(`http://127.0.0.1:${/"metricsPort":(\d+)/.exec(service.stdout)?.[1]}/metrics`);
   return service;
+}
+
+async function startHistory(...args: readonly string[]): Promise<TestProcess> {
+  const argv = command('history', '--connect', ensemble.connect, ...args, '--port', '0', '--json');
+  const history = await startProcess(argv, { ready: /"port":\d+/, readyDeadlineMs: 60_000 });
+  urls.push(`http://127.0.0.1:${/"port":(\d+)/.exec(history.stdout)?.[1]}/metrics`);
+  return history;
 }
 
 /** Returns all samples of the processes that are up, with the `instance` label that Prometheus would add. */
@@ -140,11 +147,18 @@ async function expectEventually(expectation: Expectation): Promise<void> {
   });
 
   test('history that cannot write fires the failure and lag alerts', async () => {
-    const words = ['--data-dir', temporaryDirectory(), '--min-free', '900000G', '--port', '0', '--json'];
-    const argv = command('history', '--connect', ensemble.connect, ...words);
-    const history = await startProcess(argv, { ready: /"port":\d+/, readyDeadlineMs: 60_000 });
-    urls.push(`http://127.0.0.1:${/"port":(\d+)/.exec(history.stdout)?.[1]}/metrics`);
-    await expectEventually({ alerts: ['ReeveHistoryFailing', 'ReeveHistoryBehind'] });
+    const history = await startHistory('--data-dir', temporaryDirectory(), '--min-free', '900000G');
+    await expectEventually({ alerts: ['ReeveHistoryFailing', 'ReeveHistoryBehind', 'ReeveBlobStoreFailing'] });
+    await history.stop(20_000);
+  });
+
+  test('a blob store that has lost data fires an alert', async () => {
+    const directory = temporaryDirectory();
+    const history = await startHistory('--data-dir', directory, '--min-free', '0');
+    const task = await reeve.submit('large', 'x'.repeat(300_000), { delay: '1d' });
+    rmSync(join(directory, 'blobs/default'), { recursive: true });
+    await expectEventually({ alerts: ['ReeveBlobsLost'] });
+    await task.cancel();
     await history.stop(20_000);
   });
 

@@ -75,6 +75,7 @@ const HISTORY: readonly CommandRow[] = [
   ['history status', ALL, '--log-level warn', { exitCode: 3 }],
   ['history verify', ALL, '--log-level warn'],
   ['history', 'mo', '--data-dir {files}/history-{role} --port 0', { until: /History started/ }],
+  ['history accept-loss', 'mo'],
   ['history disable', 'o', '--forget'],
 ];
 

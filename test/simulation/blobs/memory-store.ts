@@ -21,7 +21,7 @@ export function createBackend(blobs: Map<string, Buffer>, onDelete: (key: string
   };
 }
 
-/** The simulator has no archive and no quotas. */
+/** The simulator has no archive, no quotas, and no operator who gives blobs up. */
 export function createCatalog(entries: Map<string, BlobEntry>): BlobCatalog {
   return {
     async add(added) {
@@ -37,5 +37,11 @@ export function createCatalog(entries: Map<string, BlobEntry>): BlobCatalog {
     },
     listArchived: async () => new Set(),
     readTotals: async () => [],
+    async *listAll() {
+      yield [...entries.values()];
+    },
+    listNewest: async () => [],
+    giveUp: async () => {},
+    listGivenUp: async () => new Set(),
   };
 }

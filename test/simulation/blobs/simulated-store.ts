@@ -3,10 +3,12 @@ import { sleep } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { BLOB_STATUS, BlobClient, type BlobRequest, type BlobResponse } from '@reeve/task-store';
 import { encodeHistoryRecord, HistoryLayout, Layout } from '@reeve/tasks';
+import type { BlobBackend } from '../../../apps/history/src/blobs/blob-backend.ts';
 import { BlobCollector } from '../../../apps/history/src/blobs/blob-collector.ts';
 import { collect } from '../../../apps/history/src/blobs/blob-content.ts';
 import type { BlobEntry } from '../../../apps/history/src/blobs/blob-fate.ts';
-import { BlobService, toResponse } from '../../../apps/history/src/blobs/blob-service.ts';
+import { type BlobContext, BlobService, toResponse } from '../../../apps/history/src/blobs/blob-service.ts';
+import { HistoryError } from '../../../apps/history/src/history-error.ts';
 import { HistoryClient } from '../../../packages/scheduling/sdk/src/history/history-client.ts';
 import { BlobTransport } from '../../../packages/scheduling/task-store/src/blobs/blob-transport.ts';
 import { actionsOn } from '../action.ts';
@@ -45,7 +47,7 @@ HistoryClient.prototype.call = function (this: HistoryClient, ...args) {
   return findStore() === undefined ? Reflect.apply(query, this, args) : Promise.resolve(undefined);
 };
 
-type Fault = 'down' | 'full' | 'mute' | 'slow';
+type Fault = 'down' | 'full' | 'mute' | 'slow' | 'lagging' | 'wrong';
 
 /** The real blob service and collector, on a store in memory. */
 export class SimulatedStore {
@@ -93,8 +95,20 @@ export class SimulatedStore {
     return 'status' in answer ? answer : { status: BLOB_STATUS.ok, body: await collect(answer.chunks) };
   }
 
+  /** Notices a wrong store only when it is asked to verify it, as the real one does between two checks. */
+  #createGuard(): BlobContext['guard'] {
+    const verify = async () => {
+      if (this.#has('wrong')) throw new HistoryError({ code: 'blob_store_unusable' }, 'simulated wrong store');
+    };
+    return { refusal: undefined, verify, verifyDatabase: verify, admitUpload: verify };
+  }
+
   async #run(ledger: BlobLedger, connect: () => Promise<Client>): Promise<void> {
-    const backend = createBackend(ledger.blobs, (key) => ledger.checkDelete(key));
+    const intact = createBackend(ledger.blobs, (key) => ledger.checkDelete(key));
+    const backend: BlobBackend = {
+      ...intact,
+      get: async (key) => (this.#has('lagging') || this.#has('wrong') ? undefined : intact.get(key)),
+    };
     for (;;) {
       const client = await connect().catch(() => sleep(RECONNECT_MS));
       if (!client) continue;
@@ -105,6 +119,7 @@ export class SimulatedStore {
         clock: Date,
         times: TIMES,
         backend,
+        guard: this.#createGuard(),
         catalog: createCatalog(this.entries),
       };
       this.#service = new BlobService(context);
@@ -134,6 +149,9 @@ export const STORE_FAULTS = {
   /** Requests are carried out, and their replies are lost. */
   'store-mute': lasting('mute'),
   'store-slow': lasting('slow'),
+  /** The store lacks its blobs until a restore has brought them back. */
+  'store-lagging': lasting('lagging'),
+  'store-wrong': lasting('wrong'),
   /** The catalog is lost, as in a restore of the database. */
   'store-forget': storeFault({}, ({ entries }) => entries.clear()),
 } as const;

@@ -76,6 +76,7 @@ export function describeState(task: TaskReport): string {
   if (task.status !== undefined) return describeStatus(task.status);
   if (task.assignment !== undefined) {
     const who = `attempt ${splitAttempts(task).attempts} on ${task.assignment.workerId}`;
+    if (task.reason !== undefined) return `${who}; ${task.reason.message}`;
     return task.progress === undefined ? who : `${who}, ${describeProgress(task.progress)}`;
   }
   return task.reason?.message ?? '';

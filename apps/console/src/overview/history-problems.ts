@@ -1,13 +1,13 @@
-import type { HistoryState } from '@reeve/task-store';
+import { type HistoryState, listBlobProblems } from '@reeve/task-store';
 import type { Problem } from '../api/schemas/responses.ts';
 
 /** A gap counts as a problem for a day after it last grew. */
 const GAP_MS = 24 * 3_600_000;
 
-/** Reports an outage of task history, and runs that were deleted before they were archived. */
+/** Reports an outage of task history, problems of its blob store, and runs that were deleted before they were archived. */
 export function findHistoryProblems(history: HistoryState | undefined, now: number): readonly Problem[] {
   if (history === undefined) return [];
-  const problems: Problem[] = [];
+  const problems = listBlobProblems(history).map((problem): Problem => ({ ...problem, severity: 'error' }));
   const advice = 'Run "reeve history status" for details.';
   if (history.servers.length === 0) {
     problems.push({

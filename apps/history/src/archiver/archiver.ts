@@ -17,6 +17,8 @@ const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3
 interface TermContext extends ArchiverContext {
   readonly retention: RetentionGuard;
   readonly guard: ArchiveGuard;
+  /** Runs before each claim, so also after a failover. It rejects if the database is not the one of the cluster. */
+  readonly beforeClaim: () => Promise<void>;
 }
 
 interface Member {
@@ -96,13 +98,13 @@ export class Archiver {
   }
 
   async #serve(name: string, member: Member): Promise<'more' | 'done'> {
-    const { client, writer, clock, logger } = this.#context;
+    const { client, writer, clock, logger, beforeClaim } = this.#context;
     const { archiver } = member;
     if (clock.now() < member.retryAt || client.state !== 'connected') return 'done';
     const isRoot = name === NAMESPACE_DEFAULT;
     const isReady = async () => this.#isBound(name, member) && (await this.#eraseNamespaces(name));
     try {
-      if (!this.#hasClaimed || member.failures > 0) await writer.claim();
+      if (!this.#hasClaimed || member.failures > 0) await beforeClaim().then(() => writer.claim());
       this.#hasClaimed = true;
       if (await this.#eraseNamespaces(name)) {
         await this.#bind(name, member);

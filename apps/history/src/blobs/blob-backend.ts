@@ -20,6 +20,12 @@ export interface BlobBackend {
   list(folder: string): AsyncIterable<readonly ListedBlob[]>;
 }
 
+/** Does not read the content. */
+export async function hasBlob(backend: BlobBackend, key: string): Promise<boolean> {
+  const released = new AbortController();
+  return (await backend.get(key, released.signal).finally(() => released.abort())) !== undefined;
+}
+
 export function writeBlob(backend: BlobBackend, key: string, data: Buffer): Promise<void> {
   return backend.put(key, toUpload(data));
 }

@@ -3,8 +3,11 @@ import { findPayloadBlob, type TaskId } from '@reeve/tasks';
 import { type Driver, type Sql, toList } from '../database/driver.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from '../database/rows.ts';
 import type { BlobEntry, BlobFate } from './blob-fate.ts';
+import type { NeededBlob } from './needed-blobs.ts';
 
 const ROWS_PER_STATEMENT = 200;
+const ROWS_PER_PAGE = 1_000;
+const NEEDED = 'SELECT namespace, task_id AS "taskId", id, bytes FROM reeve_blobs';
 const COLUMNS = `namespace, task_id AS "taskId", id, bytes, uploaded_at AS "uploadedAt", check_at AS "checkAt",
   released_at AS "releasedAt", erased`;
 
@@ -27,6 +30,13 @@ export interface BlobCatalog {
   /** Returns the ids of the blobs that the archived runs of these tasks refer to. */
   listArchived(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>>;
   readTotals(): Promise<readonly BlobTotals[]>;
+  /** Lists the entries of all namespaces that are not given up, in pages. */
+  listAll(): AsyncIterable<readonly NeededBlob[]>;
+  /** Returns the entries of the newest tasks that are not given up. */
+  listNewest(count: number): Promise<readonly NeededBlob[]>;
+  /** Records that an operator has accepted the loss of these entries, so that no task waits for them. */
+  giveUp(blobs: readonly NeededBlob[]): Promise<void>;
+  listGivenUp(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>>;
 }
 
 export class SqlBlobCatalog implements BlobCatalog {
@@ -86,6 +96,37 @@ export class SqlBlobCatalog implements BlobCatalog {
     return this.#driver.query(
       'SELECT namespace, blobs AS count, bytes, live_bytes AS "liveBytes" FROM reeve_blob_totals',
     );
+  }
+
+  async *listAll(): AsyncIterable<readonly NeededBlob[]> {
+    const text = `${NEEDED} WHERE (task_id, namespace, id) > (?, ?, ?) AND given_up IS NULL
+      ORDER BY task_id, namespace, id LIMIT ${ROWS_PER_PAGE}`;
+    for (let after = ['', '', '']; ; ) {
+      const page = await this.#driver.query<NeededBlob>(text, after);
+      yield page;
+      const last = page[ROWS_PER_PAGE - 1];
+      if (last === undefined) return;
+      after = [last.taskId, last.namespace, last.id];
+    }
+  }
+
+  listNewest(count: number): Promise<readonly NeededBlob[]> {
+    return this.#driver.query(`${NEEDED} WHERE given_up IS NULL ORDER BY task_id DESC LIMIT ${count}`);
+  }
+
+  giveUp(blobs: readonly NeededBlob[]): Promise<void> {
+    const text = 'UPDATE reeve_blobs SET given_up = 1 WHERE task_id = ? AND namespace = ? AND id = ?';
+    return this.#driver.transaction(async (sql) => {
+      for (const { taskId, namespace, id } of blobs) await sql.query(text, [taskId, namespace, id]);
+    });
+  }
+
+  async listGivenUp(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>> {
+    const rows = await this.#driver.query<{ id: string }>(
+      `SELECT id FROM reeve_blobs WHERE namespace = ? AND task_id IN ${toList(taskIds)} AND given_up = 1`,
+      [namespace, ...taskIds],
+    );
+    return new Set(rows.map(({ id }) => id));
   }
 }
 

@@ -1,7 +1,7 @@
-import { eachLimited, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import { eachLimited, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { readBlobReferences } from '@reeve/task-store';
-import { decodeHistoryRecord, encodeHistoryRecord, Layout, namespaceRoot } from '@reeve/tasks';
+import { readBlobRecord, readBlobReferences, updateBlobRecord } from '@reeve/task-store';
+import { Layout, namespaceRoot } from '@reeve/tasks';
 import { parseBlobId } from './blob-backend.ts';
 import { type BlobEntry, type BlobFate, type BlobUse, decideFate } from './blob-fate.ts';
 import type { BlobContext } from './blob-service.ts';
@@ -53,13 +53,15 @@ export class BlobCollector {
   }
 
   async #collect(): Promise<'more' | undefined> {
-    const { catalog, backend, clock } = this.#context;
+    const { catalog, backend, guard, clock } = this.#context;
     const due = await catalog.listDue(clock.now());
     for (const namespace of new Set(due.map((entry) => entry.namespace))) {
       const fates = await this.#decide(
         namespace,
         due.filter((entry) => entry.namespace === namespace),
       );
+      // Another database lacks the runs that refer to a blob, and a deletion from another bucket would leave the blob behind.
+      await guard.verify();
       await eachLimited(fates, DELETES_IN_FLIGHT, async ([{ id }, fate]) => {
         if (fate === 'delete') await backend.delete(`${namespace}/${id}`);
       });
@@ -92,9 +94,10 @@ export class BlobCollector {
 
   /** Adds the blobs that the catalog lacks after a crash during an upload, or a restore of the database. */
   async #adopt(): Promise<undefined> {
-    const { backend, catalog, clock, times, listNamespaces } = this.#context;
+    const { backend, catalog, guard, clock, times, listNamespaces } = this.#context;
     for (const namespace of [...listNamespaces()]) {
       if (clock.now() < (this.#listedAt.get(namespace) ?? 0) + times.graceMs) continue;
+      await guard.verify();
       const { record } = await this.#readNamespace(namespace);
       for await (const page of record === undefined ? [] : backend.list(`${namespace}/${record.tree}`)) {
         this.#stopping.signal.throwIfAborted();
@@ -111,14 +114,13 @@ export class BlobCollector {
   }
 
   async #publish(): Promise<undefined> {
-    const { client, catalog, listNamespaces } = this.#context;
+    const { client, catalog, guard, root, listNamespaces } = this.#context;
     const totals = new Map((await catalog.readTotals()).map(({ namespace, liveBytes }) => [namespace, liveBytes]));
     for (const namespace of [...listNamespaces()]) {
       const bytes = totals.get(namespace) ?? 0;
       if (this.#published.get(namespace) === bytes) continue;
-      const { layout, record, version } = await this.#readNamespace(namespace);
-      if (record !== undefined && record.bytes !== bytes)
-        await client.setData(layout.blobs, encodeHistoryRecord({ ...record, bytes }), { version });
+      await guard.verifyDatabase();
+      await updateBlobRecord(client, new Layout(namespaceRoot({ root, namespace })), () => ({ bytes }));
       this.#published.set(namespace, bytes);
     }
   }
@@ -126,7 +128,6 @@ export class BlobCollector {
   async #readNamespace(namespace: string) {
     const { client, root } = this.#context;
     const layout = new Layout(namespaceRoot({ root, namespace }));
-    const znode = await client.getData(layout.blobs).catch(ignoreCodes('no_node', 'no_auth'));
-    return { layout, record: decodeHistoryRecord('blobs', znode?.data ?? null), version: znode?.stat.version ?? 0 };
+    return { layout, record: (await readBlobRecord(client, layout))?.record };
   }
 }

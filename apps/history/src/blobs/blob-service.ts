@@ -5,6 +5,7 @@ import {
   type BlobRequest,
   type BlobResponse,
   hashBlob,
+  LOST_BLOBS_ADVICE,
   listFolders,
   readAll,
   toPermitName,
@@ -22,6 +23,8 @@ import { type BlobBackend, createBlobId, parseBlobId } from './blob-backend.ts';
 import type { BlobCatalog } from './blob-catalog.ts';
 import { type BlobContent, type BlobUpload, TransferError, verifyUpload } from './blob-content.ts';
 import type { BlobTimes } from './blob-fate.ts';
+import { isAwaited } from './missing-blob.ts';
+import type { StoreGuard } from './store-guard.ts';
 
 const READ = { timeoutMs: 2_000 };
 
@@ -36,6 +39,14 @@ export interface BlobContext extends BlobStore {
   /** The cluster root. */
   readonly root: string;
   readonly clock: Clock;
+  readonly guard: Pick<StoreGuard, 'refusal' | 'verify' | 'verifyDatabase' | 'admitUpload'>;
+}
+
+interface ServiceContext extends BlobContext {
+  /** Called with the store's error, or without one after a success. */
+  readonly onTransfer?: (kind: BlobRequest['do'], error?: unknown) => void;
+  /** Called when a task waits for a blob that the store lacks. */
+  readonly onMissing?: (namespace: string, taskId: TaskId) => void;
 }
 
 /** An authorized request. Its signal aborts when the client has left. */
@@ -46,9 +57,9 @@ type BlobCall = { readonly namespace: string; readonly signal?: AbortSignal | un
 
 /** Serves the uploads and downloads of one session. Calls reject if the coordinator or the store fails. */
 export class BlobService {
-  readonly #context: BlobContext;
+  readonly #context: ServiceContext;
 
-  constructor(context: BlobContext) {
+  constructor(context: ServiceContext) {
     this.#context = context;
   }
 
@@ -74,22 +85,48 @@ export class BlobService {
 
   /** Returns the content of a blob that was found, and otherwise a response. @param tree the result of `authorize` */
   async answer(call: BlobCall, tree: string): Promise<BlobResponse | BlobContent> {
-    if (call.do === 'put') return this.#upload(call, tree);
-    const { namespace, id, signal } = call;
-    const content = parseBlobId(id) && (await this.#context.backend.get(`${namespace}/${id}`, signal));
-    return content ?? toResponse('missing', 'No such blob.');
+    const { refusal } = this.#context.guard;
+    if (refusal !== undefined)
+      return toResponse('unavailable', `History has the wrong blob store. ${refusal.message}.`);
+    return call.do === 'put' ? this.#upload(call, tree) : this.#download(call);
+  }
+
+  async #download(call: BlobCall & { readonly do: 'get' }): Promise<BlobResponse | BlobContent> {
+    const { backend, guard, onMissing } = this.#context;
+    const { namespace, id, bytes, signal } = call;
+    const taskId = parseBlobId(id)?.taskId;
+    if (taskId === undefined) return toResponse('missing', 'No such blob.');
+    const content = await this.#observe(call, backend.get(`${namespace}/${id}`, signal));
+    // A file is shorter while a restore is still copying it.
+    if (content !== undefined && content.bytes >= bytes) return content;
+    await guard.verify();
+    if (!(await isAwaited(this.#context, { namespace, taskId, id }))) return toResponse('missing', 'No such blob.');
+    onMissing?.(namespace, taskId);
+    return toResponse('lost', `The blob store has lost blob ${id}. ${LOST_BLOBS_ADVICE}`);
+  }
+
+  /** Reports how the store's part of a transfer has ended, unless the client has ended it. */
+  async #observe<T>(call: BlobCall, work: Promise<T>): Promise<T> {
+    const { onTransfer } = this.#context;
+    const result = await work.catch((error: unknown) => {
+      if (!(error instanceof TransferError) && call.signal?.aborted !== true) onTransfer?.(call.do, error);
+      throw error;
+    });
+    onTransfer?.(call.do);
+    return result;
   }
 
   async #upload(call: BlobCall & { readonly do: 'put' }, tree: string): Promise<BlobResponse> {
-    const { backend, catalog, clock, times } = this.#context;
+    const { backend, catalog, guard, clock, times } = this.#context;
     const { namespace, taskId, bytes, sha256, md5, signal } = call;
     if (!isTaskId(taskId) || !/^[\da-f]{64}$/.test(sha256) || !/^([\da-f]{32})?$/.test(md5 ?? ''))
       return toResponse('invalid', 'Invalid task id or hash.');
     if (await this.#isBeingErased(namespace, taskId))
       return toResponse('unavailable', 'An earlier task with this id is being erased.');
+    await guard.admitUpload();
     const id = createBlobId(tree, taskId);
     try {
-      await backend.put(`${namespace}/${id}`, { bytes, sha256, md5, chunks: verifyUpload(call) });
+      await this.#observe(call, backend.put(`${namespace}/${id}`, { bytes, sha256, md5, chunks: verifyUpload(call) }));
       signal?.throwIfAborted();
       const now = clock.now();
       const state = { uploadedAt: now, checkAt: now + times.checkMsMin, releasedAt: null, erased: 0 };

@@ -12,8 +12,7 @@ import { S3Backend } from './s3-backend.ts';
 import type { S3Location } from './s3-location.ts';
 
 /**
- * Opens the default store of the database, or S3 in front of it. The database remembers the bucket, so that a process
- * with a wrong `--blobs` does not report blobs as lost.
+ * Opens the default store of the database, or S3 in front of it. `StoreGuard` decides whether it is the right one.
  *
  * @throws HistoryError `blob_store_unusable`
  */
@@ -28,15 +27,8 @@ export async function openBackend(
       : new PostgresBackend(driver);
   const main = s3 === undefined ? local : new S3Backend(s3);
   const all = [...new Set<BlobBackend>([local, main])];
-  const name = s3?.name ?? null;
-  const readName = async () =>
-    (await driver.query<{ blobs: string | null }>('SELECT blobs FROM reeve_database'))[0]?.blobs ?? null;
-  const previous = await readName();
-  if (previous !== name) {
-    if (s3 !== undefined) await probe(main, s3.name);
-    if (previous !== null && !(await hasRecentBlob(driver, main))) throw toMovedError(previous);
-    await driver.transaction((sql) => sql.query('UPDATE reeve_database SET blobs = ?', [name]));
-  }
+  const [row] = await driver.query<{ blobs: string | null }>('SELECT blobs FROM reeve_database');
+  if (s3 !== undefined && row?.blobs !== s3.name) await probe(main, s3.name);
   return {
     kind: main.kind,
     put: (key, upload) => main.put(key, upload),
@@ -45,8 +37,6 @@ export async function openBackend(
         const content = await backend.get(key, signal);
         if (content !== undefined) return content;
       }
-      const current = await readName();
-      if (current !== name) throw toMovedError(current ?? 'the default store');
       return undefined;
     },
     async delete(key) {
@@ -77,17 +67,4 @@ async function probe(backend: BlobBackend, name: string): Promise<void> {
       cause,
     });
   }
-}
-
-/** True if there are no blobs at all. */
-async function hasRecentBlob(driver: Driver, backend: BlobBackend): Promise<boolean> {
-  const [newest] = await driver.query<{ namespace: string; id: string }>(
-    'SELECT namespace, id FROM reeve_blobs ORDER BY task_id DESC LIMIT 1',
-  );
-  return newest === undefined || (await readBlob(backend, `${newest.namespace}/${newest.id}`)) !== undefined;
-}
-
-function toMovedError(name: string): HistoryError {
-  const advice = 'Give every history process that --blobs, or copy the blobs to the new store first.';
-  return new HistoryError({ code: 'blob_store_unusable', advice }, `The blobs of this database are in ${name}`);
 }

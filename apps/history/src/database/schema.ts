@@ -72,6 +72,7 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
     ],
     listBlobStatements(kind, { key, clustered }),
     ['ALTER TABLE reeve_namespaces ADD COLUMN guard TEXT'],
+    ['ALTER TABLE reeve_blobs ADD COLUMN given_up INTEGER'],
   ];
 }
 

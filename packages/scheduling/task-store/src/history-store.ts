@@ -8,6 +8,8 @@ import {
   type HistoryGap,
   HistoryLayout,
   type HistoryServerRecord,
+  Layout,
+  type LostBlobs,
   type TaskErasure,
 } from '@reeve/tasks';
 import { existAll, readAll } from './read-records.ts';
@@ -26,6 +28,8 @@ export interface HistoryState {
   readonly problem: string | undefined;
   /** Oldest first. */
   readonly gaps: readonly HistoryGap[];
+  /** As of the last audit of the blob store. */
+  readonly lost?: LostBlobs | undefined;
 }
 
 /** `requested` lists the znodes that disappear when the rows are erased. `full`: too many requests are pending. */
@@ -37,11 +41,13 @@ export type ErasureResult =
 export class HistoryStore {
   readonly #client: Coordination;
   readonly #layout: HistoryLayout;
+  readonly #blobs: string;
 
   /** @param root the root of the namespace */
   constructor(client: Coordination, root: string) {
     this.#client = client;
     this.#layout = new HistoryLayout(root);
+    this.#blobs = new Layout(root).blobs;
   }
 
   /** Returns undefined if the namespace has no history. With history but no `servers`, history is unreachable. */
@@ -49,9 +55,9 @@ export class HistoryStore {
     const { servers, token, cursor, gaps } = this.#layout;
     const names = await this.#client.getChildren(servers, options).catch(ignoreCodes('no_node'));
     if (names === undefined) return undefined;
-    const paths = [token, cursor, gaps, ...names.map((name) => `${servers}/${name}`)];
+    const paths = [token, cursor, gaps, this.#blobs, ...names.map((name) => `${servers}/${name}`)];
     const results = await readAll(this.#client, paths, options);
-    const [tokenData, cursorData = null, gapsData = null, ...records] = results.map((result) =>
+    const [tokenData, cursorData = null, gapsData = null, blobsData = null, ...records] = results.map((result) =>
       'data' in result ? result.data : null,
     );
     return {
@@ -59,6 +65,7 @@ export class HistoryStore {
       token: tokenData?.toString(),
       problem: decodeHistoryRecord('cursor', cursorData)?.problem,
       gaps: decodeHistoryRecord('gaps', gapsData)?.gaps ?? [],
+      lost: decodeHistoryRecord('blobs', blobsData)?.lost,
     };
   }
 

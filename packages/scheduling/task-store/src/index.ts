@@ -1,8 +1,10 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
 export * from './blobs/blob-client.ts';
+export * from './blobs/blob-problems.ts';
 export * from './blobs/blob-protocol.ts';
 export { readBlobReferences } from './blobs/blob-references.ts';
+export * from './blobs/blob-store-record.ts';
 export { ByteBudget } from './blobs/byte-budget.ts';
 export { TRANSFER_MS_MAX, TransferDeadline } from './blobs/transfer-deadline.ts';
 export { readCancellation } from './cancel-requests.ts';

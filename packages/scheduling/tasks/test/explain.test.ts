@@ -44,6 +44,20 @@ describe('explainWaiting()', () => {
       'awaiting signal yes or no: timeout in 3 d',
     ],
     ['not_due', retried, [idle], 'attempt 2 starts in 1 s'],
+    [
+      'awaiting_blob',
+      {
+        ...plain,
+        retry: {
+          attempts: 0,
+          workersLost: 0,
+          notBefore: NOW + 500,
+          lastError: { code: 'blob_store_unavailable', message: 'down' },
+        },
+      },
+      [idle],
+      'down',
+    ],
     ['no_worker', plain, [], 'no worker is running'],
     [
       'queue_paused',

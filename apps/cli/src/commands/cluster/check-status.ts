@@ -2,7 +2,7 @@ import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { type EnsembleView, hasStoppedOverData, queryEnsemble } from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
-import type { HistoryState } from '@reeve/task-store';
+import type { BlobProblem, HistoryState } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -59,6 +59,7 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
 /** What the check reads besides the overview. */
 interface NamespaceState {
   readonly history?: Pick<HistoryState, 'servers' | 'problem'> | undefined;
+  readonly blobProblems?: readonly BlobProblem[];
   /** Whether roles are in effect with the ACLs of an earlier release. */
   readonly hasOutdatedRights?: boolean;
 }
@@ -68,7 +69,7 @@ async function overviewOrFailure(
 ): Promise<(NamespaceState & { readonly overview: Overview }) | { readonly failure: unknown }> {
   const deadline = performance.now() + CHECK_MS_MAX;
   const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
-  const { readHistoryState } = await import('./read-history-state.ts');
+  const { findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readOutdatedRights } = await import('./read-outdated-rights.ts');
   const read = (reeve: Reeve) =>
     withinCheckTime(
@@ -77,7 +78,7 @@ async function overviewOrFailure(
     );
   try {
     const [overview, history, hasOutdatedRights] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
-    return { overview, history, hasOutdatedRights };
+    return { overview, history, blobProblems: findBlobProblems(history), hasOutdatedRights };
   } catch (failure) {
     return { failure };
   }
@@ -111,12 +112,13 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
- * unhealthy, a worker is lost, history is down, roles have to be applied again, or some tasks have no suitable worker.
+ * unhealthy, a worker is lost, history is down, the blob store has a problem, roles have to be applied again, or some
+ * tasks have no suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [] }: Overview,
   ensemble?: EnsembleView,
-  { history, hasOutdatedRights }: NamespaceState = {},
+  { history, blobProblems = [], hasOutdatedRights }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -129,6 +131,7 @@ export function checkOverview(
     ...(ensemble === undefined ? [] : listCoordinatorProblems(ensemble)),
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
+    ...blobProblems.map(({ message }) => message),
     ...(history === undefined ? [] : listHistoryProblems(history)),
     ...(hasOutdatedRights
       ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']

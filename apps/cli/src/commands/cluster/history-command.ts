@@ -135,12 +135,25 @@ function addSubcommands(command: Command, act: Act): void {
   );
   withSettings(
     command
+      .command('accept-loss')
+      .summary('Give up lost large values, or a lost blob store')
+      .description(
+        'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing. If no history process has a working store, the next one keeps its store, even an empty one.',
+      ),
+  ).action((_: unknown, self: Command) =>
+    act(self, async (context) => (await import('./history-accept-loss.ts')).acceptLoss(context)),
+  );
+  withSettings(
+    command
       .command('disable')
       .summary('Stop using task history')
       .description(
         'Stop using task history in all namespaces, so that retention does not wait for it. Keeps the database.',
       )
-      .option('--forget', 'Also stop recording deletions for the database, because it will not be used again'),
+      .option(
+        '--forget',
+        'Also stop recording deletions for the database, and give up its blobs, because it will not be used again',
+      ),
   ).action((raw: { readonly forget?: true }, self: Command) =>
     act(self, async (context) => (await import('./history-disable.ts')).disableHistory(context, raw)),
   );

@@ -3,6 +3,7 @@ import { namespaceRoot } from '@reeve/tasks';
 import { refusal } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { recordAcceptance } from './history-accept-loss.ts';
 
 export async function disableHistory(context: Context, { forget }: { readonly forget?: true }): Promise<ExitCode> {
   const { root } = context.settings.place;
@@ -16,6 +17,7 @@ export async function disableHistory(context: Context, { forget }: { readonly fo
       }
       if (forget) await store.forget();
     }
+    if (forget) await recordAcceptance(client, root);
     return names;
   });
   await context.output.show({ namespaces }, () => 'Task history is disabled. Its database is unchanged.');

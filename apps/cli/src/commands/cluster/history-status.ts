@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers';
 import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
-import { type HistoryState, HistoryStore } from '@reeve/task-store';
+import { type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
 import type { HistoryGap, HistoryServerRecord } from '@reeve/tasks';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
@@ -27,7 +27,7 @@ const GAP_REASONS: Readonly<Record<NonNullable<HistoryGap['reason' | 'cause']>, 
 
 type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; readonly error?: string };
 
-/** Exits with 1 unless an archiver is running and can write. */
+/** Exits with 1 unless an archiver is running and can write, and the blob store has no problem. */
 export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const { settings, output } = context;
   const state = await withClient(context, (client) => new HistoryStore(client, settings.root).read());
@@ -40,13 +40,16 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const archiver = servers.find(({ status }) => status?.role === 'archiver')?.status;
   const { role: _, ...figures } = archiver ?? servers.find(({ status }) => status)?.status ?? { role: undefined };
   const absence = servers.length === 0 ? 'No history process is running.' : 'No archiver answers.';
-  const problem = (servers.length > 0 ? state.problem : undefined) ?? (archiver === undefined ? absence : undefined);
+  const archiving = (servers.length > 0 ? state.problem : undefined) ?? (archiver === undefined ? absence : undefined);
+  const blobProblems = listBlobProblems(state);
+  const problem = archiving ?? blobProblems[0]?.message;
   const report = { namespace: settings.place.namespace, healthy: problem === undefined, problem, ...figures };
   const now = Date.now();
-  await output.show({ ...report, servers, gaps: state.gaps }, () =>
+  await output.show({ ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost }, () =>
     renderDetails(
       [
-        ['Status', problem ?? 'Archiving'],
+        ['Status', archiving ?? 'Archiving'],
+        ['Blob store', blobProblems.flatMap(({ message, advice }) => [message, advice]).join('\n') || undefined],
         ['Processes', servers.map(describeServer).join('\n') || 'none'],
         ...('runs' in figures ? describeFigures(figures, now) : []),
         ['Gaps', state.gaps.map((gap) => describeGap(gap, now)).join('\n') || 'none'],

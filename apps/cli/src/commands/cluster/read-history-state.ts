@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { CallOptions, Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { type HistoryState, HistoryStore } from '@reeve/task-store';
+import { type BlobProblem, type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
 
 /** Returns undefined if history is not enabled, or hidden from the caller. */
 export function readHistoryState(reeve: Reeve, options: CallOptions): Promise<HistoryState | undefined> {
@@ -10,4 +10,8 @@ export function readHistoryState(reeve: Reeve, options: CallOptions): Promise<Hi
     (client, request) => new HistoryStore(client, layout.root).read(request).catch(ignoreCodes('no_auth')),
     options,
   );
+}
+
+export function findBlobProblems(history: HistoryState | undefined): readonly BlobProblem[] {
+  return history === undefined ? [] : listBlobProblems(history);
 }

@@ -1,5 +1,6 @@
 import { sleep } from '@reeve/base/timers';
-import type { NamespaceLead, Overview, QueueSummary, TaskState } from '@reeve/sdk';
+import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
+import type { BlobProblem } from '@reeve/task-store';
 import { type Command, Option } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -18,6 +19,10 @@ const LINES_MAX = 10;
 interface RawStatus {
   readonly watch?: true;
   readonly check?: CheckLevel;
+}
+
+interface Status extends Overview {
+  readonly blobProblems?: readonly BlobProblem[];
 }
 
 export function addStatus(program: Command, act: Act): void {
@@ -48,11 +53,18 @@ export function addStatus(program: Command, act: Act): void {
     );
 }
 
+async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
+  const { findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
+  const [overview, history] = await Promise.all([reeve.status({ signal }), readHistoryState(reeve, { signal })]);
+  const blobProblems = findBlobProblems(history);
+  return blobProblems.length === 0 ? overview : { ...overview, blobProblems };
+}
+
 async function showStatus(context: Context): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const { findBlobWarning } = await import('./blob-warning.ts');
   const [overview, warning] = await withReeve(context, (reeve) =>
-    Promise.all([reeve.status({ signal }), findBlobWarning(reeve, signal)]),
+    Promise.all([readStatus(reeve, signal), findBlobWarning(reeve, signal)]),
   );
   await output.show(overview, () => formatOverview(overview, output, Date.now()));
   if (warning !== undefined) output.note(warning);
@@ -63,7 +75,7 @@ async function watchStatus(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   return withReeve(context, async (reeve) => {
     while (!signal.aborted) {
-      const overview = await reeve.status({ signal });
+      const overview = await readStatus(reeve, signal);
       if (output.format === 'text') await output.clear();
       await output.show(overview, () => formatOverview(overview, output, Date.now()));
       await sleep(WATCH_PAUSE_MS, { signal }).catch(() => {});
@@ -73,7 +85,7 @@ async function watchStatus(context: Context): Promise<ExitCode> {
 }
 
 /** Formats the cluster overview as text. */
-export function formatOverview(overview: Overview, output: Pick<Output, 'colors' | 'width'>, now: number): string {
+export function formatOverview(overview: Status, output: Pick<Output, 'colors' | 'width'>, now: number): string {
   const { colors } = output;
   const { primary, masters, workers, slots, tasks, reasons, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
@@ -83,6 +95,7 @@ export function formatOverview(overview: Overview, output: Pick<Output, 'colors'
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
       ['problem', failing],
+      ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],

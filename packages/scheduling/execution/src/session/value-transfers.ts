@@ -1,7 +1,7 @@
 import { type Backoff, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
-import { isFinalBlobError } from '@reeve/task-store';
+import { BlobError, isFinalBlobError } from '@reeve/task-store';
 import { estimateJsonSize, type TaskError, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -11,6 +11,8 @@ import type { ActiveAssignment } from './active-assignment.ts';
 const UPLOAD_BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 /** A task waits for about as long as the outage has lasted, within these bounds. */
 const DELAY_MS = { min: 500, max: 60_000 };
+/** Other downloads succeed while a blob is lost, so no outage measures its wait. */
+const LOST_DELAY_MS = 10_000;
 const HOLD_MS_MAX = 5_000;
 /** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
@@ -92,7 +94,8 @@ export class ValueTransfers {
         signal.throwIfAborted();
         const message = messageOf(cause);
         if (isFinalBlobError(cause)) return { kind: 'fail', error: { code: cause.code, message } };
-        const outageMs = this.#noteFailure('download', cause);
+        const isLost = cause instanceof BlobError && cause.facts.isLost === true;
+        const outageMs = isLost ? LOST_DELAY_MS : this.#noteFailure('download', cause);
         const delayMs = Math.ceil(Math.min(DELAY_MS.max, Math.max(DELAY_MS.min, outageMs)) * (1 - Math.random() / 2));
         if (mayDefer) return { kind: 'defer', delayMs, error: { code: 'blob_store_unavailable', message } };
         this.#lendSlot(active, 0);

@@ -292,6 +292,7 @@ export class ChildTasks {
       signal,
       timeoutMs: Number.POSITIVE_INFINITY,
       isCached: true,
+      awaitsRestore: true,
     });
   }
 

@@ -13,7 +13,7 @@ export async function readWaits(
 ): Promise<readonly JournalEntry[]> {
   const { connection, layout } = context;
   const journal = await connection.run((client, request) => readJournal(client, { layout, taskId }, request), {});
-  const options = { signal, timeoutMs: Number.POSITIVE_INFINITY, isCached: true };
+  const options = { signal, timeoutMs: Number.POSITIVE_INFINITY, isCached: true, awaitsRestore: true };
   const load = async (entry: JournalEntry): Promise<JournalEntry> => {
     if (entry.signal?.payloadBlob === undefined) return entry;
     const { payloadBlob, ...received } = entry.signal;

@@ -9,6 +9,7 @@ import {
   TaskStore,
 } from '@reeve/task-store';
 import {
+  findPayloadBlob,
   type Canceller,
   hasNestedReceivers,
   type Layout,
@@ -31,6 +32,7 @@ import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
+import { explainHeldDownload } from '../query/held-download.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { StreamReader, type StreamSource } from '../streams/stream-reader.ts';
@@ -97,7 +99,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     const found = await this.#describe(options);
     const [waits, reason] = await Promise.all([
       this.#readWaits(found, options),
-      found.state === 'waiting' ? this.#explain(found, options) : undefined,
+      found.state === 'waiting' ? this.#explain(found, options) : this.#explainHeld(found, options),
     ]);
     const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
     return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
@@ -353,6 +355,12 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       const [reason] = await explainTasks(client, { layout, request }, [task]);
       return reason as WaitingReason | typeof NO_PRIMARY;
     }, options);
+  }
+
+  async #explainHeld(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | undefined> {
+    if (task.state !== 'running' || findPayloadBlob(task.spec.work) === undefined) return undefined;
+    const { connection, layout } = this.#context;
+    return connection.run((client, request) => explainHeldDownload(client, { layout, request }, task), options);
   }
 
   #change<T>(

@@ -13,7 +13,7 @@ import type {
 
 /** The full state of a task. */
 export interface TaskReport extends TaskDescription {
-  /** Why the task is waiting, if it is. */
+  /** Why the task is waiting, if it is, or why its worker cannot download its payload. */
   readonly reason?: { readonly code: string; readonly message: string };
   /** The signal waits that `sendSignal` can answer with `wait`, oldest first. Absent if there is none. */
   readonly waits?: readonly OpenWait[];

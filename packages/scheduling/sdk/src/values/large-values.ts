@@ -14,6 +14,8 @@ interface Place {
 
 interface LoadOptions extends CallOptions {
   readonly isCached?: boolean;
+  /** Waits for a lost blob as for an outage, because a task would otherwise fail before the store is restored. */
+  readonly awaitsRestore?: boolean;
 }
 
 const instances = new WeakMap<ReconnectingClient, LargeValues>();
@@ -57,8 +59,15 @@ export class LargeValues {
   }
 
   /** @throws ReeveError `blob_store_unavailable`, `blob_missing` */
-  load(blob: BlobReference, { isCached = false, ...options }: LoadOptions = {}): Promise<unknown> {
-    return this.#repeat((signal) => this.blobs.load(blob, { signal, isCached }), options);
+  load(
+    blob: BlobReference,
+    { isCached = false, awaitsRestore = false, ...options }: LoadOptions = {},
+  ): Promise<unknown> {
+    const failIfLost = (error: unknown) => {
+      const isLost = error instanceof BlobError && error.facts.isLost === true;
+      throw isLost && !awaitsRestore ? new BlobError({ code: 'blob_missing' }, error.message) : error;
+    };
+    return this.#repeat((signal) => this.blobs.load(blob, { signal, isCached }).catch(failIfLost), options);
   }
 
   /** Returns the status with its result in place of the reference. */

@@ -141,6 +141,8 @@ export class BlobClient {
       signal?.throwIfAborted();
       const { status, body } = await this.#endpoint.send({ ...blob, do: 'get' }, signal);
       if (status === BLOB_STATUS.ok && hashBlob(body) === blob.sha256) return body;
+      if (status === BLOB_STATUS.lost)
+        throw new BlobError({ code: 'blob_store_unavailable', isLost: true }, body.toString('utf8', 0, 500));
       const problem = status === BLOB_STATUS.ok ? 'is corrupt' : 'is missing from the store';
       throw new BlobError(
         { code: 'blob_missing' },

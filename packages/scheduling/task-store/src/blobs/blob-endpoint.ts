@@ -53,7 +53,7 @@ export class BlobEndpoint {
     this.#transport = new BlobTransport(options.tls);
   }
 
-  /** Returns a response with the status `ok` or `missing`. @throws BlobError */
+  /** Returns a response with the status `ok`, `missing` or `lost`. @throws BlobError */
   async send(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
     const outage = this.#outages.get(call.do);
     if (outage !== undefined && performance.now() < outage.until) throw outage.error;
@@ -84,6 +84,7 @@ export class BlobEndpoint {
     const { servers = [], token = '' } = this.#state ?? {};
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
+    let lost: BlobResponse | undefined;
     let reason = 'no history process of version 1.2 or later is running';
     const onProgress = () => {
       // Other calls need not fail until a slow transfer has finished.
@@ -101,6 +102,8 @@ export class BlobEndpoint {
         this.#rank(address, RANKS.served);
         return response;
       }
+      // Another process may have the blob, if this one's store lags behind.
+      if (response.status === BLOB_STATUS.lost && call.do === 'get') lost = response;
       // A revocation replaces the token, and a permit ends with its session.
       if (response.status === BLOB_STATUS.unauthorized && cached !== undefined) {
         this.#forget();
@@ -111,6 +114,7 @@ export class BlobEndpoint {
       reason = `${address}: ${response.body.toString('utf8', 0, 500)}`;
       if (signal?.aborted === true) break;
     }
+    if (lost !== undefined) return lost;
     throw toUnavailableError(reason);
   }
 

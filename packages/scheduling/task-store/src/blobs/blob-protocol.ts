@@ -21,8 +21,18 @@ export interface BlobResponse {
   readonly body: Buffer;
 }
 
-/** `missing` is not 404, which a proxy may answer although the blob exists. */
-export const BLOB_STATUS = { ok: 200, invalid: 400, unauthorized: 401, missing: 410, unavailable: 503 } as const;
+/**
+ * `missing` is final. It is not 404, which a proxy may answer although the blob exists. `lost`: a restore may bring the
+ * blob back. Clients of version 1.2 take that for an outage, so their tasks wait too.
+ */
+export const BLOB_STATUS = {
+  ok: 200,
+  invalid: 400,
+  unauthorized: 401,
+  lost: 409,
+  missing: 410,
+  unavailable: 503,
+} as const;
 
 /**
  * `blob_store_unavailable`: the call may succeed later. `blob_missing`: the data is lost or corrupt. `blob_store_absent`:
@@ -30,6 +40,8 @@ export const BLOB_STATUS = { ok: 200, invalid: 400, unauthorized: 401, missing: 
  */
 export class BlobError extends CodedError<{
   readonly code: 'blob_store_unavailable' | 'blob_missing' | 'blob_store_absent' | 'value_refused';
+  /** With `blob_store_unavailable`: the store works, but lacks this blob until it is restored. */
+  readonly isLost?: true;
 }> {}
 
 export function toUnavailableError(message: string): BlobError {

@@ -77,6 +77,7 @@ export interface WaitingReason {
     | 'sleeping'
     | 'awaiting_signal'
     | 'awaiting_children'
+    | 'awaiting_blob'
     | 'queue_paused'
     | 'handler_paused'
     | 'no_worker'
@@ -115,7 +116,14 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   // A free slot does not help a task that the next worker hands back again.
   const isInLine = reason.code === 'next_in_line' || reason.code === 'slots_busy';
   const change = isInLine ? toTaskProgress(task.retry).wake?.missingChange : undefined;
-  return change === undefined ? reason : describeMissingChange(change);
+  if (change !== undefined) return describeMissingChange(change);
+  return (isInLine ? describeBlobWait(task.retry) : undefined) ?? reason;
+}
+
+/** Explains the wait of a task whose last worker could not download one of its large values. */
+function describeBlobWait(retry: RetryRecord | undefined): WaitingReason | undefined {
+  const error = retry?.lastError;
+  return error?.code === 'blob_store_unavailable' ? { code: 'awaiting_blob', message: error.message } : undefined;
 }
 
 /** Explains the wait of a task that its last worker has handed back. */
@@ -142,7 +150,8 @@ function describeWait({ spec, retry, isWoken }: WaitingTask, now: number): Waiti
   const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
   if (notBefore <= now || isWoken === true) return undefined;
   const { wake } = toTaskProgress(retry);
-  return wake === undefined ? notDue(notBefore, retry, now) : describeSuspension(wake, now);
+  if (wake !== undefined) return describeSuspension(wake, now);
+  return describeBlobWait(retry) ?? notDue(notBefore, retry, now);
 }
 
 /** A durable task or workflow that has begun runs once more to clean up, and every limit applies to that run. */

@@ -45,6 +45,27 @@ export interface HistoryServerRecord {
   readonly databaseId?: string | undefined;
   /** Where it keeps blobs: `files`, `postgres` or `s3`. Processes of earlier releases serve none. */
   readonly blobs?: string | undefined;
+  readonly blobProblem?: BlobStoreProblem | undefined;
+}
+
+/** Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. */
+export interface BlobStoreProblem {
+  readonly kind: 'wrong' | 'failing';
+  readonly message: string;
+}
+
+/** The store that holds the blobs of a cluster. */
+export interface BlobStoreIdentity {
+  readonly databaseId: string;
+  /** For messages. */
+  readonly description: string;
+}
+
+/** The live and archived tasks whose blobs the store lacks. */
+export interface LostBlobs {
+  readonly tasks: number;
+  /** The oldest of them. */
+  readonly taskIds: readonly string[];
 }
 
 /** A namespace's part of the blob store. */
@@ -55,6 +76,11 @@ export interface BlobStoreRecord {
   readonly guard?: string | undefined;
   /** The size of the blobs of the tasks in the tree, which counts towards the namespace's quota. */
   readonly bytes: number;
+  /** Only at the cluster root, from the first upload on. History of version 1.2 drops it and the fields below. */
+  readonly store?: BlobStoreIdentity | undefined;
+  readonly lost?: LostBlobs | undefined;
+  /** An operator's request to give up the lost blobs, and with `store` the identity too. History removes it. */
+  readonly accepted?: 'blobs' | 'store' | undefined;
 }
 
 /** The archiver's progress in one namespace. */
@@ -158,6 +184,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
       blobs: text.optional(),
+      blobProblem: z.object({ kind: z.enum(['wrong', 'failing']).catch('failing'), message: text }).optional(),
     }),
     cursor: z.object({
       zxid: number,
@@ -166,7 +193,14 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       runs: number.optional(),
       lost: z.object({ zxid: number, runs: number, at: number }).optional(),
     }),
-    blobs: z.object({ tree: text.regex(/^[0-9a-f]{12}$/), guard: text.optional(), bytes: number }),
+    blobs: z.object({
+      tree: text.regex(/^[0-9a-f]{12}$/),
+      guard: text.optional(),
+      bytes: number,
+      store: z.object({ databaseId: text, description: text }).optional(),
+      lost: z.object({ tasks: number, taskIds: z.array(text) }).optional(),
+      accepted: z.enum(['blobs', 'store']).optional().catch(undefined),
+    }),
     restore: z.object({ zxid: number, at: number }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([

@@ -1,0 +1,39 @@
+import type { Coordination } from '@reeve/client';
+import { HistoryStore, NamespaceStore, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
+import { Layout, NAMESPACE_DEFAULT, namespaceRoot } from '@reeve/tasks';
+import { CliError } from '../../cli-error.ts';
+import { type Context, withClient, withoutNamespace } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+
+const MESSAGES = {
+  blobs: 'History gives up the large values that its store lacks.',
+  store: 'The next history process that can use its store keeps it, and gives up the large values that it lacks.',
+} as const;
+
+/** `reeve history accept-loss`. */
+export async function acceptLoss(context: Context): Promise<ExitCode> {
+  const { root } = context.settings.place;
+  const accepted = await withClient(withoutNamespace(context), async (client) => {
+    if ((await readBlobRecord(client, new Layout(root))) !== undefined) return recordAcceptance(client, root);
+    const facts = {
+      code: 'not_found',
+      exitCode: EXIT_CODES.notFound,
+      advice: 'Start one with "reeve history".',
+    } as const;
+    throw new CliError(facts, 'This cluster has never had a blob store');
+  });
+  await context.output.show({ accepted }, () => `${MESSAGES[accepted]} Tasks that need them fail with blob_missing.`);
+  return EXIT_CODES.ok;
+}
+
+/** Keeps the store's identity while a process serves it, so that a misconfigured second process cannot take its place. */
+export async function recordAcceptance(client: Coordination, root: string): Promise<'blobs' | 'store'> {
+  const servers = (await new HistoryStore(client, root).read())?.servers ?? [];
+  const accepted = servers.some(({ blobProblem }) => blobProblem === undefined) ? 'blobs' : 'store';
+  for (const namespace of await new NamespaceStore(client, root).names()) {
+    if (namespace === NAMESPACE_DEFAULT) continue;
+    await updateBlobRecord(client, new Layout(namespaceRoot({ root, namespace })), () => ({ accepted: 'blobs' }));
+  }
+  await updateBlobRecord(client, new Layout(root), () => ({ accepted }));
+  return accepted;
+}

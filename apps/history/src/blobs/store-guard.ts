@@ -1,0 +1,255 @@
+import { codeOf } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import type { Coordination } from '@reeve/client';
+import { NamespaceStore, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
+import { type BlobStoreIdentity, Layout, namespaceRoot } from '@reeve/tasks';
+import type { Driver } from '../database/driver.ts';
+import { describeFailure } from '../database/open-database.ts';
+import { HistoryError } from '../history-error.ts';
+import { type BlobBackend, hasBlob, writeBlob } from './blob-backend.ts';
+import type { BlobCatalog } from './blob-catalog.ts';
+import { listLiveBlobs, type NeededBlob, toBlobKey } from './needed-blobs.ts';
+
+const REQUEST = { timeoutMs: 5_000 };
+const ANSWER_MS_MAX = 10_000;
+/** Bounds the calls that a silent store has left unanswered. */
+const CALLS_MAX = 4;
+const SAMPLE_MAX = 15;
+/** Taking a sample may read every task. */
+const SAMPLE_KEEP_MS = 300_000;
+const ADVICE =
+  'Check --data-dir, --database, --blobs, the environment and the working directory. If the right store is gone for good, run "reeve history accept-loss".';
+
+/** Where a process keeps blobs. */
+export interface StorePlace {
+  /** The name of the bucket and prefix, or null for the database's default store. */
+  readonly bucket: string | null;
+  /** For messages. It holds no credentials. */
+  readonly description: string;
+}
+
+export interface StoreGuardOptions {
+  readonly client: Coordination;
+  /** The cluster root. */
+  readonly root: string;
+  readonly driver: Driver;
+  readonly backend: BlobBackend;
+  readonly catalog: BlobCatalog;
+  readonly place: StorePlace;
+  /** True for a process that has just started. A running one must not take the blobs back from its successor's bucket. */
+  readonly mayMove: boolean;
+}
+
+interface DatabaseRow {
+  readonly id: string;
+  readonly bucket: string | null;
+}
+
+/**
+ * Decides whether a process has the cluster's store. The tree names the database, and the database names the bucket and
+ * has a marker among the blobs. Where the tree or the marker is silent, the blobs in use are the evidence. See ADR 71.
+ *
+ * Methods throw HistoryError: `blob_store_unusable` for a wrong store, and `blob_store_failing` if it cannot answer.
+ */
+export class StoreGuard {
+  readonly #options: StoreGuardOptions;
+  readonly #layout: Layout;
+  #verdict: 'unknown' | 'right' | HistoryError = 'unknown';
+  #verifying: Promise<void> | undefined;
+  #mayMove: boolean;
+  #isBound = false;
+  /** The key of the marker, while the store lacks it. */
+  #unwritten: string | undefined;
+  #sample: { readonly blobs: readonly NeededBlob[]; readonly until: number } | undefined;
+  #calls = 0;
+
+  constructor(options: StoreGuardOptions) {
+    this.#options = options;
+    this.#layout = new Layout(options.root);
+    this.#mayMove = options.mayMove;
+  }
+
+  /** Why the store was wrong when it last answered. */
+  get refusal(): HistoryError | undefined {
+    return typeof this.#verdict === 'string' ? undefined : this.#verdict;
+  }
+
+  /** Resolves if the store is the right one now. It needs no write, so that a full store can still be cleaned up. */
+  verify(): Promise<void> {
+    this.#verifying ??= this.#verify()
+      .catch((error: unknown) => {
+        if (codeOf(error) === 'blob_store_unusable') this.#verdict = error as HistoryError;
+        throw error;
+      })
+      .finally(() => {
+        this.#verifying = undefined;
+      });
+    return this.#verifying;
+  }
+
+  /** Call it before each upload. The first one binds the cluster to the store. */
+  async admitUpload(): Promise<void> {
+    if (this.refusal !== undefined) throw this.refusal;
+    if (this.#verdict === 'right' && this.#isBound) return;
+    await this.verify();
+    await this.mark();
+    await this.#bind(await this.#readDatabase());
+  }
+
+  /** Checks only the database, because archiving continues while a bucket fails. */
+  async verifyDatabase(): Promise<void> {
+    const stored = await readBlobRecord(this.#options.client, this.#layout, REQUEST);
+    this.#compare(stored?.record.store, await this.#readDatabase());
+  }
+
+  /** Writes the marker if `verify` has found a right store without one. */
+  async mark(): Promise<void> {
+    const { backend } = this.#options;
+    const key = this.#unwritten;
+    if (key === undefined) return;
+    await this.call(() =>
+      writeBlob(backend, key, Buffer.from('null')).catch(async (error: unknown) => {
+        // Another process may have written it first.
+        if (!(await hasBlob(backend, key))) throw error;
+      }),
+    );
+    this.#unwritten = undefined;
+  }
+
+  /** Calls the store with a deadline. */
+  async call<T>(work: () => Promise<T>): Promise<T> {
+    const toFailure = (message: string) => new HistoryError({ code: 'blob_store_failing' }, message);
+    const silence = `no answer within ${ANSWER_MS_MAX / 1_000} s`;
+    if (this.#calls >= CALLS_MAX) throw toFailure(silence);
+    this.#calls += 1;
+    const working = work().finally(() => {
+      this.#calls -= 1;
+    });
+    const result = await withTimeout(working, ANSWER_MS_MAX).catch((error: unknown) =>
+      Promise.reject(toFailure(describeFailure(error))),
+    );
+    if (result === TIMED_OUT) throw toFailure(silence);
+    return result;
+  }
+
+  async #verify(): Promise<void> {
+    const { client, driver, backend, place } = this.#options;
+    await client.sync(this.#layout.root, REQUEST);
+    const { store, accepted } = (await readBlobRecord(client, this.#layout, REQUEST))?.record ?? {};
+    const database = await this.#readDatabase();
+    if (accepted !== 'store') this.#compare(store, database);
+    const marker = `_probe/${backend.kind}-${database.id}`;
+    const isMarked = await this.call(() => hasBlob(backend, marker));
+    this.#unwritten = undefined;
+    this.#isBound = store !== undefined;
+    if (accepted !== 'store') {
+      if (database.bucket !== null && database.bucket !== place.bucket) await this.#checkMove(database.bucket);
+      if (!isMarked || (store === undefined && this.#verdict !== 'right')) await this.#checkEvidence();
+    }
+    if (database.bucket !== place.bucket)
+      await this.call(() =>
+        driver.transaction((sql) => sql.query('UPDATE reeve_database SET blobs = ?', [place.bucket])),
+      );
+    [this.#verdict, this.#mayMove] = ['right', false];
+    if (isMarked) this.#sample = undefined;
+    else this.#unwritten = marker;
+    if (accepted === 'store') {
+      await this.mark();
+      const identity = (await this.#listUsers()).length > 0 ? this.#toIdentity(database) : undefined;
+      this.#isBound = identity !== undefined;
+      await updateBlobRecord(client, this.#layout, () => ({ store: identity, accepted: 'blobs' }));
+    } else if (store === undefined ? await this.#holdsBlobs() : store.description !== place.description) {
+      await this.#bind(database);
+    }
+  }
+
+  #compare(store: BlobStoreIdentity | undefined, database: DatabaseRow): void {
+    if (store === undefined || store.databaseId === database.id) return;
+    const describe = ({ description, databaseId }: BlobStoreIdentity) =>
+      `${description} (id ${databaseId.slice(0, 8)})`;
+    throw toRefusal(
+      `The large values of this cluster are in ${describe(store)}, and not in ${describe(this.#toIdentity(database))}`,
+    );
+  }
+
+  /** A copy that is still in progress may have the marker, but lacks the newest blob. */
+  async #checkMove(previous: string): Promise<void> {
+    const { backend, catalog } = this.#options;
+    const isCopied = async () => {
+      const [newest] = await catalog.listNewest(1);
+      return newest === undefined || hasBlob(backend, toBlobKey(newest));
+    };
+    if (this.#mayMove && (await this.call(isCopied))) return;
+    const advice = `Give every history process that --blobs, or copy the objects first. If they are gone for good, run "reeve history accept-loss".`;
+    throw toRefusal(`The blobs of this database are in ${previous}`, advice);
+  }
+
+  /** Accepts a store that has most of the blobs in use. The audit reports the others. */
+  async #checkEvidence(): Promise<void> {
+    const { backend, catalog, place } = this.#options;
+    const live = await this.#sampleLiveBlobs();
+    const known = await this.call(() => catalog.listNewest(SAMPLE_MAX));
+    const blobs = live.length > 0 ? live : known;
+    const found = await this.call(() => Promise.all(blobs.map((blob) => hasBlob(backend, toBlobKey(blob)))));
+    const missing = blobs.filter((_, at) => !found[at]);
+    if (missing[0] !== undefined && 2 * missing.length >= blobs.length)
+      throw toRefusal(
+        `${place.description} lacks large values of this cluster, such as one of task ${missing[0].taskId}`,
+      );
+    // With the right bucket and another database, the collector would delete the blobs of all archived runs.
+    if (!this.#isBound && live.length > 0 && known.length === 0)
+      throw toRefusal(`The database of ${place.description} knows none of the large values of this cluster`);
+  }
+
+  async #sampleLiveBlobs(): Promise<readonly NeededBlob[]> {
+    if (this.#sample !== undefined && performance.now() < this.#sample.until) return this.#sample.blobs;
+    const blobs: NeededBlob[] = [];
+    for (const namespace of await this.#listUsers()) {
+      for await (const page of blobs.length < SAMPLE_MAX ? listLiveBlobs(this.#options, namespace) : []) {
+        if (blobs.push(...page.slice(0, SAMPLE_MAX - blobs.length)) === SAMPLE_MAX) break;
+      }
+    }
+    this.#sample = { blobs, until: performance.now() + SAMPLE_KEEP_MS };
+    return blobs;
+  }
+
+  /** Lists the namespaces that may have used the store. */
+  async #listUsers(): Promise<readonly string[]> {
+    const { client, root } = this.#options;
+    const names = await new NamespaceStore(client, root).names();
+    const records = await Promise.all(
+      names.map((namespace) => readBlobRecord(client, new Layout(namespaceRoot({ root, namespace })), REQUEST)),
+    );
+    return names.filter((_, at) => records[at]?.mayHaveBlobs === true);
+  }
+
+  /** A store without blobs of this cluster proves nothing, and can be replaced without harm. */
+  async #holdsBlobs(): Promise<boolean> {
+    const known = await this.call(() => this.#options.catalog.listNewest(1));
+    return known.length > 0 && (await this.#listUsers()).length > 0;
+  }
+
+  async #bind(database: DatabaseRow): Promise<void> {
+    await updateBlobRecord(this.#options.client, this.#layout, ({ store }) => {
+      this.#compare(store, database);
+      return { store: this.#toIdentity(database) };
+    });
+    this.#isBound = true;
+  }
+
+  #toIdentity({ id }: DatabaseRow): BlobStoreIdentity {
+    return { databaseId: id, description: this.#options.place.description };
+  }
+
+  /** Read each time, because a host name or a pooler can lead to another database while the process runs. */
+  async #readDatabase(): Promise<DatabaseRow> {
+    const text = 'SELECT id, blobs AS bucket FROM reeve_database';
+    const [row] = await this.call(() => this.#options.driver.query<DatabaseRow>(text));
+    if (row === undefined) throw toRefusal('The history database has been emptied');
+    return row;
+  }
+}
+
+function toRefusal(message: string, advice = ADVICE): HistoryError {
+  return new HistoryError({ code: 'blob_store_unusable', advice }, message);
+}

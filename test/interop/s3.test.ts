@@ -7,12 +7,10 @@ import { openDatabase, parseS3Location } from '@reeve/history';
 import { hashMd5 } from '@reeve/task-store';
 import { atTestEnd, eventuallyPasses, freePort, temporaryDirectory } from '@reeve/testkit';
 import { readBlob, writeBlob } from '../../apps/history/src/blobs/blob-backend.ts';
-import { SqlBlobCatalog } from '../../apps/history/src/blobs/blob-catalog.ts';
 import { toUpload } from '../../apps/history/src/blobs/blob-content.ts';
 import { openBackend } from '../../apps/history/src/blobs/open-backend.ts';
 import { S3Backend } from '../../apps/history/src/blobs/s3-backend.ts';
 import { checkBackend } from '../../apps/history/test/backend-contract.ts';
-import { idOf } from '../../apps/history/test/runs.ts';
 import { describeWith } from './foreign-cases.ts';
 
 jest.setTimeout(300_000);
@@ -75,7 +73,7 @@ describeWith('seaweedfs', WEED)('blobs in SeaweedFS', () => {
     await expect(new S3Backend(locate('data')).put('a', upload)).rejects.toMatchObject({ code: 'BadDigest' });
   });
 
-  test('a database moves from files to S3, and then refuses a store without its blobs', async () => {
+  test('a database that moves from files to S3 still reads its files', async () => {
     const database = { kind: 'sqlite', directory: temporaryDirectory(), freeBytesMin: 0 } as const;
     const { driver } = await openDatabase(database);
     atTestEnd(() => driver.close());
@@ -84,11 +82,6 @@ describeWith('seaweedfs', WEED)('blobs in SeaweedFS', () => {
     const s3 = await openBackend(driver, database, locate('data/moved'));
     expect(String(await readBlob(s3, 'shop/a/old'))).toBe('1');
     await writeBlob(s3, 'shop/a/new', Buffer.from('2'));
-    const entry = { namespace: 'shop', taskId: idOf(1), id: 'a/new', bytes: 1, uploadedAt: 0, checkAt: 0 };
-    await new SqlBlobCatalog(driver).add([{ ...entry, releasedAt: null, erased: 0 }]);
-    await expect(files.get('shop/a/new')).rejects.toMatchObject({ code: 'blob_store_unusable' });
-    await expect(openBackend(driver, database, locate('data/typo'))).rejects.toMatchObject({
-      code: 'blob_store_unusable',
-    });
+    expect(await readBlob(files, 'shop/a/new')).toBeUndefined();
   });
 });

@@ -76,7 +76,8 @@ test('StoreGuard accepts any store until the first upload, and then only that on
   const { open, submit } = await createCluster();
   const other = open({ driver: await createDatabase(), objects: new Map() });
   await other.guard.verify();
-  await open().guard.admitUpload();
+  const { guard } = open();
+  await Promise.all(Array.from({ length: 16 }, () => guard.admitUpload()));
   await expect(other.guard.admitUpload()).rejects.toMatchObject(WRONG);
   await submit(1);
   await expect(open({ objects: new Map() }).guard.verify()).rejects.toMatchObject(WRONG);

@@ -7,7 +7,9 @@ const GAP_MS = 24 * 3_600_000;
 /** Reports an outage of task history, problems of its blob store, and runs that were deleted before they were archived. */
 export function findHistoryProblems(history: HistoryState | undefined, now: number): readonly Problem[] {
   if (history === undefined) return [];
-  const problems = listBlobProblems(history).map((problem): Problem => ({ ...problem, severity: 'error' }));
+  const problems = listBlobProblems(history).map(
+    (problem): Problem => ({ ...problem, severity: problem.code === 'blob_store_failing' ? 'warning' : 'error' }),
+  );
   const advice = 'Run "reeve history status" for details.';
   if (history.servers.length === 0) {
     problems.push({

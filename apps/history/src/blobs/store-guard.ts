@@ -13,7 +13,7 @@ import { listLiveBlobs, type NeededBlob, toBlobKey } from './needed-blobs.ts';
 const REQUEST = { timeoutMs: 5_000 };
 const ANSWER_MS_MAX = 10_000;
 /** Bounds the calls that a silent store has left unanswered. */
-const CALLS_MAX = 4;
+const ABANDONED_MAX = 4;
 const SAMPLE_MAX = 15;
 /** Taking a sample may read every task. */
 const SAMPLE_KEEP_MS = 300_000;
@@ -56,12 +56,13 @@ export class StoreGuard {
   readonly #layout: Layout;
   #verdict: 'unknown' | 'right' | HistoryError = 'unknown';
   #verifying: Promise<void> | undefined;
+  #binding: Promise<void> | undefined;
   #mayMove: boolean;
   #isBound = false;
   /** The key of the marker, while the store lacks it. */
   #unwritten: string | undefined;
   #sample: { readonly blobs: readonly NeededBlob[]; readonly until: number } | undefined;
-  #calls = 0;
+  #abandoned = 0;
 
   constructor(options: StoreGuardOptions) {
     this.#options = options;
@@ -91,9 +92,13 @@ export class StoreGuard {
   async admitUpload(): Promise<void> {
     if (this.refusal !== undefined) throw this.refusal;
     if (this.#verdict === 'right' && this.#isBound) return;
-    await this.verify();
-    await this.mark();
-    await this.#bind(await this.#readDatabase());
+    this.#binding ??= this.verify()
+      .then(() => this.mark())
+      .then(async () => this.#bind(await this.#readDatabase()))
+      .finally(() => {
+        this.#binding = undefined;
+      });
+    await this.#binding;
   }
 
   /** Checks only the database, because archiving continues while a bucket fails. */
@@ -120,16 +125,18 @@ export class StoreGuard {
   async call<T>(work: () => Promise<T>): Promise<T> {
     const toFailure = (message: string) => new HistoryError({ code: 'blob_store_failing' }, message);
     const silence = `no answer within ${ANSWER_MS_MAX / 1_000} s`;
-    if (this.#calls >= CALLS_MAX) throw toFailure(silence);
-    this.#calls += 1;
-    const working = work().finally(() => {
-      this.#calls -= 1;
-    });
+    if (this.#abandoned >= ABANDONED_MAX) throw toFailure(silence);
+    const working = work();
     const result = await withTimeout(working, ANSWER_MS_MAX).catch((error: unknown) =>
       Promise.reject(toFailure(describeFailure(error))),
     );
-    if (result === TIMED_OUT) throw toFailure(silence);
-    return result;
+    if (result !== TIMED_OUT) return result;
+    this.#abandoned += 1;
+    const release = () => {
+      this.#abandoned -= 1;
+    };
+    working.then(release, release);
+    throw toFailure(silence);
   }
 
   async #verify(): Promise<void> {

@@ -66,6 +66,7 @@ export const PREPARATIONS: readonly string[] = [
   'config set halted=2 --share 10%',
   'znode create /reeve/consoles/known {"url":"http://127.0.0.1:1","host":"somewhere"} --parents',
   'znode create /reeve/history',
+  'znode create /reeve/blobs {"tree":"000000000000","bytes":0}',
   'znode create /reeve/locks/known-{role}',
   'znode create /reeve/locks/tree-{role}/leaf --parents',
 ];

@@ -1,4 +1,4 @@
-import { chunk, type Clock, type Logger, messageOf } from '@reeve/base';
+import { type Clock, chunk, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { readBlobRecord, readBlobReferences, type StoredBlobRecord, updateBlobRecord } from '@reeve/task-store';

@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { HistoryStore, NamespaceStore, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
+import { HistoryStore, NamespaceStore, updateBlobRecord } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceRoot } from '@reeve/tasks';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
@@ -14,7 +14,7 @@ const MESSAGES = {
 export async function acceptLoss(context: Context): Promise<ExitCode> {
   const { root } = context.settings.place;
   const accepted = await withClient(withoutNamespace(context), async (client) => {
-    if ((await readBlobRecord(client, new Layout(root))) !== undefined) return recordAcceptance(client, root);
+    if ((await client.exists(new Layout(root).blobs)) !== undefined) return recordAcceptance(client, root);
     const facts = {
       code: 'not_found',
       exitCode: EXIT_CODES.notFound,

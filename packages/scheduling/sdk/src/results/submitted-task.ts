@@ -9,8 +9,8 @@ import {
   TaskStore,
 } from '@reeve/task-store';
 import {
-  findPayloadBlob,
   type Canceller,
+  findPayloadBlob,
   hasNestedReceivers,
   type Layout,
   type OpenWait,

@@ -11,8 +11,8 @@ import type { ActiveAssignment } from './active-assignment.ts';
 const UPLOAD_BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 /** A task waits for about as long as the outage has lasted, within these bounds. */
 const DELAY_MS = { min: 500, max: 60_000 };
-/** Other downloads succeed while a blob is lost, so no outage measures its wait. */
-const LOST_DELAY_MS = 10_000;
+/** Other downloads succeed while a blob is lost, so a loss counts as over once no download has met one for this long. */
+const LOSS_OVER_MS = 2 * DELAY_MS.max;
 const HOLD_MS_MAX = 5_000;
 /** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
@@ -59,6 +59,7 @@ export class ValueTransfers {
   readonly #stalled = new Map<ActiveAssignment, number>();
   readonly #running = new Set<Promise<void>>();
   readonly #failingSince = new Map<Transfer['kind'], number>();
+  #loss: { readonly since: number; readonly seenAt: number } | undefined;
 
   constructor(options: ValueTransfersOptions) {
     this.#options = options;
@@ -95,7 +96,7 @@ export class ValueTransfers {
         const message = messageOf(cause);
         if (isFinalBlobError(cause)) return { kind: 'fail', error: { code: cause.code, message } };
         const isLost = cause instanceof BlobError && cause.facts.isLost === true;
-        const outageMs = isLost ? LOST_DELAY_MS : this.#noteFailure('download', cause);
+        const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
         const delayMs = Math.ceil(Math.min(DELAY_MS.max, Math.max(DELAY_MS.min, outageMs)) * (1 - Math.random() / 2));
         if (mayDefer) return { kind: 'defer', delayMs, error: { code: 'blob_store_unavailable', message } };
         this.#lendSlot(active, 0);
@@ -172,6 +173,14 @@ export class ValueTransfers {
     if ([...this.#stalled.values()].reduce((sum, held) => sum + held, bytes) > STALLED_BYTES_MAX) return;
     this.#stalled.set(active, bytes);
     this.#options.onSlots();
+  }
+
+  /** Returns how long downloads have met lost blobs. History logs the loss. */
+  #noteLoss(): number {
+    const now = performance.now();
+    const since = this.#loss !== undefined && now - this.#loss.seenAt < LOSS_OVER_MS ? this.#loss.since : now;
+    this.#loss = { since, seenAt: now };
+    return now - since;
   }
 
   /** Logs the first failure of an outage, and returns how long that has lasted. */

@@ -102,6 +102,37 @@ describe('an HTTP worker', () => {
     expect(body).toContain(`reeve_attempts_total{${labels}} 1\n`);
   });
 
+  test('fails only the tasks whose values cannot be read', async () => {
+    const asked = { ...worker, leaseMs: 40_000, queues: ['deep'] };
+    const { workerId, lease } = await first.ask<Registered>('/workers', asked);
+    const turn = (say: object) => first.ask<TurnAnswer>(`/workers/${workerId}/turn`, say);
+    const value = JSON.parse(`${'['.repeat(1_001)}${']'.repeat(1_001)}`) as unknown;
+    const reports = [
+      { result: value },
+      { save: value },
+      { writes: [{ serial: 0, stream: 'out', value }] },
+      { result: 1 },
+    ];
+    const tasks = await reeve.submitAll(reports.map((_, payload) => ({ handler: 'double', payload, queue: 'deep' })));
+    let last = lease;
+    const held: Held[] = [];
+    while (held.length < tasks.length) {
+      const running = held.map(({ taskId, fence }) => ({ taskId, fence }));
+      const answer = await turn({ lease: last, running, free: 4 - held.length, waitMs: 1_000 });
+      held.push(...answer.tasks);
+      last = answer.lease;
+    }
+    const finished = held.map(({ taskId, fence, payload }) => ({ taskId, fence, ...reports[Number(payload)] }));
+    expect((await turn({ lease: last, free: 0, finished })).finished).toHaveLength(4);
+    const message = expect.stringContaining('nested more than 1000 levels');
+    expect(await Promise.all(tasks.map((task) => task.finished()))).toMatchObject([
+      { error: { code: 'result_invalid', message } },
+      { error: { errorCode: 'state_invalid', message } },
+      { error: { code: 'stream_invalid', message } },
+      { result: 1 },
+    ]);
+  });
+
   test('receives the abort request again if the response was lost', async () => {
     const asked = { ...worker, leaseMs: 40_000, queues: ['unheard'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);

@@ -19,6 +19,11 @@ export function decodeUtf8(bytes: Buffer, subject: string): string {
   throw new ApiError({ code: 'invalid_argument', advice }, `${subject} is not valid UTF-8. It may be ${guess}.`);
 }
 
+/** Parses a request body. An empty one counts as `{}`. @throws ApiError `invalid_argument` */
+export function parseJsonBody(bytes: Buffer): unknown {
+  return parseJson(decodeUtf8(bytes, 'The request body') || '{}', 'The request body');
+}
+
 /** Parses JSON, rejecting numbers that would lose precision. @throws ApiError `invalid_argument` */
 export function parseJson(text: string, subject: string): unknown {
   const json = readJson(text);

@@ -64,6 +64,8 @@ export interface ApiRoute {
   readonly body: z.ZodType | undefined;
   /** Maximum body size. Default: 1 MiB. */
   readonly bodyBytesMax?: number;
+  /** Replaces `parseJsonBody`. */
+  readonly parseBody?: (bytes: Buffer) => unknown;
   readonly response: z.ZodType;
   /** Schema of each line, for a route that can respond with JSON lines. */
   readonly lineResponse?: z.ZodType;

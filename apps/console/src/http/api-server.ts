@@ -6,7 +6,7 @@ import { ApiError, findRetryAfter, toProblemDetails } from '../api/api-error.ts'
 import { excerpt } from '../api/excerpt.ts';
 import { parseFreshness } from '../api/freshness.ts';
 import { openApi } from '../api/openapi.ts';
-import { decodeUtf8, parseJson } from '../api/request-text.ts';
+import { parseJsonBody } from '../api/request-text.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse } from '../api/route.ts';
 import { ROUTES } from '../api/routes/index.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
@@ -117,8 +117,13 @@ function addBodyParsers(app: FastifyInstance): void {
     const message = `Content-Encoding "${excerpt(encoding)}" is not supported.`;
     throw new ApiError({ code: 'unsupported_media_type', advice: 'Send the body uncompressed.' }, message);
   });
-  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: FastifyRequest, bytes: Buffer) =>
-    parseJson(decodeUtf8(bytes, 'The request body') || '{}', 'The request body'),
+  app.addContentTypeParser(
+    'application/json',
+    { parseAs: 'buffer' },
+    async (request: FastifyRequest, bytes: Buffer) => {
+      const { parseBody: parse = parseJsonBody } = request.routeOptions.config as Pick<ApiRoute, 'parseBody'>;
+      return parse(bytes);
+    },
   );
   app.addContentTypeParser('application/x-ndjson', (_request, payload, done) => done(null, payload));
 }
@@ -144,6 +149,7 @@ function addRoute(
     method: route.method,
     url: `/api/v1${route.path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
     bodyLimit: route.bodyBytesMax ?? BODY_BYTES_MAX,
+    config: { parseBody: route.parseBody },
     onRequest: async (request, reply) => {
       const caller = await guard.admit(request, route.may, Date.now());
       if (route.enforcesQueues !== true) requireAllQueues(caller);

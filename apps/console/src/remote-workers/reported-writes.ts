@@ -1,5 +1,6 @@
 import { checkStreamName, encodeStreamValue } from '@reeve/execution/remote';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks';
+import { RefusedValue } from './poll-body.ts';
 import type { ReportedRunning } from './turn-schemas.ts';
 
 /** Converts the stream writes of a poll. An invalid one fails its own task, and not the poll. */
@@ -7,6 +8,8 @@ export function parseReportedWrites({ fence, writes = [] }: ReportedRunning): St
   // Each poll may reach another console, which continues the same attempt.
   const parsed: StreamWrite[] = [{ kind: 'begin', owner: `fence ${fence}` }];
   for (const { serial, stream, value } of writes) {
+    if (value instanceof RefusedValue)
+      return { code: 'stream_invalid', message: value.describe(stream === undefined ? 'state' : 'chunk') };
     const json =
       stream === undefined
         ? encodeStreamValue(value, 'state')

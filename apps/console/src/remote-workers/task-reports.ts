@@ -7,6 +7,7 @@ import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
 import type { AttemptResult, TaskId } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { ValueReferences } from './lease.ts';
+import { RefusedValue } from './poll-body.ts';
 import { parseReportedResult } from './reported-result.ts';
 import { parseReportedWrites } from './reported-writes.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
@@ -110,6 +111,8 @@ export class TaskReports {
       else this.#finish(reported, given, toRefusal(given, { code: 'result_invalid', message: stored.message }));
     };
     if (reported.resultReference !== undefined) return finish(references.toStored(reported.resultReference, given));
+    if (result.result instanceof RefusedValue)
+      return finish({ kind: 'refused', message: result.result.describe('result') });
     const value = { taskId: given.spec.taskId, of: 'result', value: result.result } as const;
     if (!values.needsStore(value)) return finish({ kind: 'inline' });
     await this.#inBackground(given, async () => finish(await values.store(value, closed)));
@@ -169,6 +172,7 @@ export class TaskReports {
         );
     };
     if (saveReference !== undefined) return write(references.toStored(saveReference, given));
+    if (state instanceof RefusedValue) return write({ kind: 'refused', message: state.describe('state') });
     // Workers repeat the state in each poll, so an unchanged one is skipped.
     if (isDeepStrictEqual(state, spec.checkpoint?.state)) return;
     const value = { taskId: spec.taskId, of: 'save', value: state } as const;

@@ -1,6 +1,7 @@
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
 import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
+import { parsePollBody } from './poll-body.ts';
 import * as schemas from './turn-schemas.ts';
 
 /** Fits a result and a checkpoint of the maximum size. */
@@ -47,6 +48,7 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
       'Renews the lease. The request lists running and finished tasks, and the response lists tasks to start and to stop.',
     body: schemas.turnRequest,
     bodyBytesMax: TURN_BYTES_MAX,
+    parseBody: parsePollBody,
     response: schemas.turnAnswer,
     run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(workerIdParam(params), body, patience),
   }),

@@ -27,6 +27,7 @@ import secrets
 import signal
 import socket
 import ssl
+import sys
 import threading
 import time
 import traceback
@@ -44,6 +45,7 @@ WRITES_BYTES_MAX = 64 * 1024  # Unacknowledged stream writes per task. Beyond it
 FINISHED_MAX = 50  # Finished tasks reported per poll.
 POLL_BYTES_MAX = 512 * 1024  # Results, checkpoints and writes per poll. Proxies often refuse more than 1 MiB.
 NOTE_MAX = 120
+NESTING_MAX = 1000  # Levels of lists and dicts in a value.
 DEFERRAL_SECONDS_MAX = 24 * 3600
 WAIT_MS = 10_000
 CALL_SECONDS = 10.0  # Request timeout, after which the next console is tried.
@@ -236,7 +238,8 @@ def new_task_id() -> str:
 
 
 def encode_json(value: Any) -> bytes:
-    return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode(errors="replace")
+    """UTF-8 has no lone surrogates, so they become JSON escapes."""
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode(errors="backslashreplace")
 
 
 def to_error(response: http.client.HTTPResponse, answer: Any, sent_bytes: int) -> ReeveError:
@@ -275,13 +278,25 @@ def to_json_value(value: Any, what: str, bytes_max: int) -> Any:
     try:
         text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
         value = json.loads(text, parse_int=parse_safe_int)
+        if text.count("[") + text.count("{") > NESTING_MAX:
+            check_nesting(value)
     except (TypeError, ValueError, RecursionError) as error:
         raise Failure(f"The {what} cannot be serialized as JSON: {error}", "never") from error
-    size = len(text.encode(errors="replace"))
+    size = len(text.encode(errors="backslashreplace"))
     if size > bytes_max:
         advice = "Store it elsewhere and keep a reference to it."
         raise Failure(f"The {what} is {size} bytes; the limit is {bytes_max}. {advice}", "never")
     return value
+
+
+def check_nesting(value: Any) -> None:
+    level = [value]
+    for _ in range(NESTING_MAX + 1):
+        containers = [one.values() if isinstance(one, dict) else one for one in level if isinstance(one, (dict, list))]
+        if not containers:
+            return
+        level = [item for container in containers for item in container]
+    raise ValueError(f"it is nested more than {NESTING_MAX} levels deep")
 
 
 def parse_safe_int(digits: str) -> int:
@@ -490,6 +505,8 @@ class Worker:
 
     def run(self) -> None:
         """Processes tasks until SIGTERM, SIGINT or `drain`."""
+        # Before Python 3.12, each level of JSON counts as a call, and one deep payload would make a poll unreadable.
+        sys.setrecursionlimit(max(sys.getrecursionlimit(), 2 * NESTING_MAX))
         if threading.current_thread() is threading.main_thread():
             # A signal can interrupt this thread while it holds an event's lock, so another thread calls drain().
             signals: Any = queue.SimpleQueue()

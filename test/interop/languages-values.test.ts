@@ -63,9 +63,23 @@ describe.each(languages)('a worker in $name', (language: Language) => {
     await worker.stop();
   });
 
+  test('fails only the tasks whose value is nested too deeply, and keeps a lone surrogate', async () => {
+    const worker = await start(consoles[0]?.port ?? 0);
+    const submit = (payloads: readonly object[]) => worker.submit(payloads, { handler: 'nested' });
+    const deep = ['result', 'state', 'chunk'].flatMap((as) => [1_001, 10_001].map((levels) => ({ as, levels })));
+    const error = expect.stringMatching(/^handler_failed: .*JSON: .*(nested more than 1000|recursion)/);
+    expect(await finish(await submit(deep))).toEqual(deep.map(() => error));
+    const padding = JSON.parse(`${'['.repeat(995)}${']'.repeat(995)}`) as unknown;
+    const fitting = await submit([0, 1_000].map((levels) => ({ as: 'result', levels, padding })));
+    expect(await Promise.all(fitting.map(async (task) => `${await task.result()}`))).toEqual(['a\ud800b', 'a\ud800b']);
+    await worker.stop();
+  });
+
   test('runs other tasks while the blob store is silent, and stops the timeout of a result that waits', async () => {
     const worker = await start(consoles[0]?.port ?? 0, 2);
     await finish(await worker.submit([{ result: 1 }]));
+    const [runAt, padding] = [Date.now() + 1_500, 'x'.repeat(4e5)];
+    const downloading = await worker.submit(Array(3).fill({ result: 7, padding }), { runAt });
     history.kill('SIGSTOP');
     atTestEnd(() => history.kill('SIGCONT'));
     const waiting = await worker.submit([{ result: 4e5 }, { save: 1e5, result: 2 }, { save: 4e5, result: 3 }], {
@@ -76,7 +90,7 @@ describe.each(languages)('a worker in $name', (language: Language) => {
     expect(await finish(await worker.submit([{ result: 5 }, { result: 2e5 }]))).toEqual([5, 2e5]);
     expect(await patient.finished()).toMatchObject({ error: { code: 'timed_out' } });
     history.kill('SIGCONT');
-    expect(await finish(waiting)).toEqual([4e5, 2, 3]);
+    expect(await finish([...waiting, ...downloading])).toEqual([4e5, 2, 3, 7, 7, 7]);
     await worker.stop();
   });
 

@@ -42,6 +42,7 @@ const (
 	pollBytesMax   = 512 * 1024        // Results, checkpoints and writes per poll. Proxies often refuse more than 1 MiB.
 	textBytesMax   = 8_000             // Maximum size of an error message.
 	noteBytesMax   = 120
+	nestingMax     = 1_000 // Levels of arrays and objects in a value.
 	waitMs         = 10_000
 	callsMax       = 4                // Polls in flight.
 	callMax        = 10 * time.Second // After this much silence, the next console is tried.
@@ -65,9 +66,15 @@ type Error struct {
 	Advice              string
 	RetryAfter          time.Duration `json:"-"` // From the Retry-After header.
 	cause               error
+	isUnstorable        bool // Its Code is the same for every kind of value, so the message omits it.
 }
 
-func (e *Error) Error() string { return strings.TrimSpace(e.Code + " " + e.Detail + " " + e.Advice) }
+func (e *Error) Error() string {
+	if e.isUnstorable {
+		return e.Detail
+	}
+	return strings.TrimSpace(e.Code + " " + e.Detail + " " + e.Advice)
+}
 
 // Unwrap returns the error of the context that ended a submit.
 func (e *Error) Unwrap() error { return e.cause }
@@ -337,7 +344,7 @@ func encodeJSON(value any) ([]byte, error) {
 	return bytes.TrimSpace(text.Bytes()), err
 }
 
-// toJSON validates a value as JSON.
+// toJSON validates a value as JSON. A request can be encoded with any value that it returns.
 func toJSON(value any, what string, bytesMax int) (json.RawMessage, error) {
 	text, err := encodeJSON(value)
 	if err == nil && len(text) > bytesMax {
@@ -345,17 +352,24 @@ func toJSON(value any, what string, bytesMax int) (json.RawMessage, error) {
 	}
 	numbers := json.NewDecoder(bytes.NewReader(text))
 	numbers.UseNumber()
-	for err == nil {
+	for depth := 0; err == nil; {
 		var token json.Token
 		token, err = numbers.Token()
 		if number, isNumber := token.(json.Number); isNumber && !isSafeNumber(number) {
 			err = fmt.Errorf("the integer %.200s exceeds 2^53 and would lose precision; use a string", number)
+		} else if token == json.Delim(']') || token == json.Delim('}') {
+			depth--
+		} else if _, opens := token.(json.Delim); opens {
+			if depth++; depth > nestingMax {
+				err = fmt.Errorf("it is nested more than %d levels deep", nestingMax)
+			}
 		}
 	}
 	if err == io.EOF {
 		return text, nil
 	}
-	return nil, &Error{Code: "result_invalid", Detail: "the " + what + " cannot be sent as JSON: " + err.Error(), Again: "never"}
+	detail := "the " + what + " cannot be sent as JSON: " + err.Error()
+	return nil, &Error{Code: "result_invalid", Detail: detail, Again: "never", isUnstorable: true}
 }
 
 // truncate truncates text at a character boundary.
@@ -393,7 +407,7 @@ var failureCodes = map[string]string{
 }
 
 func newPart(what string, fields map[string]any) *part {
-	text, _ := encodeJSON(fields) // Its only fallible value is already JSON.
+	text, _ := encodeJSON(fields) // Its only fallible value has passed toJSON.
 	return &part{what: what, fields: fields, size: len(text)}
 }
 
@@ -445,6 +459,7 @@ type Task struct {
 	writes              []*part   // Unacknowledged stream writes.
 	end                 *part     // Set when the handler has returned.
 	failure             *part     // Reported in place of a value that cannot be transferred.
+	saveErr             error     // Why Save has refused a state. It replaces the handler's outcome.
 	resendAt            time.Time // Set when the blob store has not taken a value.
 	sentAt              int       // The number of the last poll that carried its values.
 	stop                context.CancelFunc
@@ -472,10 +487,15 @@ func (t *Task) Progress(fraction float64, note string) {
 }
 
 // Save saves a checkpoint for the next attempt. It is durable once the next poll is acknowledged.
+//
+// A state that is too large or not JSON cancels the handler's context. When the handler returns, its task fails with
+// that reason and without a retry. Other tasks are not affected.
 func (t *Task) Save(state any) {
 	text, err := toJSON(state, "state", stateBytesMax)
 	if err != nil {
-		panic(err)
+		t.worker.withLock(func() { t.saveErr = err })
+		t.stop()
+		return
 	}
 	saved := newPart("checkpoint", map[string]any{"save": text})
 	t.worker.withLock(func() { t.state = saved })
@@ -572,6 +592,11 @@ func (t *Task) run(ctx context.Context) {
 func (t *Task) finish(result any, err error) {
 	what, end := "result", map[string]any{}
 	var text json.RawMessage
+	t.worker.withLock(func() {
+		if t.saveErr != nil {
+			err = t.saveErr
+		}
+	})
 	if err == nil {
 		text, err = toJSON(result, "result", resultBytesMax)
 	}
@@ -850,7 +875,9 @@ func (w *Worker) recoverFrom(poll *pollRequest, err error) bool {
 		return false
 	}
 	log.Printf("reeve: poll failed, retrying: %v", err)
-	if !isRefusal(err) {
+	if isRefusal(err) {
+		time.Sleep(10 * time.Millisecond)
+	} else {
 		time.Sleep(200 * time.Millisecond)
 	}
 	w.mu.Lock()
@@ -961,7 +988,7 @@ func (w *Worker) upload(task *Task, value *part, path, lease string) {
 
 // transfer repeats an upload or a download until it succeeds. It returns false if the attempt is over first.
 func (w *Worker) transfer(task *Task, value *part, path string, body, answer any) bool {
-	r, _ := newRequest("POST", path, body, transferMax) // Its only fallible value is already JSON.
+	r, _ := newRequest("POST", path, body, transferMax) // Its only fallible value has passed toJSON.
 	r.isTransfer = true
 	for pause := 250 * time.Millisecond; !task.isOver(); pause = time.Duration(math.Min(float64(2*pause), 5e9)) {
 		w.transfers <- struct{}{}

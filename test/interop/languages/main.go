@@ -85,6 +85,30 @@ func main() {
 			}
 			return int64(1<<60 + 1), nil
 		},
+		"nested": func(_ context.Context, task *reeve.Task) (any, error) {
+			var given struct {
+				As     string
+				Levels int
+			}
+			_ = json.Unmarshal(task.Payload, &given)
+			var value any = json.RawMessage(`"a\ud800b"`)
+			for level := 0; level < given.Levels; level++ {
+				value = []any{value}
+			}
+			switch given.As {
+			case "chunk":
+				return nil, task.Write("out", value)
+			case "state": // A panic in another goroutine would end the process.
+				saved := make(chan struct{})
+				go func() {
+					task.Save(value)
+					close(saved)
+				}()
+				<-saved
+				return nil, nil
+			}
+			return value, nil
+		},
 		"sized": func(_ context.Context, task *reeve.Task) (any, error) {
 			var sizes struct {
 				Chunk, Save, Result int

@@ -99,6 +99,19 @@ def sized(payload: Any, task: Task) -> Any:
 
 
 @worker.handler
+def nested(payload: Any, task: Task) -> Any:
+    """Produces a lone surrogate in nested lists."""
+    value: Any = "a\ud800b"
+    for _ in range(payload["levels"]):
+        value = [value]
+    if payload["as"] == "chunk":
+        task.write("out", value)
+    if payload["as"] == "state":
+        task.save(value)
+    return value if payload["as"] == "result" else None
+
+
+@worker.handler
 def submit(payload: Any, task: Task) -> Any:
     """Submits a task, with a short deadline if the payload names another console."""
     client = Reeve(payload["link"], submit_seconds=0.5) if "link" in payload else reeve

@@ -65,6 +65,7 @@ export class HistorySession {
   #isCheckingStore = false;
   #timer: NodeJS.Timeout | undefined;
   #reconciled: Promise<void> | undefined;
+  #isStarted = false;
   #isStopped = false;
 
   constructor(options: SessionOptions) {
@@ -95,6 +96,11 @@ export class HistorySession {
 
   get registrations(): ReadonlyMap<string, Registration> {
     return this.#registrar.registrations;
+  }
+
+  /** Whether clients can find this process, and it has verified its store at least once. */
+  get isReady(): boolean {
+    return this.#isStarted && (this.#storeGuard.hasVerdict || !this.#options.isFirst);
   }
 
   /** Present while this process is elected. */
@@ -135,6 +141,7 @@ export class HistorySession {
     const election = new LeaderElection(client, { path: paths.archivers, data: encodeHistoryRecord(record) });
     election.events.subscribe((event) => (event.kind === 'elected' ? this.#lead(event.candidate.path) : this.#end()));
     await election.start();
+    this.#isStarted = true;
   }
 
   /** Closing the session ends the candidacy and the registrations. Idempotent. */

@@ -217,7 +217,8 @@ class History {
     }
     const toReply = (status: number, text: string) => ({ status, contentType: 'text/plain', body: `${text}\n` });
     if (this.#session?.client.state !== 'connected') return toReply(503, 'not connected to a coordinator');
-    // A failing bucket leaves the process ready, because it still answers queries.
+    if (!this.#session.isReady) return toReply(503, 'not registered yet, or the blob store is not verified yet');
+    // A bucket that fails later leaves the process ready, because it still answers queries.
     if (this.#session.storeMonitor.problem?.kind === 'wrong') return toReply(503, 'wrong blob store');
     return bytes === undefined ? toReply(503, 'the database is unavailable') : toReply(200, 'ok');
   }

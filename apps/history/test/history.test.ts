@@ -12,6 +12,7 @@ import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, freePort, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
 import { LogFetcher } from '../src/archiver/log-fetcher.ts';
+import { StoreMonitor } from '../src/blobs/store-monitor.ts';
 import { Registrar } from '../src/registrar.ts';
 import { finish, startCoordinator } from './cluster.ts';
 import { idOf, makeRun } from './runs.ts';
@@ -98,6 +99,23 @@ test('a query during start-up fails as unavailable, not as unauthorized', async 
   proxy.resume();
   await starting;
   expect(status).toBe(503);
+});
+
+test('/healthz fails until the process has verified its store and is registered', async () => {
+  const probe = async (at: number) => (await fetch(`http://127.0.0.1:${at}/healthz`)).status;
+  const queryPort = await freePort();
+  const statuses: number[] = [];
+  const { reconcile } = Registrar.prototype;
+  jest.spyOn(Registrar.prototype, 'reconcile').mockImplementationOnce(async function (this: Registrar) {
+    statuses.push(await probe(queryPort));
+    return reconcile.call(this);
+  });
+  await start({ port: queryPort });
+  statuses.push(await probe(queryPort));
+  // As with a store that does not answer.
+  jest.spyOn(StoreMonitor.prototype, 'check').mockResolvedValue();
+  statuses.push(await probe((await start()).history.port));
+  expect(statuses).toEqual([503, 200, 503]);
 });
 
 /** Runs `work` whenever the archiver has read a run, and before it stores the run. */

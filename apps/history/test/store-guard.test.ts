@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { initialise, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
-import { encodeHistoryRecord, encodeSpec, Layout, withInput } from '@reeve/tasks';
+import { encodeHistoryRecord, encodeSpec, HistoryLayout, Layout, withInput } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { createBackend } from '../../../test/simulation/blobs/memory-store.ts';
 import { BlobAuditor } from '../src/blobs/blob-auditor.ts';
@@ -116,6 +116,20 @@ test('StoreGuard lets blobs move to a bucket and to a copy of it, and stops the 
   const unmarked = new Map([...right.objects].filter(([key]) => key.startsWith('default/')));
   await open({ bucket: 's3://second', objects: unmarked }).guard.verify();
   await expect(first.guard.verify()).rejects.toMatchObject(WRONG);
+});
+
+test('StoreGuard lets the bucket change before the first upload only while no other process runs', async () => {
+  const { layout, open } = await createCluster();
+  const { guard } = open({ bucket: 's3://one/right' });
+  await guard.verify();
+  const { folder, servers } = new HistoryLayout(layout.root);
+  for (const path of [folder, servers, `${servers}/other`, `${servers}/${client.sessionId}`])
+    await client.create(path, null);
+  const start = () => open({ bucket: 's3://one/typo', objects: new Map() }).guard.verify();
+  await expect(start()).rejects.toMatchObject(WRONG);
+  await guard.verify();
+  await client.delete(`${servers}/other`);
+  await start();
 });
 
 test('StoreGuard keeps an empty store once an operator has accepted the loss, and then refuses the old one', async () => {

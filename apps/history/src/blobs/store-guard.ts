@@ -1,8 +1,8 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { NamespaceStore, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
-import { type BlobStoreIdentity, Layout, namespaceRoot } from '@reeve/tasks';
+import { type BlobStoreIdentity, HistoryLayout, Layout, namespaceRoot } from '@reeve/tasks';
 import type { Driver } from '../database/driver.ts';
 import { describeFailure } from '../database/open-database.ts';
 import { HistoryError } from '../history-error.ts';
@@ -68,6 +68,11 @@ export class StoreGuard {
     this.#options = options;
     this.#layout = new Layout(options.root);
     this.#mayMove = options.mayMove;
+  }
+
+  /** False until the store has answered for the first time. */
+  get hasVerdict(): boolean {
+    return this.#verdict !== 'unknown';
   }
 
   /** Why the store was wrong when it last answered. */
@@ -182,13 +187,22 @@ export class StoreGuard {
   /** A copy that is still in progress may have the marker, but lacks the newest blob. */
   async #checkMove(previous: string): Promise<void> {
     const { backend, catalog } = this.#options;
-    const isCopied = async () => {
-      const [newest] = await catalog.listNewest(1);
-      return newest === undefined || hasBlob(backend, toBlobKey(newest));
-    };
-    if (this.#mayMove && (await this.call(isCopied))) return;
+    if (this.#mayMove) {
+      const [newest] = await this.call(() => catalog.listNewest(1));
+      if (newest === undefined) return this.#requireAlone(previous);
+      if (await this.call(() => hasBlob(backend, toBlobKey(newest)))) return;
+    }
     const advice = `Give every history process that --blobs, or copy the objects first. If they are gone for good, run "reeve history accept-loss".`;
     throw toRefusal(`The blobs of this database are in ${previous}`, advice);
+  }
+
+  /** Without a blob to look for, a mistyped prefix looks like a move, and would take the store from a running process. */
+  async #requireAlone(previous: string): Promise<void> {
+    const { client, root } = this.#options;
+    const sessions = await client.getChildren(new HistoryLayout(root).servers, REQUEST).catch(ignoreCodes('no_node'));
+    if (sessions?.some((name) => name !== `${client.sessionId}`) !== true) return;
+    const advice = 'Give every history process that --blobs. To change it, stop them all first.';
+    throw toRefusal(`Another history process is running, and the blobs of this database go to ${previous}`, advice);
   }
 
   /** Accepts a store that has most of the blobs in use. The audit reports the others. */

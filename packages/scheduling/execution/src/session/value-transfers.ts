@@ -7,13 +7,11 @@ import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
+import { DELAY_MS_MAX, DownloadDelays } from './download-delays.ts';
 
 const UPLOAD_BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
-/** A task waits for about as long as the outage has lasted, within these bounds. */
-const DELAY_MS = { min: 500, max: 60_000 };
 /** Other downloads succeed while a blob is lost, so a loss counts as over once no download has met one for this long. */
-const LOSS_OVER_MS = 2 * DELAY_MS.max;
-const HOLD_MS_MAX = 5_000;
+const LOSS_OVER_MS = 2 * DELAY_MS_MAX;
 /** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
 const STALLED_BYTES_MAX = 128 * 1024 * 1024;
@@ -59,6 +57,7 @@ export class ValueTransfers {
   readonly #stalled = new Map<ActiveAssignment, number>();
   readonly #running = new Set<Promise<void>>();
   readonly #failingSince = new Map<Transfer['kind'], number>();
+  readonly #delays = new DownloadDelays();
   #loss: { readonly since: number; readonly seenAt: number } | undefined;
 
   constructor(options: ValueTransfersOptions) {
@@ -97,10 +96,10 @@ export class ValueTransfers {
         if (isFinalBlobError(cause)) return { kind: 'fail', error: { code: cause.code, message } };
         const isLost = cause instanceof BlobError && cause.facts.isLost === true;
         const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
-        const delayMs = Math.ceil(Math.min(DELAY_MS.max, Math.max(DELAY_MS.min, outageMs)) * (1 - Math.random() / 2));
-        if (mayDefer) return { kind: 'defer', delayMs, error: { code: 'blob_store_unavailable', message } };
+        const error = { code: 'blob_store_unavailable', message };
+        if (mayDefer) return { kind: 'defer', delayMs: this.#delays.defer(outageMs, performance.now()), error };
         this.#lendSlot(active, 0);
-        await sleep(Math.min(delayMs, HOLD_MS_MAX), { signal });
+        await sleep(this.#delays.hold(outageMs), { signal });
         return { kind: 'hand_back' };
       }
     });

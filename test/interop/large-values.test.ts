@@ -159,11 +159,16 @@ test('a lost payload is reported, and its task waits until it is restored', asyn
   for (const task of tasks) expect(await task.finished()).toMatchObject({ outcome: 'succeeded', attempts: 1 });
 });
 
-test('a corrupt payload fails its task without a retry', async () => {
+test('a corrupt payload fails its task at once, and a retry succeeds after a restore', async () => {
   const task = await reeve.submit('echo', LARGE, { delay: '1h', retries: 3 });
-  writeFileSync(await findFile(task), `"${LARGE.replace('é', 'è')}"`);
+  const file = await findFile(task);
+  writeFileSync(file, `"${LARGE.replace('é', 'è')}"`);
   await task.start();
-  expect(await task.finished()).toMatchObject({ attempts: 1, error: { code: 'blob_missing' } });
+  const error = { code: 'blob_missing', message: expect.stringContaining('reeve tasks retry') };
+  expect(await task.finished()).toMatchObject({ attempts: 1, error });
+  writeFileSync(file, JSON.stringify(LARGE));
+  await task.retry();
+  expect((await task.result()) === LARGE).toBe(true);
 });
 
 test('a replay that misses the result of a child fails its task without a retry, once the loss is accepted', async () => {
@@ -190,7 +195,8 @@ test('a replay that misses the result of a child fails its task without a retry,
   await expect(reeve.task(childId).result()).rejects.toMatchObject({ code: 'blob_missing' });
   expect((await task.describe()).status).toBeUndefined();
   expect(await recordAcceptance(client, layout.root)).toBe('blobs');
-  expect(await task.finished()).toMatchObject({ outcome: 'failed', error: { code: 'blob_missing' } });
+  const error = { code: 'blob_missing', message: expect.not.stringMatching(/restore/i) };
+  expect(await task.finished()).toMatchObject({ outcome: 'failed', error });
 });
 
 test('blobs count towards the byte quota of a namespace', async () => {

@@ -3,8 +3,10 @@ export const NESTING_MAX = 1_000;
 
 const QUOTE = '"'.charCodeAt(0);
 const BACKSLASH = '\\'.charCodeAt(0);
-const OPENING = ['[', '{'].map((bracket) => bracket.charCodeAt(0));
-const CLOSING = [']', '}'].map((bracket) => bracket.charCodeAt(0));
+const ARRAY_START = '['.charCodeAt(0);
+const ARRAY_END = ']'.charCodeAt(0);
+const OBJECT_START = '{'.charCodeAt(0);
+const OBJECT_END = '}'.charCodeAt(0);
 
 /** Whether a JSON text is nested deeper than `levelsMax`. */
 export function isNestedDeeper(json: string, levelsMax: number): boolean {
@@ -14,8 +16,8 @@ export function isNestedDeeper(json: string, levelsMax: number): boolean {
   for (let at = 0; at < json.length; at += 1) {
     const character = json.charCodeAt(at);
     if (character === QUOTE) at = jsonStringEnd(json, at);
-    else if (CLOSING.includes(character)) levels -= 1;
-    else if (OPENING.includes(character)) {
+    else if (character === ARRAY_END || character === OBJECT_END) levels -= 1;
+    else if (character === ARRAY_START || character === OBJECT_START) {
       levels += 1;
       if (levels > levelsMax) return true;
     }

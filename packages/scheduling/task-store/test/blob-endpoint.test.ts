@@ -33,6 +33,21 @@ test('BlobEndpoint leaves a silent process sooner while another is left, and sta
   ]);
 });
 
+test('BlobEndpoint knows a process that has joined since its last call', async () => {
+  const servers = ['first', 'second'].map((address) => ({ address, blobs: 'files' }));
+  const read = jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
+  read.mockResolvedValueOnce({ servers: servers.slice(0, 1) } as never);
+  const send = jest.spyOn(BlobTransport.prototype, 'send');
+  send.mockResolvedValue({ status: BLOB_STATUS.ok, body: Buffer.alloc(1) });
+  const now = jest.spyOn(performance, 'now');
+  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
+  for (const ms of [0, 500, 1_000]) {
+    now.mockReturnValue(ms);
+    await endpoint.send(DOWNLOAD, undefined);
+  }
+  expect(send.mock.calls.map(([, , { silenceMsMax }]) => silenceMsMax)).toEqual([15_000, 15_000, 5_000]);
+});
+
 test("BlobEndpoint starts elsewhere after a caller's timeout that was too short to show a silence", async () => {
   const servers = ['frozen', 'healthy'].map((address) => ({ address, blobs: 'files' }));
   jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { TaskError } from '@reeve/tasks';
+import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
 import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
 import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
@@ -21,6 +21,8 @@ export interface InProcessOptions {
   readonly logger: Logger;
   /** Default: true. Tests turn it off, because its interval would keep a fake clock busy. */
   readonly detectsStalls?: boolean;
+  /** Reports a result that no record can hold as a `SerializedValue`. */
+  readonly keepsLargeJson?: boolean;
   /** Adjusts each result, for example to excuse failures during the application's shutdown. */
   readonly adjustResult?: (result: AttemptResult) => AttemptResult;
 }
@@ -121,9 +123,14 @@ export class InProcessExecutor implements Executor {
       attempt.reportFailure(encoded);
       return this.#host.finished(spec, { startedAt, ...encoded });
     }
-    // A copy, because the application may mutate the object before it is written.
-    const copy: unknown = encoded.json === undefined ? undefined : JSON.parse(encoded.json);
-    this.#host.finished(spec, { kind: 'succeeded', result: copy, startedAt });
+    this.#host.finished(spec, { kind: 'succeeded', result: this.#toCopy(encoded.json), startedAt });
+  }
+
+  /** The application may mutate its result before that is written. */
+  #toCopy(json: string | undefined): unknown {
+    if (json === undefined) return undefined;
+    const isKept = json.length > RECORD_BYTES_MAX && this.#options.keepsLargeJson === true;
+    return isKept ? new SerializedValue(json) : JSON.parse(json);
   }
 
   #onStall(ms: number): void {

@@ -13,7 +13,10 @@ export function createInProcessPool(
     devices: options.devices,
     events,
     createExecutors: (host) => ({
-      executors: [new InProcessExecutor(options, host), new WorkflowExecutor(options, host)],
+      executors: [
+        new InProcessExecutor({ ...options, keepsLargeJson: true }, host),
+        new WorkflowExecutor(options, host),
+      ],
     }),
   });
 }

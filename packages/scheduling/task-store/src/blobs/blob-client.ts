@@ -5,13 +5,15 @@ import {
   estimateJsonSize,
   INLINE_BYTES_MIN,
   JSON_EXPANSION_MAX,
+  SerializedValue,
   type TaskId,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { BlobEndpoint, type BlobEndpointOptions } from './blob-endpoint.ts';
 import { BlobPolicy } from './blob-policy.ts';
-import { BLOB_STATUS, BlobError, hashBlob } from './blob-protocol.ts';
+import { BLOB_STATUS, BlobError } from './blob-protocol.ts';
 import { ByteBudget } from './byte-budget.ts';
+import { hashInSlices, yieldIfLarge } from './slices.ts';
 
 const TRANSFERS = { bytesMax: VALUE_BYTES_MAX, transfersMax: 16 };
 const CACHE_BYTES_MAX = 64 * 1024 * 1024;
@@ -40,6 +42,7 @@ export function isFinalBlobError(error: unknown): error is BlobError {
 
 /** Serializes a value for the store. @throws BlobError `value_refused` */
 export function encodeBlob(value: unknown, what: StoreOptions['what']): Buffer {
+  if (value instanceof SerializedValue) return Buffer.from(value.json);
   const refuse = (problem: string) => new BlobError({ code: 'value_refused' }, `The ${what} is ${problem}`);
   const tooDeep = `nested more than ${NESTING_MAX} levels deep`;
   let json: string;
@@ -97,12 +100,14 @@ export class BlobClient {
     const { taskId, what, inlineMax, existing, signal } = options;
     const known = this.#policy.peek();
     const settings = known?.hasStore === true ? known : await this.#policy.read();
-    return this.#budget.run(estimateJsonSize(value), async () => {
+    const size = estimateJsonSize(value);
+    return this.#budget.run(size, async () => {
+      await yieldIfLarge(size);
       signal?.throwIfAborted();
       const data = encodeBlob(value, what);
       const bytes = data.length;
       if (bytes <= Math.min(inlineMax, settings.inlineMax)) return undefined;
-      const sha256 = hashBlob(data);
+      const sha256 = await hashInSlices('sha256', data);
       if (existing?.sha256 === sha256) return existing;
       try {
         const excess = `The ${what} is ${bytes} bytes as JSON; the limit is ${inlineMax}`;
@@ -128,11 +133,16 @@ export class BlobClient {
   async load(blob: BlobReference, { signal, isCached }: TransferOptions = {}): Promise<unknown> {
     const data = this.#cache.get(blob.id) ?? (await this.download(blob, signal));
     if (isCached === true) this.#keep(blob.id, data);
+    const json = data.toString();
+    await yieldIfLarge(data.length);
+    let value: unknown;
     try {
-      return JSON.parse(data.toString());
+      value = JSON.parse(json);
     } catch {
       throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} is not JSON.`);
     }
+    await yieldIfLarge(data.length);
+    return value;
   }
 
   /** Returns the JSON after checking its hash. @throws BlobError */
@@ -140,14 +150,14 @@ export class BlobClient {
     return this.#budget.run(blob.bytes, async () => {
       signal?.throwIfAborted();
       const { status, body } = await this.#endpoint.send({ ...blob, do: 'get' }, signal);
-      if (status === BLOB_STATUS.ok && hashBlob(body) === blob.sha256) return body;
+      if (status === BLOB_STATUS.ok && (await hashInSlices('sha256', body)) === blob.sha256) return body;
       if (status === BLOB_STATUS.lost)
         throw new BlobError({ code: 'blob_store_unavailable', isLost: true }, body.toString('utf8', 0, 500));
-      const problem = status === BLOB_STATUS.ok ? 'is corrupt' : 'is missing from the store';
-      throw new BlobError(
-        { code: 'blob_missing' },
-        `Blob ${blob.id} (${blob.bytes} bytes) ${problem}. Restore it from a backup.`,
-      );
+      const problem =
+        status === BLOB_STATUS.ok
+          ? 'is corrupt. Restore it from a backup, and run "reeve tasks retry" for a task that has failed.'
+          : 'is missing from the store: it was lost or deleted. To replace it, submit its task again.';
+      throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} (${blob.bytes} bytes) ${problem}`);
     });
   }
 

@@ -6,14 +6,17 @@ import {
   BLOB_STATUS,
   BlobError,
   type BlobResponse,
-  hashMd5,
+  isMd5Allowed,
   toPermitName,
   toUnavailableError,
 } from './blob-protocol.ts';
 import { BlobTransport } from './blob-transport.ts';
+import { hashInSlices } from './slices.ts';
 
 /** After a failure, calls fail at once for this long, and then while one of them tries the store. */
 const REST_MS = 200;
+/** The list of processes is read again at this age, so that a call knows those that have joined since. */
+const STATE_FRESH_MS = 1_000;
 const SILENCE = {
   lastMsMax: 15_000,
   /** While another process is left to try, so that a call reaches it within the default timeout of 30 seconds. */
@@ -42,6 +45,7 @@ export class BlobEndpoint {
   /** Separate, because a full store still serves downloads. */
   readonly #outages = new Map<Call['do'], { readonly error: BlobError; until: number }>();
   #state: HistoryState | undefined;
+  #stateFreshUntil = 0;
   #permit: Promise<string> | undefined;
   readonly #silence: typeof SILENCE;
   /** By address, the least recent first. */
@@ -80,7 +84,10 @@ export class BlobEndpoint {
   async #tryServers(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
     const { run, layout } = this.#options;
     const cached = this.#state;
-    this.#state ??= await run((client) => new HistoryStore(client, layout.root).read());
+    if (cached === undefined || performance.now() >= this.#stateFreshUntil) {
+      this.#state = await run((client) => new HistoryStore(client, layout.root).read());
+      this.#stateFreshUntil = performance.now() + STATE_FRESH_MS;
+    }
     const { servers = [], token = '' } = this.#state ?? {};
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
@@ -93,7 +100,8 @@ export class BlobEndpoint {
     };
     for (const [at, { address, blobs }] of candidates.entries()) {
       const silenceMsMax = at === candidates.length - 1 ? this.#silence.lastMsMax : this.#silence.beforeNextMsMax;
-      const md5 = call.do === 'put' && blobs === 's3' ? hashMd5(call.data) : undefined;
+      const md5 =
+        call.do === 'put' && blobs === 's3' && isMd5Allowed() ? await hashInSlices('md5', call.data) : undefined;
       const request = call.do === 'get' ? call : { ...call, md5, permit: await this.#ensurePermit(token) };
       const response = await this.#transport
         .send(address, { ...request, namespace, token }, { signal, silenceMsMax, onProgress })

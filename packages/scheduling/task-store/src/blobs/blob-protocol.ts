@@ -52,9 +52,14 @@ export function hashBlob(data: Uint8Array | string): string {
   return createHash('sha256').update(data).digest('hex');
 }
 
-/** Returns undefined in FIPS mode, which forbids MD5. */
+/** FIPS mode forbids MD5. */
+export function isMd5Allowed(): boolean {
+  return getFips() !== 1;
+}
+
+/** Returns undefined if MD5 is not allowed. */
 export function hashMd5(data: Uint8Array): string | undefined {
-  return getFips() === 1 ? undefined : createHash('md5').update(data).digest('hex');
+  return isMd5Allowed() ? createHash('md5').update(data).digest('hex') : undefined;
 }
 
 /** Names the znode that proves a permit. Readers cannot derive the permit from it, and a new token voids it. */

@@ -15,6 +15,20 @@ export const JSON_EXPANSION_MAX = 6;
 
 const ESTIMATED_LEVELS_MAX = 32;
 
+/** Stands for a large value on its way to the blob store, which saves parsing and serializing it again. */
+export class SerializedValue {
+  readonly json: string;
+
+  /** @param json within the limits on the size and nesting of values */
+  constructor(json: string) {
+    this.json = json;
+  }
+
+  toJSON(): unknown {
+    return JSON.parse(this.json);
+  }
+}
+
 /** Parses a number of bytes or a size such as `4K`. Returns undefined if it is invalid or out of range. */
 export function parseInlineMax(value: unknown): number | undefined {
   const [, count, kilo] = /^(\d+(?:\.\d+)?)\s*(Ki?)?B?$/i.exec(String(value).trim()) ?? [];
@@ -29,7 +43,8 @@ export function parseInlineMax(value: unknown): number | undefined {
 export function estimateJsonSize(value: unknown, max = VALUE_BYTES_MAX, level = 0): number {
   if (typeof value === 'string') return value.length + 3;
   if (typeof value !== 'object' || value === null || value instanceof Date) return 5;
-  if (level > ESTIMATED_LEVELS_MAX || 'toJSON' in value) return RECORD_BYTES_MAX;
+  if (level > ESTIMATED_LEVELS_MAX || 'toJSON' in value)
+    return value instanceof SerializedValue ? value.json.length : RECORD_BYTES_MAX;
   let size = 2;
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length && size <= max; at += 1)

@@ -1,7 +1,8 @@
 import { type Backoff, type Logger, messageOf } from '@reeve/base';
-import { retry } from '@reeve/base/async';
+import { retry, TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { onAbort } from '@reeve/base/signals';
 import { sleep } from '@reeve/base/timers';
-import { BlobError, isFinalBlobError } from '@reeve/task-store';
+import { BlobError, isFinalBlobError, toUnavailableError } from '@reeve/task-store';
 import { estimateJsonSize, type TaskError, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -12,7 +13,11 @@ import { DELAY_MS_MAX, DownloadDelays } from './download-delays.ts';
 const UPLOAD_BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 /** Other downloads succeed while a blob is lost, so a loss counts as over once no download has met one for this long. */
 const LOSS_OVER_MS = 2 * DELAY_MS_MAX;
-/** Beyond these, a transfer that waits for the store keeps its slot, which bounds the worker's memory. */
+/** Downloads lend their slots once the store has been silent for `ms`. Each first gets `checkMsMin` to finish. */
+const SILENCE = { ms: 1_000, checkMsMin: 50 };
+/** How long a downloaded task waits to get its slot back. If it were handed back at once, a slow store would starve it. */
+const RECLAIM_MS = 60_000;
+/** Beyond these, an upload keeps its slot and a download gives up, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
 const STALLED_BYTES_MAX = 128 * 1024 * 1024;
 
@@ -40,6 +45,13 @@ interface Transfer {
   readonly released: AbortController;
 }
 
+interface Loan {
+  /** The memory that the transfer holds, or will hold. */
+  readonly bytes: number;
+  /** Whether the handler may still start under this assignment. */
+  readonly mayStart: boolean;
+}
+
 export interface ValueTransfersOptions {
   readonly values: AttemptValues;
   readonly logger: Logger;
@@ -53,12 +65,14 @@ export interface ValueTransfersOptions {
 export class ValueTransfers {
   readonly #options: ValueTransfersOptions;
   readonly #transfers = new Map<ActiveAssignment, Transfer>();
-  /** The memory of each transfer that has lent its slot. */
-  readonly #stalled = new Map<ActiveAssignment, number>();
+  /** The transfers that have lent their slots. */
+  readonly #stalled = new Map<ActiveAssignment, Loan>();
   readonly #running = new Set<Promise<void>>();
   readonly #failingSince = new Map<Transfer['kind'], number>();
   readonly #delays = new DownloadDelays();
   #loss: { readonly since: number; readonly seenAt: number } | undefined;
+  #loads = 0;
+  #silentSince = 0;
 
   constructor(options: ValueTransfersOptions) {
     this.#options = options;
@@ -69,9 +83,9 @@ export class ValueTransfers {
     return this.#stalled.size;
   }
 
-  /** The tasks that have lent those slots. None of them runs its handler again under its assignment. */
+  /** The tasks that have lent their slots, and do not run their handlers again under their assignments. */
   get stalled(): readonly TaskId[] {
-    return [...this.#stalled.keys()].map(({ taskId }) => taskId);
+    return [...this.#stalled].flatMap(([{ taskId }, { mayStart }]) => (mayStart ? [] : [taskId]));
   }
 
   get downloading(): readonly AttemptSpec[] {
@@ -82,13 +96,18 @@ export class ValueTransfers {
     return this.#transfers.get(active)?.kind;
   }
 
+  /** Call it when the store has sent bytes of a value. Heartbeats do not count: history also sends them while S3 is frozen. */
+  noteProgress(): void {
+    this.#silentSince = performance.now();
+  }
+
   download(active: ActiveAssignment, { isCached, mayDefer, onEnd }: DownloadOptions): void {
     const spec = active.attemptSpec as AttemptSpec;
     this.#begin(active, { kind: 'download', onEnd }, async (signal): Promise<DownloadEnd> => {
       try {
-        await this.#options.values.load(spec, { signal, isCached });
+        await this.#load(active, { signal, isCached });
         this.#failingSince.delete('download');
-        spec.queuedMs = performance.now();
+        spec.queuedMs = performance.now() + (this.#stalled.has(active) ? RECLAIM_MS : 0);
         return { kind: 'start' };
       } catch (cause) {
         signal.throwIfAborted();
@@ -98,7 +117,7 @@ export class ValueTransfers {
         const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
         const error = { code: 'blob_store_unavailable', message };
         if (mayDefer) return { kind: 'defer', delayMs: this.#delays.defer(outageMs, performance.now()), error };
-        this.#lendSlot(active, 0);
+        this.#lendSlot(active, { bytes: 0, mayStart: false });
         await sleep(this.#delays.hold(outageMs), { signal });
         return { kind: 'hand_back' };
       }
@@ -117,7 +136,7 @@ export class ValueTransfers {
         signal.throwIfAborted();
         if (this.#options.discardsResult(active)) return { ...result, ...toFailure(RESULT_DISCARDED) };
         this.#noteFailure('upload', error);
-        this.#lendSlot(active, estimateJsonSize(result) + estimateJsonSize(spec.work));
+        this.#lendSlot(active, { bytes: estimateJsonSize(result) + estimateJsonSize(spec.work), mayStart: false });
         throw error;
       }
     };
@@ -141,6 +160,35 @@ export class ValueTransfers {
   /** Returns undefined if no transfer is in progress. */
   settled(): Promise<unknown> | undefined {
     return this.#running.size === 0 ? undefined : Promise.all(this.#running);
+  }
+
+  /** Loads the inputs. A frozen store fails a request only after many seconds, so the slot is lent before that. */
+  async #load(
+    active: ActiveAssignment,
+    { signal, isCached }: { signal: AbortSignal; isCached: boolean },
+  ): Promise<void> {
+    const { values } = this.#options;
+    const spec = active.attemptSpec as AttemptSpec;
+    const { payload, saved } = values.findInputBlobs(spec);
+    const abandoned = new AbortController();
+    const unsubscribe = onAbort(signal, () => abandoned.abort(signal.reason));
+    if (this.#loads === 0) this.#silentSince = performance.now();
+    this.#loads += 1;
+    try {
+      const loaded = values.load(spec, { signal: abandoned.signal, isCached });
+      const patienceMs = () => this.#silentSince + SILENCE.ms - performance.now();
+      do {
+        if ((await withTimeout(loaded, Math.max(SILENCE.checkMsMin, patienceMs()))) !== TIMED_OUT) return;
+      } while (patienceMs() > 0);
+      signal.throwIfAborted();
+      if (this.#lendSlot(active, { bytes: (payload?.bytes ?? 0) + (saved?.bytes ?? 0), mayStart: true }))
+        return await loaded;
+      abandoned.abort();
+      throw toUnavailableError('The blob store is silent, and too many values are waiting for it.');
+    } finally {
+      this.#loads -= 1;
+      unsubscribe();
+    }
   }
 
   /** @param work rejects only when its signal is aborted */
@@ -167,11 +215,17 @@ export class ValueTransfers {
     if (this.#stalled.delete(active)) this.#options.onSlots();
   }
 
-  #lendSlot(active: ActiveAssignment, bytes: number): void {
-    if (this.#stalled.has(active) || this.#stalled.size >= STALLED_MAX) return;
-    if ([...this.#stalled.values()].reduce((sum, held) => sum + held, bytes) > STALLED_BYTES_MAX) return;
-    this.#stalled.set(active, bytes);
+  /** Returns false if a bound forbids the loan. */
+  #lendSlot(active: ActiveAssignment, loan: Loan): boolean {
+    const earlier = this.#stalled.get(active);
+    if (earlier?.mayStart === loan.mayStart) return true;
+    if (earlier === undefined) {
+      const total = [...this.#stalled.values()].reduce((sum, { bytes }) => sum + bytes, loan.bytes);
+      if (this.#stalled.size >= STALLED_MAX || total > STALLED_BYTES_MAX) return false;
+    }
+    this.#stalled.set(active, loan);
     this.#options.onSlots();
+    return true;
   }
 
   /** Returns how long downloads have met lost blobs. History logs the loss. */

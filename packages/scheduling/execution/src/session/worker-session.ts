@@ -146,7 +146,8 @@ export class WorkerSession {
     const kind = options.remote === undefined ? 'local' : 'remote';
     this.#registration = new WorkerRegistration({ store, kind, logger, buildRecord: () => this.#record() });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
-    const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls });
+    const onData = () => this.#transfers.noteProgress();
+    const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls, onData });
     this.values = new AttemptValues(blobs);
     this.#transfers = new ValueTransfers({
       values: this.values,
@@ -592,7 +593,8 @@ export class WorkerSession {
     // HTTP workers cannot run workflows.
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};
     const blocked = this.#options.pool.hasBlockedHolder === true && { hasBlockedHolder: true as const };
-    const stalled = this.#transfers.extraSlots > 0 && { awaitingStore: this.#transfers.stalled };
+    const awaitingStore = this.#transfers.stalled;
+    const stalled = awaitingStore.length > 0 && { awaitingStore };
     return { ...record, ...workflows, ...blocked, ...stalled, host: this.#origin.host, pid: remote?.pid ?? record.pid };
   }
 

@@ -32,6 +32,8 @@ export interface BlobEndpointOptions {
   readonly tls?: ClientTls | undefined;
   /** Called whenever history shows that it is working on a transfer. */
   readonly onProgress?: () => void;
+  /** Called for each chunk of a successful response. */
+  readonly onData?: () => void;
 }
 
 type Call =
@@ -104,7 +106,11 @@ export class BlobEndpoint {
         call.do === 'put' && blobs === 's3' && isMd5Allowed() ? await hashInSlices('md5', call.data) : undefined;
       const request = call.do === 'get' ? call : { ...call, md5, permit: await this.#ensurePermit(token) };
       const response = await this.#transport
-        .send(address, { ...request, namespace, token }, { signal, silenceMsMax, onProgress })
+        .send(
+          address,
+          { ...request, namespace, token },
+          { signal, silenceMsMax, onProgress, onData: this.#options.onData },
+        )
         .catch((error: unknown) => ({ status: 0, body: Buffer.from(messageOf(error) || `${codeOf(error)}`) }));
       if (response.status === BLOB_STATUS.ok || (response.status === BLOB_STATUS.missing && call.do === 'get')) {
         this.#rank(address, RANKS.served);

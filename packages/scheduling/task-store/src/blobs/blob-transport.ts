@@ -18,6 +18,8 @@ export interface SendOptions {
   readonly silenceMsMax: number;
   /** Called for each heartbeat, and for each chunk of a successful response. */
   readonly onProgress: () => void;
+  /** Called only for the chunks. */
+  readonly onData?: (() => void) | undefined;
 }
 
 /** Sends blob requests over HTTP. */
@@ -36,7 +38,7 @@ export class BlobTransport {
   }
 
   async send(address: string, request: BlobRequest, options: SendOptions): Promise<BlobResponse> {
-    const { signal, silenceMsMax, onProgress } = options;
+    const { signal, silenceMsMax, onProgress, onData } = options;
     const sent = await this.#open(address, request);
     const deadline = new TransferDeadline(signal);
     const expectMore = () =>
@@ -44,6 +46,10 @@ export class BlobTransport {
     const notice = () => {
       expectMore();
       onProgress();
+    };
+    const noticeData = () => {
+      notice();
+      onData?.();
     };
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
       sent.on('information', notice).on('response', resolve).on('error', reject);
@@ -54,7 +60,10 @@ export class BlobTransport {
       const response = await deadline.race(answered);
       const status = response.statusCode ?? 0;
       expectMore();
-      return { status, body: await deadline.race(readBody(response, status === BLOB_STATUS.ok ? notice : expectMore)) };
+      return {
+        status,
+        body: await deadline.race(readBody(response, status === BLOB_STATUS.ok ? noticeData : expectMore)),
+      };
     } catch (error) {
       sent.destroy();
       throw error;

@@ -227,6 +227,7 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
     final.calls.some(
       (call) =>
         hasSucceeded(call) &&
+        !call.isCleanUp &&
         !call.instruction.args.undo &&
         positionOf(end) < call.start.position &&
         call.start.position < fatalAt,

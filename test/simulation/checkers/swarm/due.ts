@@ -76,16 +76,18 @@ export function findReplayPauseMs(
       )
     );
   };
-  // So does an automatic retry that leaves a clean-up behind.
-  const isLeftBehind = ({ name, handles }: ContextCall, at: number) =>
-    handles?.code === 'own' &&
-    own.slice(at + 1).some(({ calls }) => !calls.some((call) => call.name === name && call.handles?.code === 'own'));
-  const leavesCleanUp = own.some(({ calls }, at) =>
-    calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)),
-  );
+  // So does an automatic retry that leaves a clean-up behind, and any later run, in whose journal that clean-up comes too early.
+  const leavesCleanUp = hasLeftCleanUp(own) || hasLeftCleanUp(earlier.flatMap(({ passes }) => passes));
   // So does a retry that reopens a timeout which it had kept.
   const reopensWait = journal.some((write) => write.commit.atMs >= from && isReopenedWait(write));
   return leavesCleanUp || reopensWait || earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
+}
+
+function hasLeftCleanUp(passes: Subject['passes']): boolean {
+  const isLeftBehind = ({ name, handles }: ContextCall, at: number) =>
+    handles?.code === 'own' &&
+    passes.slice(at + 1).some(({ calls }) => !calls.some((call) => call.name === name && call.handles?.code === 'own'));
+  return passes.some(({ calls }, at) => calls.some((call) => call.kind !== 'decision' && isLeftBehind(call, at)));
 }
 
 /** A joined task that was cancelled with its parent may have an ancestor in common with the joiner, which waits to learn that. */

@@ -24,6 +24,8 @@ export interface Lease {
   readonly slots?: number;
   /** When a response last had `unstored` tasks, in epoch milliseconds. */
   readonly unstoredAt?: number | undefined;
+  /** When the worker considers this lease expired, in epoch milliseconds. */
+  readonly endsAt?: number;
 }
 
 /** A blob of one attempt: an input that its worker may download, or a value that its worker has uploaded. */

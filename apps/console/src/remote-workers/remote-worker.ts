@@ -8,6 +8,7 @@ import { type CompletionResult, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { Lease, ValueReferences } from './lease.ts';
+import { findStoreDeadline } from './store-wait.ts';
 import { TaskInputs } from './task-inputs.ts';
 import { TaskReports } from './task-reports.ts';
 import type { TurnAnswer, TurnRequest } from './turn-schemas.ts';
@@ -40,7 +41,7 @@ export interface WaitOptions {
 
 /** The response to a poll, and the contents of the next lease. */
 export type PollResult = Omit<TurnAnswer, 'lease' | 'inlineBytesMax'> & {
-  readonly nextLease: Pick<Lease, 'tasks' | 'stops' | 'unstoredAt'>;
+  readonly nextLease: Pick<Lease, 'tasks' | 'stops' | 'unstoredAt' | 'endsAt'>;
 };
 
 /** The share of the lease that a poll may wait. If its response is lost, the next poll is still in time. */
@@ -130,7 +131,7 @@ export class RemoteWorker {
     this.#notify();
     if (reported.phase === 'draining') void this.#session.drain();
     this.#lendSlots(reported);
-    const { finished, unstored } = await this.#reports.record(reported);
+    const { finished, unstored } = await this.#reports.record(reported, findStoreDeadline(lease));
     // The worker keeps a result that the blob store has not taken, so its task still counts as running.
     const request = {
       ...reported,
@@ -142,9 +143,10 @@ export class RemoteWorker {
     const isOpen = () => this.#turn === turn && !waitOptions.signal.aborted;
     const updates = await this.#waitForUpdates({ request, lease, until: arrivedAt + waitMs, isOpen }, waitOptions);
     const leaseMs = this.#options.client.sessionDeadline - arrivedAt - lease.leaseMs * MARGIN_SHARE;
+    const endsAt = Math.floor(Date.now() + arrivedAt + leaseMs - monotonicClock.now());
     return {
       ...updates,
-      nextLease: { ...updates.nextLease, unstoredAt },
+      nextLease: { ...updates.nextLease, unstoredAt, endsAt },
       finished,
       ...(unstored.length > 0 && { unstored }),
       leaseMs: Math.max(0, Math.floor(leaseMs)),

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codeOf, type Deferred, deferred } from '@reeve/base';
-import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { type AttemptSpec, clampFraction, toProgressNote, type WorkerSession } from '@reeve/execution';
 import { type DeliveredTask, type RemotePool, toCheckpointRecord, toStreamFailure } from '@reeve/execution/remote';
 import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
@@ -10,11 +9,9 @@ import type { ValueReferences } from './lease.ts';
 import { RefusedValue } from './poll-body.ts';
 import { parseReportedResult } from './reported-result.ts';
 import { parseReportedWrites } from './reported-writes.ts';
+import { StoreWait } from './store-wait.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
 import type { StoredValue, WorkerValues } from './worker-values.ts';
-
-/** How long a poll waits for the blob store. It also carries the lease and the results of other tasks. */
-const STORE_WAIT_MS = 300;
 
 export interface TaskReportsOptions {
   readonly pool: RemotePool;
@@ -36,6 +33,7 @@ export class TaskReports {
   readonly #progress = new Map<string, string>();
   /** The attempts with a value on its way to the blob store. Their later values wait, so that none overtakes it. */
   readonly #storing = new WeakSet<AttemptSpec>();
+  readonly #storeWait = new StoreWait();
 
   constructor(options: TaskReportsOptions) {
     this.#options = options;
@@ -44,8 +42,11 @@ export class TaskReports {
     });
   }
 
-  /** Resolves when everything is durable, except the values of the tasks in `unstored`. */
-  async record({ finished, running }: TurnRequest): Promise<Pick<TurnAnswer, 'finished'> & { unstored: string[] }> {
+  /** Resolves when everything is durable, except the values of the tasks in `unstored`. @param deadline ends the wait for those */
+  async record(
+    { finished, running }: TurnRequest,
+    deadline: number,
+  ): Promise<Pick<TurnAnswer, 'finished'> & { unstored: string[] }> {
     const unstored: string[] = [];
     const keepUnstored =
       ({ taskId }: ReportedRunning) =>
@@ -54,8 +55,8 @@ export class TaskReports {
         return void unstored.push(taskId);
       };
     const [answers] = await Promise.all([
-      Promise.all(finished.map((one) => this.#onFinished(one).catch(keepUnstored(one)))),
-      Promise.all(running.map((one) => this.#onRunning(one).catch(keepUnstored(one)))),
+      Promise.all(finished.map((one) => this.#onFinished(one, deadline).catch(keepUnstored(one)))),
+      Promise.all(running.map((one) => this.#onRunning(one, deadline).catch(keepUnstored(one)))),
     ]);
     return { finished: answers.filter((answer) => answer !== undefined), unstored };
   }
@@ -67,7 +68,7 @@ export class TaskReports {
     this.#progress.delete(taskId);
   }
 
-  async #onRunning(reported: ReportedRunning): Promise<void> {
+  async #onRunning(reported: ReportedRunning, deadline: number): Promise<void> {
     const { pool, requests } = this.#options;
     const given = pool.given(reported.taskId, reported.fence);
     if (given === undefined) return;
@@ -79,26 +80,26 @@ export class TaskReports {
     }
     // First, because the worker does not resend its writes if only its checkpoint was not stored.
     const failure = await this.#storeStreams(reported, given);
-    if (failure === undefined) await this.#save(reported, given);
+    if (failure === undefined) await this.#save(reported, given, deadline);
     else this.#end(given, failure);
   }
 
   /** Finishes an attempt. Resolves when the result is durable. */
-  async #onFinished(reported: ReportedFinished): Promise<TurnAnswer['finished'][number]> {
+  async #onFinished(reported: ReportedFinished, deadline: number): Promise<TurnAnswer['finished'][number]> {
     const { pool, lookUpResult } = this.#options;
     const { taskId, fence } = reported;
     const given = pool.given(taskId, fence);
     if (given !== undefined) {
       pool.markReturned(given);
-      await this.#save(reported, given);
+      await this.#save(reported, given, deadline);
       const failure = await this.#storeStreams(reported, given);
-      if (failure === undefined) await this.#storeResult(reported, given);
+      if (failure === undefined) await this.#storeResult(reported, given, deadline);
       else this.#finish(reported, given, failure);
     }
     return { taskId, is: await (this.#completions.get(taskId)?.promise ?? lookUpResult(taskId as TaskId)) };
   }
 
-  async #storeResult(reported: ReportedFinished, given: DeliveredTask): Promise<void> {
+  async #storeResult(reported: ReportedFinished, given: DeliveredTask, deadline: number): Promise<void> {
     const { pool, values, references, closed } = this.#options;
     const result = parseReportedResult(reported, given.at);
     // The result of an attempt that was asked to stop is discarded.
@@ -115,7 +116,9 @@ export class TaskReports {
       return finish({ kind: 'refused', message: result.result.describe('result') });
     const value = { taskId: given.spec.taskId, of: 'result', value: result.result } as const;
     if (!values.needsStore(value)) return finish({ kind: 'inline' });
-    await this.#inBackground(given, async () => finish(await values.store(value, closed)));
+    await this.#inBackground(given, { value: result.result, deadline }, async () =>
+      finish(await values.store(value, closed)),
+    );
   }
 
   #finish(reported: ReportedFinished, given: DeliveredTask, result: AttemptResult): void {
@@ -150,7 +153,7 @@ export class TaskReports {
     return failure && { ...toStreamFailure(failure), startedAt: at };
   }
 
-  async #save(reported: ReportedRunning, given: DeliveredTask): Promise<void> {
+  async #save(reported: ReportedRunning, given: DeliveredTask, deadline: number): Promise<void> {
     const { requests, values, references, closed } = this.#options;
     const { save: state, saveReference } = reported;
     const { spec } = given;
@@ -177,15 +180,20 @@ export class TaskReports {
     if (isDeepStrictEqual(state, spec.checkpoint?.state)) return;
     const value = { taskId: spec.taskId, of: 'save', value: state } as const;
     if (!values.needsStore(value)) return write({ kind: 'inline' });
-    await this.#inBackground(given, async () => write(await values.store(value, closed)));
+    await this.#inBackground(given, { value: state, deadline }, async () => write(await values.store(value, closed)));
   }
 
-  /** Waits briefly for `work`, which then continues without the poll. @throws BlobError `blob_store_unavailable` */
-  async #inBackground(given: DeliveredTask, work: () => Promise<void>): Promise<void> {
+  /** Waits a while for `work`, which then continues without the poll. @throws BlobError `blob_store_unavailable` */
+  async #inBackground(
+    given: DeliveredTask,
+    { value, deadline }: { readonly value: unknown; readonly deadline: number },
+    work: () => Promise<void>,
+  ): Promise<void> {
     this.#requireIdle(given);
     this.#storing.add(given.spec);
     const done = work().finally(() => this.#storing.delete(given.spec));
-    if ((await withTimeout(done, STORE_WAIT_MS)) === TIMED_OUT) this.#requireIdle(given);
+    await this.#storeWait.wait(done, value, deadline);
+    this.#requireIdle(given);
   }
 
   #requireIdle({ spec }: DeliveredTask): void {

@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
@@ -37,6 +37,7 @@ const handlers = {
       return LARGE;
     },
   }),
+  listen: durableHandler({ run: async (_: unknown, { waitForSignal }) => (await waitForSignal('go'))?.payload }),
   talk: durableHandler({
     async run(payload: string, { step, waitForSignal, submit }) {
       const parts: unknown[] = [
@@ -152,11 +153,31 @@ test('a lost payload is reported, and its task waits until it is restored', asyn
   for (const task of tasks) await task.start();
   for (const task of tasks)
     await eventuallyPasses(async () => expect((await task.describe()).reason?.code).toBe('awaiting_blob'));
-  expect((await new HistoryStore(client, layout.root).read())?.lost?.tasks).toBe(2);
+  await eventuallyPasses(async () => expect((await new HistoryStore(client, layout.root).read())?.lost?.tasks).toBe(2));
   expect(await verifyBlobs(reeve, {})).toMatchObject({ failed: 2 });
   for (const file of files) renameSync(`${file}.away`, file);
   await tasks[0]?.start().catch(() => {});
   for (const task of tasks) expect(await task.finished()).toMatchObject({ outcome: 'succeeded', attempts: 1 });
+});
+
+test('a task whose checkpoint or signal is lost has the reason awaiting_blob until it is restored', async () => {
+  const folder = join(directory, 'blobs/default');
+  const listFiles = () =>
+    readdirSync(folder, { recursive: true, withFileTypes: true })
+      .filter((one) => one.isFile())
+      .map((one) => join(one.parentPath, one.name));
+  const before = new Set(listFiles());
+  const retried = await reeve.submit('resume', null, { retries: 1, backoffMs: 3_600_000 });
+  const signalled = await reeve.submit('listen', null, { delay: '1h' });
+  await signalled.sendSignal('go', LARGE);
+  await eventually(async () => (await retried.describe()).retry?.attempts === 1, { what: 'it has saved and failed' });
+  const files = listFiles().filter((file) => !before.has(file));
+  for (const file of files) renameSync(file, `${file}.away`);
+  for (const task of [retried, signalled]) await task.start();
+  for (const task of [retried, signalled])
+    await eventuallyPasses(async () => expect((await task.describe()).reason?.code).toBe('awaiting_blob'));
+  for (const file of files) renameSync(`${file}.away`, file);
+  for (const task of [retried, signalled]) expect((await task.result()) === LARGE).toBe(true);
 });
 
 test('a corrupt payload fails its task at once, and a retry succeeds after a restore', async () => {

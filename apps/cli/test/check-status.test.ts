@@ -89,7 +89,7 @@ describe('status --check', () => {
 
   test.each([
     ['ok', 1, undefined, []],
-    ['warning', 0, undefined, ['no history process is running']],
+    ['warning', 0, undefined, ['no history process is running or answering']],
     ['warning', 1, 'disk full', ['history is not archiving: disk full']],
   ])('is %s with %i history processes and the problem %s', (status, length, problem, problems) => {
     const history = { servers: Array.from({ length }, () => ({}) as never), problem };

@@ -36,6 +36,12 @@ describe('explainWaiting()', () => {
     ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'starts in 1 s'],
     ['not_due', { spec: specOf({ notBefore: NOW + 12_000_000 }) }, [idle], 'starts in 3 h 20 min'],
     ['sleeping', suspended({ until: NOW + 4_000 }), [idle], 'sleep ends in 4 s'],
+    [
+      'awaiting_blob',
+      suspended({ until: NOW + 3_000, awaitsBlob: true }),
+      [idle],
+      'waiting for the blob store to serve or take one of its large values',
+    ],
     ['awaiting_signal', suspended({ signals: ['yes'] }), [idle], 'awaiting signal yes'],
     [
       'awaiting_signal',

@@ -143,7 +143,7 @@ export function checkOverview(
 }
 
 function listHistoryProblems({ servers, problem }: Pick<HistoryState, 'servers' | 'problem'>): readonly string[] {
-  if (servers.length === 0) return ['no history process is running'];
+  if (servers.length === 0) return ['no history process is running or answering'];
   return problem === undefined ? [] : [`history is not archiving: ${problem}`];
 }
 

@@ -10,6 +10,7 @@ import {
   findKeepableKeys,
   isStopRequest,
   type Layout,
+  type TaskId,
   type WakeConditions,
 } from '@reeve/tasks';
 import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
@@ -35,6 +36,8 @@ export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awai
   readonly logger: Logger;
   /** Writes the result of an attempt. */
   readonly finish: (active: ActiveAssignment, result: AttemptResult) => void;
+  /** Reports whether a task waits for the download of a step result or signal. */
+  readonly onBlobWait: (taskId: TaskId, isWaiting: boolean) => void;
 }
 
 /** The state of a durable handler or workflow, from its first request or its cancellation until its result is written. */
@@ -278,7 +281,9 @@ export class DurableAssignments {
       taskId,
       retry: policy,
       store,
-      values: new JournalValues(this.#options.blobs, taskId),
+      values: new JournalValues(this.#options.blobs, taskId, (isWaiting) => {
+        if (!task.isReleased) this.#options.onBlobWait(taskId, isWaiting);
+      }),
       holdsSlot: !isWorkflow(active),
       restarts: attemptSpec?.restarts,
       prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),

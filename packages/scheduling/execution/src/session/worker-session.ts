@@ -154,6 +154,7 @@ export class WorkerSession {
       logger,
       discardsResult: (active) => this.#durable.discardsResult(active),
       onSlots: () => this.slotsChanged(),
+      onBlobWait: (taskId) => this.#progress.setAwaitingBlob(taskId, true),
     });
     const clock = { now: () => this.#registration.clock.now() };
     this.#durable = new DurableAssignments({
@@ -166,6 +167,7 @@ export class WorkerSession {
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#finish(active, result),
+      onBlobWait: (taskId, isWaiting) => this.#progress.setAwaitingBlob(taskId, isWaiting),
     });
     this.requests = this.#createRequests(clock);
     const report = options.remote === undefined ? 'on' : 'off';
@@ -356,6 +358,7 @@ export class WorkerSession {
       isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
       mayDefer: !active.hasBegun && !isOrdered,
       onEnd: (end) => {
+        if (end.kind === 'start' && this.#options.remote !== undefined) this.#progress.takeOver();
         if (end.kind === 'fail') this.#failUnstarted(active, end.error);
         else if (end.kind === 'start') this.#start(active, spec);
         else if (end.kind !== 'defer') this.#handBackOne(active);
@@ -370,6 +373,7 @@ export class WorkerSession {
   }
 
   #start(active: ActiveAssignment, spec: AttemptSpec): void {
+    this.#progress.setAwaitingBlob(active.taskId, false);
     this.#options.pool.add(spec);
     if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
   }
@@ -379,6 +383,7 @@ export class WorkerSession {
     this.#durable.release(active);
     this.#transfers.release(active);
     this.#streams.release(active);
+    this.#progress.expireBlobWait(active.taskId);
   }
 
   /**

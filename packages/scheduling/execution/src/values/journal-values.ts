@@ -1,5 +1,6 @@
 import { eachLimited, measureJson } from '@reeve/base';
-import { type BlobClient, BlobError } from '@reeve/task-store';
+import { setTimeout } from '@reeve/base/timers';
+import { type BlobClient, BlobError, isFinalBlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
 import {
   INTERRUPTION_ENTRY,
@@ -11,6 +12,8 @@ import {
 import { SUMMARY_LOG } from '../durable/failure-summaries.ts';
 
 const DOWNLOADS_IN_FLIGHT = 8;
+/** A download that takes longer is reported as a wait, because a frozen store fails it only much later. */
+const SLOW_MS = 1_000;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
 const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
@@ -26,10 +29,13 @@ const CLEAN_UP_BYTES_MAX = JOURNAL_BYTES_MAX / 2;
 export class JournalValues {
   readonly #blobs: BlobClient;
   readonly #taskId: TaskId;
+  readonly #onWait: (isWaiting: boolean) => void;
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
 
-  constructor(blobs: BlobClient, taskId: TaskId) {
+  /** @param onWait called with true when a download fails or is slow, and with false when one succeeds */
+  constructor(blobs: BlobClient, taskId: TaskId, onWait: (isWaiting: boolean) => void = () => {}) {
+    this.#onWait = onWait;
     this.#blobs = blobs;
     this.#taskId = taskId;
   }
@@ -41,13 +47,27 @@ export class JournalValues {
     const large = [...stored.entries()].filter(([, entry]) => findEntryBlob(entry));
     if (large.length === 0) return entries;
     const options = { signal, isCached: true };
-    await eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
+    const loading = eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
       if (valueBlob !== undefined) entries[at] = { ...entry, value: await this.#blobs.load(valueBlob, options) };
       if (entry.signal?.payloadBlob === undefined) return;
       const { payloadBlob, ...received } = entry.signal;
       entries[at] = { ...entry, signal: { ...received, payload: await this.#blobs.load(payloadBlob, options) } };
     });
+    await this.#reportWait(loading);
     return entries;
+  }
+
+  async #reportWait(loading: Promise<unknown>): Promise<void> {
+    const slow = setTimeout(() => this.#onWait(true), SLOW_MS);
+    try {
+      await loading;
+      this.#onWait(false);
+    } catch (error) {
+      if (!isFinalBlobError(error)) this.#onWait(true);
+      throw error;
+    } finally {
+      clearTimeout(slow);
+    }
   }
 
   isInline(entry: JournalEntry): boolean {

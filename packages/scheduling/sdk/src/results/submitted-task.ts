@@ -10,7 +10,6 @@ import {
 } from '@reeve/task-store';
 import {
   type Canceller,
-  findPayloadBlob,
   hasNestedReceivers,
   type Layout,
   type OpenWait,
@@ -358,7 +357,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   async #explainHeld(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | undefined> {
-    if (task.state !== 'running' || findPayloadBlob(task.spec.work) === undefined) return undefined;
+    if (task.state !== 'running') return undefined;
     const { connection, layout } = this.#context;
     return connection.run((client, request) => explainHeldDownload(client, { layout, request }, task), options);
   }

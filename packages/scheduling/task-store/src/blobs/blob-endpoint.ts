@@ -94,7 +94,7 @@ export class BlobEndpoint {
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let lost: BlobResponse | undefined;
-    let reason = 'no history process of version 1.2 or later is running';
+    let reason = 'no history process of version 1.2 or later is running or answering';
     const onProgress = () => {
       // Other calls need not fail until a slow transfer has finished.
       this.#outages.delete(call.do);

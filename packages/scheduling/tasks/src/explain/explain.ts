@@ -122,6 +122,8 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
 
 /** Explains the wait of a task whose last worker could not download one of its large values. */
 function describeBlobWait(retry: RetryRecord | undefined): WaitingReason | undefined {
+  if (retry?.suspended?.awaitsBlob === true)
+    return { code: 'awaiting_blob', message: 'waiting for the blob store to serve or take one of its large values' };
   const error = retry?.lastError;
   return error?.code === 'blob_store_unavailable' ? { code: 'awaiting_blob', message: error.message } : undefined;
 }
@@ -150,7 +152,7 @@ function describeWait({ spec, retry, isWoken }: WaitingTask, now: number): Waiti
   const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
   if (notBefore <= now || isWoken === true) return undefined;
   const { wake } = toTaskProgress(retry);
-  if (wake !== undefined) return describeSuspension(wake, now);
+  if (wake !== undefined && wake.awaitsBlob !== true) return describeSuspension(wake, now);
   return describeBlobWait(retry) ?? notDue(notBefore, retry, now);
 }
 

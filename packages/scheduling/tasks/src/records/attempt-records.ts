@@ -130,6 +130,8 @@ export interface Progress {
  */
 export interface ProgressRecord {
   readonly tasks: Readonly<Record<string, Progress>>;
+  /** The tasks that wait for a download. It counts only for those that are assigned to this worker. */
+  readonly awaitingBlob?: readonly string[];
 }
 
 /** Maximum size of an inline checkpoint as JSON. */

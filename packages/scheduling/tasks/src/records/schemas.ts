@@ -236,6 +236,7 @@ const wakeConditions = z.object({
   anyOf: taskIds.exactOptional(),
   allOf: taskIds.exactOptional(),
   missingChange: z.string().exactOptional(),
+  awaitsBlob: z.literal(true).exactOptional(),
 });
 
 const retry = z.object({
@@ -403,6 +404,7 @@ const step = z.object({
 
 const progress = z.object({
   tasks: z.record(z.string(), taskProgress),
+  awaitingBlob: z.array(z.string()).exactOptional(),
 });
 
 /** The schema of each record. Unknown fields are dropped. */

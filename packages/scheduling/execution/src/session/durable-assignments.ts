@@ -19,7 +19,7 @@ import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messa
 import { DurableServer } from '../durable-rpc/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
-import { JournalValues } from '../values/journal-values.ts';
+import { type DownloadState, JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { prepareRestart } from './prepare-restart.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
@@ -37,7 +37,7 @@ export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awai
   /** Writes the result of an attempt. */
   readonly finish: (active: ActiveAssignment, result: AttemptResult) => void;
   /** Reports whether a task waits for the download of a step result or signal. */
-  readonly onBlobWait: (taskId: TaskId, isWaiting: boolean) => void;
+  readonly onBlobWait: (taskId: TaskId, state: DownloadState) => void;
 }
 
 /** The state of a durable handler or workflow, from its first request or its cancellation until its result is written. */
@@ -281,8 +281,8 @@ export class DurableAssignments {
       taskId,
       retry: policy,
       store,
-      values: new JournalValues(this.#options.blobs, taskId, (isWaiting) => {
-        if (!task.isReleased) this.#options.onBlobWait(taskId, isWaiting);
+      values: new JournalValues(this.#options.blobs, taskId, (state) => {
+        if (!task.isReleased) this.#options.onBlobWait(taskId, state);
       }),
       holdsSlot: !isWorkflow(active),
       restarts: attemptSpec?.restarts,

@@ -2,6 +2,7 @@ import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { WorkerStore } from '@reeve/task-store';
 import { PROGRESS_TASKS_MAX, type Progress, type TaskId } from '@reeve/tasks';
+import type { DownloadState } from '../values/journal-values.ts';
 
 /** Minimum interval between two writes. */
 const INTERVAL_MS = 1_000;
@@ -43,7 +44,8 @@ export class ProgressWriter {
     if (this.#tasks.delete(taskId)) this.#changed();
   }
 
-  setAwaitingBlob(taskId: TaskId, isWaiting: boolean): void {
+  noteDownload(taskId: TaskId, state: DownloadState): void {
+    const isWaiting = state === 'waiting';
     const wasWaiting = this.#blobWaits.delete(taskId);
     if (isWaiting) this.#blobWaits.set(taskId, Number.POSITIVE_INFINITY);
     if (isWaiting === wasWaiting) return;

@@ -154,7 +154,7 @@ export class WorkerSession {
       logger,
       discardsResult: (active) => this.#durable.discardsResult(active),
       onSlots: () => this.slotsChanged(),
-      onBlobWait: (taskId) => this.#progress.setAwaitingBlob(taskId, true),
+      onBlobWait: (taskId) => this.#progress.noteDownload(taskId, 'waiting'),
     });
     const clock = { now: () => this.#registration.clock.now() };
     this.#durable = new DurableAssignments({
@@ -167,7 +167,7 @@ export class WorkerSession {
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#finish(active, result),
-      onBlobWait: (taskId, isWaiting) => this.#progress.setAwaitingBlob(taskId, isWaiting),
+      onBlobWait: (taskId, state) => this.#progress.noteDownload(taskId, state),
     });
     this.requests = this.#createRequests(clock);
     const report = options.remote === undefined ? 'on' : 'off';
@@ -373,7 +373,7 @@ export class WorkerSession {
   }
 
   #start(active: ActiveAssignment, spec: AttemptSpec): void {
-    this.#progress.setAwaitingBlob(active.taskId, false);
+    this.#progress.noteDownload(active.taskId, 'done');
     this.#options.pool.add(spec);
     if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
   }

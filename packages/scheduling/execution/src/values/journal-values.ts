@@ -25,16 +25,18 @@ function measureEntry(entry: JournalEntry): number {
 /** A task whose journal is full still has this much room to clean up and to undo its steps. */
 const CLEAN_UP_BYTES_MAX = JOURNAL_BYTES_MAX / 2;
 
+/** `waiting`: the download has failed and will be tried again, or is slow. */
+export type DownloadState = 'waiting' | 'done';
+
 /** Keeps one journal within its size in the coordinators, by moving step results to the blob store. */
 export class JournalValues {
   readonly #blobs: BlobClient;
   readonly #taskId: TaskId;
-  readonly #onWait: (isWaiting: boolean) => void;
+  readonly #onWait: (state: DownloadState) => void;
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
 
-  /** @param onWait called with true when a download fails or is slow, and with false when one succeeds */
-  constructor(blobs: BlobClient, taskId: TaskId, onWait: (isWaiting: boolean) => void = () => {}) {
+  constructor(blobs: BlobClient, taskId: TaskId, onWait: (state: DownloadState) => void = () => {}) {
     this.#onWait = onWait;
     this.#blobs = blobs;
     this.#taskId = taskId;
@@ -58,12 +60,12 @@ export class JournalValues {
   }
 
   async #reportWait(loading: Promise<unknown>): Promise<void> {
-    const slow = setTimeout(() => this.#onWait(true), SLOW_MS);
+    const slow = setTimeout(() => this.#onWait('waiting'), SLOW_MS);
     try {
       await loading;
-      this.#onWait(false);
+      this.#onWait('done');
     } catch (error) {
-      if (!isFinalBlobError(error)) this.#onWait(true);
+      if (!isFinalBlobError(error)) this.#onWait('waiting');
       throw error;
     } finally {
       clearTimeout(slow);

@@ -128,7 +128,9 @@ describe('the CLI', () => {
       { call: 'reeve tasks signal', about: { name: 'approve' }, unverified: true },
     ]);
 
-    await cli('tasks', 'retry', taskId, '--fresh');
+    const retry = new TestProcess(reeve('tasks', 'retry', taskId, '--fresh', '--connect', cluster.connect), {});
+    expect(await retry.exited).toMatchObject({ code: 0 });
+    expect(retry.stderr).toContain('waits again for "approve"');
     await untilWaitingAgain(task, 'a');
     await cli('tasks', 'cancel', taskId, '--force', '--cascade', '--wait-timeout', '60s');
     expect(executed.filter((step) => step.endsWith(' a'))).toEqual(['quote a', 'release a', 'quote a']);

@@ -166,11 +166,16 @@ class Run {
       this.#openSteps.add(step);
       world.timeline.after(step.atMs, () => this.#begin(step));
     }
+    // A frozen coordinator commits nothing, so its silence does not show that the cluster is idle.
+    const thawedMs = Math.max(
+      0,
+      ...steps.map(({ action, atMs, params }) => (action === 'freeze' ? this.#readyAtMs + atMs + (params.ms ?? 0) : 0)),
+    );
     const isIdle = () =>
       this.#openSteps.size + ledger.unfinished.size + ledger.transient.size === 0 &&
       ledger.sessions.hasPrimary &&
       recorder.observations.readings.every(({ end }) => end !== undefined) &&
-      world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
+      world.timeline.nowMs > Math.max(thawedMs, history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
     let result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
     const isRecent = ({ start }: Pick<Call, 'start'>) => start.atMs > world.timeline.nowMs - RECOVERY_MS;
     // A story that retries a slow workflow several times begins new work after its step.

@@ -457,7 +457,8 @@ function listDueKeys(record: FamilyRecord, { restarts = 0 }: RequestingParent): 
 }
 
 /** Whether the task has ended without a chance to undo its steps, and so to set `undoFailed`. */
-function hasSkippedUndos({ outcome, cancellation }: TaskStatus): boolean {
+function hasSkippedUndos({ outcome, error, cancellation }: TaskStatus): boolean {
+  if (error?.code === 'blob_missing') return true;
   return outcome === 'lost' || outcome === 'expired' || (outcome === 'cancelled' && cancellation?.force === true);
 }
 

@@ -111,7 +111,7 @@ export function toUnreversedSteps(undos: readonly UnreversedStep[]): readonly Un
   return [...new Map(steps).values()].slice(0, LISTED_MAX);
 }
 
-/** Adds the open undos of a lost task to its error. */
+/** Adds the open undos of a task that has ended without its handler to its error. */
 export async function withSkippedUndos(
   target: Pick<AdoptionTarget, 'client' | 'layout'>,
   { taskId, status }: { readonly taskId: TaskId; readonly status: TaskStatus },

@@ -156,7 +156,7 @@ export class BlobClient {
       const problem =
         status === BLOB_STATUS.ok
           ? 'is corrupt. Restore it from a backup, and run "reeve tasks retry" for a task that has failed.'
-          : 'is missing from the store: it was lost or deleted. To replace it, submit its task again.';
+          : 'is missing from the store: it was lost or deleted. Check what its task has done before you submit it again.';
       throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} (${blob.bytes} bytes) ${problem}`);
     });
   }

@@ -143,21 +143,30 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
   if (final?.entry.state === 'succeeded' && final.commit.atMs < subject.from) return;
   if (
     kind === 'signal' &&
-    findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalSignalMs(call, caller)) - SLACK_MS
+    findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalMs(call, caller)) - SLACK_MS
   )
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
 }
 
-/** When the signal arrived that has won a race against the wait. A task that was not running receives it much later. */
-function findRivalSignalMs({ races = [] }: ContextCall, { subject, evidence, pass }: Caller): number {
-  const winners = pass.calls.filter(
-    ({ kind, end, races: own = [] }) =>
-      kind === 'signal' && own.some((race) => races.includes(race) && positionOf(end) < positionOf(race.end)),
+/** When the signal or step result that has beaten the wait was stored. A task that is not running sees it much later. */
+function findRivalMs({ races = [] }: ContextCall, { subject, evidence, pass }: Caller): number {
+  const winners = pass.calls.filter(({ end, races: own = [] }) =>
+    own.some((race) => races.includes(race) && positionOf(end) < positionOf(race.end)),
   );
   const signals = evidence.signals.filter(
-    ({ taskId, payload }) => taskId === subject.task.id && winners.some(({ value }) => value === payload),
+    ({ taskId, payload }) =>
+      taskId === subject.task.id && winners.some(({ kind, value }) => kind === 'signal' && value === payload),
   );
-  return Math.min(NEVER, ...signals.map(({ accepted }) => timeOf(accepted)));
+  const results = subject.journal.filter(
+    ({ entry }) =>
+      entry.state === 'succeeded' &&
+      winners.some(({ kind, name, value }) => kind === 'step' && name === entry.name && value === entry.value),
+  );
+  return Math.min(
+    NEVER,
+    ...signals.map(({ accepted }) => timeOf(accepted)),
+    ...results.map(({ commit }) => commit.atMs),
+  );
 }
 
 function* checkReceived(call: ContextCall, caller: Caller): Generator<Finding> {

@@ -72,6 +72,7 @@ const DETAILS = Object.entries({
   ],
   'e2e/workers': ['ordinary-project', 'stopping', 'worker'],
   interop: [
+    'blob-waits',
     ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],

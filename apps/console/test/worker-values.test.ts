@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { type Deferred, deferred } from '@reeve/base';
-import { type BlobClient, toUnavailableError } from '@reeve/task-store';
+import { type BlobClient, BlobWaits, toUnavailableError } from '@reeve/task-store';
 import type { BlobReference, TaskId } from '@reeve/tasks';
 import { openLease, ValueReferences } from '../src/remote-workers/lease.ts';
 import { TRANSFERS, WorkerValues } from '../src/remote-workers/worker-values.ts';
@@ -53,4 +53,16 @@ test('ValueReferences accepts an upload only from its worker and attempt, and ne
   ];
   expect(refused.map(({ kind }) => kind)).toEqual(Array(4).fill('refused'));
   expect(() => openLease(key, text)).toThrow(expect.objectContaining({ code: 'worker_gone' }));
+});
+
+test.each(['result', 'save', 'download'] as const)('WorkerValues reports the wait for a %s', async (of) => {
+  const fail = () => Promise.reject(toUnavailableError('down'));
+  const values = new WorkerValues({ store: fail, load: fail } as unknown as BlobClient);
+  const [taskId, waits] = ['t' as TaskId, new BlobWaits()];
+  const transfer =
+    of === 'download'
+      ? values.load({ taskId, blob }, patient, waits)
+      : values.store({ taskId, of, value: 1 }, patient, waits);
+  await expect(transfer).rejects.toMatchObject(UNAVAILABLE);
+  expect(waits.taskIds).toEqual([taskId]);
 });

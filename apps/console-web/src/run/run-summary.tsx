@@ -99,11 +99,12 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
             {progress.note}
           </p>
         )}
+        {reason && <p class="message">Reason: {reason.message}</p>}
       </Callout>
     );
   }
   const startsAt = earliestStart(task);
-  if (status === 'sleeping' || status === 'signal')
+  if ((status === 'sleeping' || status === 'signal') && reason?.code !== 'awaiting_blob')
     return <Callout status={status} title={<Suspension of={retry?.suspended ?? {}} now={now} />} />;
   const isExplained = reason !== undefined && reason.code !== 'not_due';
   const title =

@@ -1,5 +1,5 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
-import { countSlots, NOTICE_QUEUE } from '@reeve/tasks';
+import { BLOB_WAIT, countSlots, listBlobWaits, NOTICE_QUEUE } from '@reeve/tasks';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
@@ -43,7 +43,7 @@ export function buildOverview(sources: OverviewSources): Overview {
     slots: countSlots(workers),
     tasks: counts,
     queues,
-    reasons: summarizeReasons(waiting),
+    reasons: summarizeReasons(waiting, listBlobWaits(workers).length),
     problems: findProblems({ ...sources, waiting, open }),
     perMinute: {
       submitted: [...rates.perMinute('submitted', now)],
@@ -122,8 +122,9 @@ function countWorkersByQueue({ workers }: ClusterMembership): ReadonlyMap<string
 type QueueTally = Required<Pick<OpenTasks, 'ready' | 'delayed' | 'running' | 'readySince'>>;
 const NO_TASKS: QueueTally = { ready: 0, delayed: 0, running: 0, readySince: Number.POSITIVE_INFINITY };
 
-function summarizeReasons(waiting: readonly WaitingKind[]): Overview['reasons'] {
+function summarizeReasons(waiting: readonly WaitingKind[], blobWaits: number): Overview['reasons'] {
   const reasons = new Map<string, Overview['reasons'][number]>();
+  if (blobWaits > 0) reasons.set(BLOB_WAIT.message, { ...BLOB_WAIT, tasks: blobWaits });
   for (const { reason, ready } of waiting) {
     const tasks = (reasons.get(reason.message)?.tasks ?? 0) + ready;
     reasons.set(reason.message, { code: reason.code, message: reason.message, tasks });

@@ -56,6 +56,7 @@ const RESEND = { withinMs: 3_000, waitMsMax: 500 };
 /** Holds the session of an HTTP worker while it polls this console. */
 export class RemoteWorker {
   readonly inputs: TaskInputs;
+  readonly blobWaits: WorkerSession['blobWaits'];
   readonly #options: RemoteWorkerOptions;
   readonly #pool: RemotePool;
   readonly #store: RemoteWorkerStore;
@@ -107,9 +108,16 @@ export class RemoteWorker {
       onLost: () => this.#close(),
       remote: { host, pid, onReleased: (taskId, result) => this.#reports.released(taskId, result) },
     });
+    this.blobWaits = this.#session.blobWaits;
     const shared = { pool: this.#pool, references, closed: this.#closed.signal };
     const lookUpResult = (taskId: TaskId) => this.#lookUpResult(taskId);
-    this.#reports = new TaskReports({ ...shared, requests: this.#session.requests, values, lookUpResult });
+    this.#reports = new TaskReports({
+      ...shared,
+      requests: this.#session.requests,
+      values,
+      waits: this.blobWaits,
+      lookUpResult,
+    });
     this.inputs = new TaskInputs({ ...shared, values: this.#session.values, onLoaded: () => this.#notify() });
     client.onSession(({ to }) => {
       // Another console may have taken over the session, and reconnecting would take it back.

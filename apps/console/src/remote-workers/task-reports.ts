@@ -17,6 +17,7 @@ export interface TaskReportsOptions {
   readonly pool: RemotePool;
   readonly requests: WorkerSession['requests'];
   readonly values: WorkerValues;
+  readonly waits: WorkerSession['blobWaits'];
   readonly references: ValueReferences;
   /** For a result that is repeated because the response was lost: looks up whether it was written. */
   readonly lookUpResult: (taskId: TaskId) => Promise<CompletionResult>;
@@ -69,10 +70,14 @@ export class TaskReports {
   }
 
   async #onRunning(reported: ReportedRunning, deadline: number): Promise<void> {
-    const { pool, requests } = this.#options;
+    const { pool, requests, waits } = this.#options;
     const given = pool.given(reported.taskId, reported.fence);
     if (given === undefined) return;
-    if (reported.uploading === true) pool.markReturned(given);
+    if (reported.uploading === true) {
+      pool.markReturned(given);
+      // The upload may have gone to another console.
+      waits.note(given.spec.taskId, 'result');
+    }
     const { progress: fraction, note = '' } = reported;
     if (fraction !== undefined && this.#progress.get(reported.taskId) !== `${fraction} ${note}`) {
       this.#progress.set(reported.taskId, `${fraction} ${note}`);
@@ -117,7 +122,7 @@ export class TaskReports {
     const value = { taskId: given.spec.taskId, of: 'result', value: result.result } as const;
     if (!values.needsStore(value)) return finish({ kind: 'inline' });
     await this.#inBackground(given, { value: result.result, deadline }, async () =>
-      finish(await values.store(value, closed)),
+      finish(await values.store(value, closed, this.#options.waits)),
     );
   }
 
@@ -180,7 +185,9 @@ export class TaskReports {
     if (isDeepStrictEqual(state, spec.checkpoint?.state)) return;
     const value = { taskId: spec.taskId, of: 'save', value: state } as const;
     if (!values.needsStore(value)) return write({ kind: 'inline' });
-    await this.#inBackground(given, { value: state, deadline }, async () => write(await values.store(value, closed)));
+    await this.#inBackground(given, { value: state, deadline }, async () =>
+      write(await values.store(value, closed, this.#options.waits)),
+    );
   }
 
   /** Waits a while for `work`, which then continues without the poll. @throws BlobError `blob_store_unavailable` */

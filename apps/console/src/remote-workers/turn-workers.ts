@@ -122,8 +122,9 @@ export class TurnWorkers {
       if (!verifyLease(key, lease, workerId).tasks.some((task) => task.taskId === taskId && task.fence === fence))
         throw new ApiError({ code: 'not_found' }, 'The lease does not list this attempt. Send the latest lease.');
       const until = timeoutSignal(TRANSFER_WAIT_MS);
+      const worker = await this.#findConnected(workerId);
       const stored = await this.#options.values
-        .store({ taskId: taskId as TaskId, of, value }, until)
+        .store({ taskId: taskId as TaskId, of, value }, until, worker?.blobWaits)
         .catch(throwTransferError);
       if (stored.kind === 'refused') throw new ApiError({ code: 'invalid_argument' }, stored.message);
       if (stored.kind === 'inline') return {};
@@ -137,10 +138,14 @@ export class TurnWorkers {
       const reference = new ValueReferences(await this.#leaseKey(), workerId).open(text);
       if (reference === undefined)
         throw new ApiError({ code: 'invalid_argument' }, 'The reference was not issued to this worker.');
-      const worker = await this.#workers.get(workerId)?.worker.catch(() => undefined);
-      const load = () => this.#options.values.load(reference.blob, timeoutSignal(TRANSFER_WAIT_MS));
+      const worker = await this.#findConnected(workerId);
+      const load = () => this.#options.values.load(reference, timeoutSignal(TRANSFER_WAIT_MS), worker?.blobWaits);
       return worker?.inputs.find(reference) ?? load().catch(throwTransferError);
     });
+  }
+
+  async #findConnected(workerId: string): Promise<RemoteWorker | undefined> {
+    return this.#workers.get(workerId)?.worker.catch(() => undefined);
   }
 
   /** Unregisters a worker. Its tasks are reassigned at once. */

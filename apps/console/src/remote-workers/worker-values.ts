@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { setTimeout } from '@reeve/base/timers';
 import { AttemptValues } from '@reeve/execution/remote';
-import { type BlobClient, hashBlob, isFinalBlobError, toUnavailableError } from '@reeve/task-store';
+import { type BlobClient, type BlobWaits, hashBlob, isFinalBlobError, toUnavailableError } from '@reeve/task-store';
 import { type BlobReference, RECORD_BYTES_MAX, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
 
 /** A worker may transfer a larger value in a request of its own, instead of a poll. */
@@ -50,17 +50,28 @@ export class WorkerValues {
     return this.#values.needsStore({ kind: 'succeeded', result: value, startedAt: 0 });
   }
 
-  /** @param until ends the wait, but not the upload @throws BlobError `blob_store_unavailable` */
-  store(reported: ReportedValue, until: AbortSignal): Promise<StoredValue> {
+  /**
+   * @param until ends the wait, but not the upload
+   * @param waits those of the worker's session, if this console holds it
+   * @throws BlobError `blob_store_unavailable`
+   */
+  store(reported: ReportedValue, until: AbortSignal, waits?: BlobWaits): Promise<StoredValue> {
+    const { taskId, of } = reported;
     const json = JSON.stringify(reported.value);
-    const key = `${reported.taskId} ${reported.of} ${hashBlob(json)}`;
-    return this.#join({ key, bytes: json.length, until }, () => this.#upload(reported));
+    const key = `${taskId} ${of} ${hashBlob(json)}`;
+    const join = () => this.#join({ key, bytes: json.length, until }, () => this.#upload(reported));
+    return waits?.observe({ taskId, value: of }, join) ?? join();
   }
 
-  /** @param until ends the wait, but not the download @throws BlobError */
-  load(blob: BlobReference, until: AbortSignal): Promise<unknown> {
+  /** Takes the same arguments as `store`. @throws BlobError */
+  load(
+    { taskId, blob }: { readonly taskId: string; readonly blob: BlobReference },
+    until: AbortSignal,
+    waits?: BlobWaits,
+  ): Promise<unknown> {
     const download = () => this.#blobs.load(blob, { signal: this.#stopped.signal });
-    return this.#join({ key: blob.id, bytes: blob.bytes, until }, download);
+    const join = () => this.#join({ key: blob.id, bytes: blob.bytes, until }, download);
+    return waits?.observe({ taskId: taskId as TaskId, value: blob.id }, join) ?? join();
   }
 
   stop(): void {

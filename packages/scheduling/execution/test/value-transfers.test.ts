@@ -11,14 +11,12 @@ afterEach(() => void jest.useRealTimers());
 function createTransfers() {
   const store = deferred();
   const ends: string[] = [];
-  const waiting: string[] = [];
   const values = { load: () => store.promise, findInputBlobs: () => ({ payload: { bytes: 32 * 1024 * 1024 } }) };
   const transfers = new ValueTransfers({
     values: values as unknown as AttemptValues,
     logger: { warn: () => {} } as unknown as Logger,
     discardsResult: () => false,
     onSlots: () => {},
-    onBlobWait: (taskId) => void waiting.push(taskId),
   });
   const download = () => {
     const active = { taskId: 'task', attemptSpec: { queuedMs: 0 } };
@@ -26,19 +24,19 @@ function createTransfers() {
     transfers.download(active as unknown as ActiveAssignment, { isCached: false, mayDefer: true, onEnd });
     return active.attemptSpec;
   };
-  return { transfers, ends, waiting, download, answer: () => store.resolve() };
+  return { transfers, ends, download, answer: () => store.resolve() };
 }
 
 describe('ValueTransfers', () => {
   test('lends the slot of a download only while the store is silent, and keeps its place in its queue', async () => {
-    const { transfers, ends, waiting, download, answer } = createTransfers();
+    const { transfers, ends, download, answer } = createTransfers();
     const spec = download();
     await jest.advanceTimersByTimeAsync(900);
     transfers.noteProgress();
     await jest.advanceTimersByTimeAsync(900);
-    expect([transfers.extraSlots, waiting]).toEqual([0, []]);
+    expect(transfers.extraSlots).toBe(0);
     await jest.advanceTimersByTimeAsync(200);
-    expect([transfers.extraSlots, transfers.stalled, waiting]).toEqual([1, [], ['task']]);
+    expect([transfers.extraSlots, transfers.stalled]).toEqual([1, []]);
     answer();
     await jest.advanceTimersByTimeAsync(5_000);
     expect([transfers.extraSlots, ends]).toEqual([0, ['start']]);

@@ -5,6 +5,7 @@ export * from './blobs/blob-problems.ts';
 export * from './blobs/blob-protocol.ts';
 export { readBlobReferences } from './blobs/blob-references.ts';
 export * from './blobs/blob-store-record.ts';
+export { BlobWaits } from './blobs/blob-waits.ts';
 export { ByteBudget } from './blobs/byte-budget.ts';
 export { TRANSFER_MS_MAX, TransferDeadline } from './blobs/transfer-deadline.ts';
 export { readCancellation } from './cancel-requests.ts';

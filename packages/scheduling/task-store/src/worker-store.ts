@@ -196,7 +196,14 @@ export class WorkerStore {
     const data =
       whole.length <= WILL_BYTES_MAX
         ? whole
-        : encodeWorker({ ...will, handlers: [], onceHandlers: [], pinnedHandlers: [], awaitingStore: [] });
+        : encodeWorker({
+            ...will,
+            handlers: [],
+            onceHandlers: [],
+            pinnedHandlers: [],
+            awaitingStore: [],
+            awaitingBlob: [],
+          });
     if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
   }
 

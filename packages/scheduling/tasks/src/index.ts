@@ -7,6 +7,7 @@ export * from './durable/journal.ts';
 export * from './durable/signal-audit.ts';
 export * from './durable/signal-steps.ts';
 export * from './durable/waits.ts';
+export * from './explain/blob-wait.ts';
 export * from './explain/explain.ts';
 export type { Throttle } from './explain/throttle-reason.ts';
 export * from './families/family-entry.ts';

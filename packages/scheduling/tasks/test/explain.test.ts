@@ -1,10 +1,18 @@
 import { describe, expect, test } from '@jest/globals';
-import { type BusyWorker, explainWaiting, type TaskId, type WaitingTask, type WakeConditions } from '@reeve/tasks';
+import {
+  BLOB_WAIT,
+  type BusyWorker,
+  explainWaiting,
+  type TaskId,
+  type WaitingTask,
+  type WakeConditions,
+} from '@reeve/tasks';
 import { idOf, specOf, workerOf } from './fixtures.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const idle = { record: workerOf({}), assigned: 0 };
 const busy = { record: workerOf({ slots: 2 }), assigned: 2 };
+const stalled = { record: workerOf({ awaitingBlob: [idOf(1)] }), assigned: 0 };
 const held = { ...busy, parents: 2 };
 const plain = { spec: specOf({}) };
 const command = { spec: specOf({ work: { kind: 'command', argv: ['ls'] } }) };
@@ -36,12 +44,9 @@ describe('explainWaiting()', () => {
     ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'starts in 1 s'],
     ['not_due', { spec: specOf({ notBefore: NOW + 12_000_000 }) }, [idle], 'starts in 3 h 20 min'],
     ['sleeping', suspended({ until: NOW + 4_000 }), [idle], 'sleep ends in 4 s'],
-    [
-      'awaiting_blob',
-      suspended({ until: NOW + 3_000, awaitsBlob: true }),
-      [idle],
-      'waiting for the blob store to serve or take one of its large values',
-    ],
+    ['awaiting_blob', { ...suspended({ until: NOW + 3_000 }), taskId: idOf(1) }, [idle, stalled], BLOB_WAIT.message],
+    ['sleeping', { ...suspended({ until: NOW + 60_000 }), taskId: idOf(1) }, [stalled], 'sleep ends in 60 s'],
+    ['awaiting_signal', { ...suspended({ signals: ['yes'] }), taskId: idOf(1) }, [stalled], 'awaiting signal yes'],
     ['awaiting_signal', suspended({ signals: ['yes'] }), [idle], 'awaiting signal yes'],
     [
       'awaiting_signal',

@@ -3,9 +3,10 @@ import { request as httpsRequest } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
+import { MembershipReader } from '@reeve/sdk/following';
 import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
 import { type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
-import type { HistoryGap, HistoryServerRecord } from '@reeve/tasks';
+import { type HistoryGap, type HistoryServerRecord, Layout, listBlobWaits } from '@reeve/tasks';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -14,6 +15,7 @@ import { type Detail, renderDetails } from '../../output/details.ts';
 import { count, formatBytes, formatTime, withThousands } from '../../output/format.ts';
 
 const ANSWER_MS_MAX = 6_000;
+const NAMED_TASKS_MAX = 5;
 
 const GAP_REASONS: Readonly<Record<NonNullable<HistoryGap['reason' | 'cause']>, string>> = {
   retention: 'deleted before they were archived',
@@ -30,7 +32,12 @@ type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; rea
 /** Exits with 1 unless an archiver is running and can write, and the blob store has no problem. */
 export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const { settings, output } = context;
-  const state = await withClient(context, (client) => new HistoryStore(client, settings.root).read());
+  const [state, awaitingBlob] = await withClient(context, (client) =>
+    Promise.all([
+      new HistoryStore(client, settings.root).read(),
+      new MembershipReader(client, new Layout(settings.root), {}).workers().then(listBlobWaits),
+    ]),
+  );
   if (state === undefined) {
     const advice = 'Start it with "reeve history".';
     throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, advice }, 'Task history is not enabled');
@@ -45,11 +52,12 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const problem = archiving ?? blobProblems[0]?.message;
   const report = { namespace: settings.place.namespace, healthy: problem === undefined, problem, ...figures };
   const now = Date.now();
-  await output.show({ ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost }, () =>
+  await output.show({ ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost, awaitingBlob }, () =>
     renderDetails(
       [
         ['Status', archiving ?? 'Archiving'],
         ['Blob store', blobProblems.flatMap(({ message, advice }) => [message, advice]).join('\n') || undefined],
+        ['Waiting tasks', describeWaiting(awaitingBlob)],
         ['Processes', servers.map(describeServer).join('\n') || 'none'],
         ...('runs' in figures ? describeFigures(figures, now) : []),
         ['Gaps', state.gaps.map((gap) => describeGap(gap, now)).join('\n') || 'none'],
@@ -114,4 +122,12 @@ function describeHold(until: number, now: number): string {
 function describeGap({ reason, cause, from, to, count: runs }: HistoryGap, now: number): string {
   const amount = runs === 0 ? 'any runs' : `up to ${count(runs, 'run')}`;
   return `${formatTime(from, now)} to ${formatTime(to, now)}: ${amount} ${GAP_REASONS[cause ?? reason]}`;
+}
+
+function describeWaiting(taskIds: readonly string[]): string | undefined {
+  const more =
+    taskIds.length > NAMED_TASKS_MAX
+      ? [`and ${withThousands(taskIds.length - NAMED_TASKS_MAX)} more; --json lists them`]
+      : [];
+  return [...taskIds.slice(0, NAMED_TASKS_MAX), ...more].join('\n') || undefined;
 }

@@ -48,11 +48,11 @@ export async function countTasks(context: Context, raw: RawFilter): Promise<unde
 async function print({ output, signal }: Context, reeve: Reeve, tasks: readonly TaskSummary[]): Promise<void> {
   if (output.format === 'json') for (const task of tasks) await output.json(task);
   else if (tasks.length > 0) {
-    const waiting = tasks.filter(({ state }) => state === 'waiting');
+    const unfinished = tasks.filter(({ state }) => state === 'waiting' || state === 'running');
     const reasons =
-      waiting.length === 0
+      unfinished.length === 0
         ? undefined
-        : await (await import('./list-reasons.ts')).readWaitingReasons(reeve, waiting, signal);
+        : await (await import('./list-reasons.ts')).readWaitingReasons(reeve, unfinished, signal);
     const details = { head: 'DETAILS', text: (task: TaskSummary) => reasons?.get(task.taskId) ?? formatDetails(task) };
     await output.line(renderTable([...buildColumns(output, tasks, Date.now()), details], tasks, output));
   }

@@ -106,7 +106,7 @@ export class DurableClient implements Journal {
         { code: 'blob_store_unavailable', until: answer.until },
         'The blob store is unavailable',
       );
-    if (answer.kind === 'suspend') this.suspend({ until: answer.until, awaitsBlob: true });
+    if (answer.kind === 'suspend') this.suspend({ until: answer.until });
     // A rejection would run the handler's catch blocks, although the task continues elsewhere.
     return answer.kind === 'done' ? answer.value : new Promise<never>(() => {});
   }

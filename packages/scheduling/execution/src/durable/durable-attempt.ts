@@ -164,7 +164,7 @@ export class DurableAttempt {
       return await resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
     } catch (error) {
       if (!(error instanceof StoreOutageError)) throw error;
-      this.#suspension = { until: error.facts.until, awaitsBlob: true };
+      this.#suspension = { until: error.facts.until };
       return undefined;
     }
   }

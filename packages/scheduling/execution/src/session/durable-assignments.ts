@@ -10,7 +10,6 @@ import {
   findKeepableKeys,
   isStopRequest,
   type Layout,
-  type TaskId,
   type WakeConditions,
 } from '@reeve/tasks';
 import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
@@ -19,7 +18,7 @@ import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messa
 import { DurableServer } from '../durable-rpc/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
-import { type DownloadState, JournalValues } from '../values/journal-values.ts';
+import { JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { prepareRestart } from './prepare-restart.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
@@ -36,8 +35,6 @@ export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awai
   readonly logger: Logger;
   /** Writes the result of an attempt. */
   readonly finish: (active: ActiveAssignment, result: AttemptResult) => void;
-  /** Reports whether a task waits for the download of a step result or signal. */
-  readonly onBlobWait: (taskId: TaskId, state: DownloadState) => void;
 }
 
 /** The state of a durable handler or workflow, from its first request or its cancellation until its result is written. */
@@ -281,9 +278,7 @@ export class DurableAssignments {
       taskId,
       retry: policy,
       store,
-      values: new JournalValues(this.#options.blobs, taskId, (state) => {
-        if (!task.isReleased) this.#options.onBlobWait(taskId, state);
-      }),
+      values: new JournalValues(this.#options.blobs, taskId),
       holdsSlot: !isWorkflow(active),
       restarts: attemptSpec?.restarts,
       prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),

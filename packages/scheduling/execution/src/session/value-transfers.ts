@@ -59,8 +59,6 @@ export interface ValueTransfersOptions {
   readonly discardsResult: (active: ActiveAssignment) => boolean;
   /** Called when `extraSlots` changes. */
   readonly onSlots: () => void;
-  /** Called when a task keeps its assignment although its download has failed, or the store is silent. */
-  readonly onBlobWait: (taskId: TaskId) => void;
 }
 
 /** The assignments that are not in the pool, because their payload is being downloaded or their result uploaded. */
@@ -119,7 +117,6 @@ export class ValueTransfers {
         const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
         const error = { code: 'blob_store_unavailable', message };
         if (mayDefer) return { kind: 'defer', delayMs: this.#delays.defer(outageMs, performance.now()), error };
-        this.#options.onBlobWait(active.taskId);
         this.#lendSlot(active, { bytes: 0, mayStart: false });
         await sleep(this.#delays.hold(outageMs), { signal });
         return { kind: 'hand_back' };
@@ -184,7 +181,6 @@ export class ValueTransfers {
         if ((await withTimeout(loaded, Math.max(SILENCE.checkMsMin, patienceMs()))) !== TIMED_OUT) return;
       } while (patienceMs() > 0);
       signal.throwIfAborted();
-      this.#options.onBlobWait(active.taskId);
       if (this.#lendSlot(active, { bytes: (payload?.bytes ?? 0) + (saved?.bytes ?? 0), mayStart: true }))
         return await loaded;
       abandoned.abort();

@@ -6,6 +6,7 @@ import {
   type AssignedTask,
   type AttemptIdentity,
   BlobClient,
+  BlobWaits,
   type CompletionResult,
   type WorkerStore,
 } from '@reeve/task-store';
@@ -82,6 +83,8 @@ export interface WorkerSessionOptions {
   readonly onLost: (reason: string) => void;
   /** Needed only to run durable handlers and workflows. */
   readonly awaitChild?: DurableAssignmentsOptions['awaitChild'];
+  /** Shared with the service for child tasks, which also moves large values. */
+  readonly blobWaits?: BlobWaits;
   /** Set if the session acts for an HTTP worker. */
   readonly remote?: RemoteWorker;
 }
@@ -99,6 +102,7 @@ export class WorkerSession {
   readonly workerId: string;
   readonly values: AttemptValues;
   readonly requests: AttemptRequests;
+  readonly blobWaits: BlobWaits;
   readonly #origin: WorkerOrigin;
   readonly #options: WorkerSessionOptions;
   readonly #registration: WorkerRegistration;
@@ -147,14 +151,16 @@ export class WorkerSession {
     this.#registration = new WorkerRegistration({ store, kind, logger, buildRecord: () => this.#record() });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const onData = () => this.#transfers.noteProgress();
-    const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls, onData });
+    const waits = options.blobWaits ?? new BlobWaits();
+    this.blobWaits = waits;
+    waits.listen(() => this.#registration.changedSoon());
+    const blobs = new BlobClient({ run: (work) => work(client), layout, tls: settings.tls, onData, waits });
     this.values = new AttemptValues(blobs);
     this.#transfers = new ValueTransfers({
       values: this.values,
       logger,
       discardsResult: (active) => this.#durable.discardsResult(active),
       onSlots: () => this.slotsChanged(),
-      onBlobWait: (taskId) => this.#progress.noteDownload(taskId, 'waiting'),
     });
     const clock = { now: () => this.#registration.clock.now() };
     this.#durable = new DurableAssignments({
@@ -167,7 +173,6 @@ export class WorkerSession {
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#finish(active, result),
-      onBlobWait: (taskId, state) => this.#progress.noteDownload(taskId, state),
     });
     this.requests = this.#createRequests(clock);
     const report = options.remote === undefined ? 'on' : 'off';
@@ -358,7 +363,6 @@ export class WorkerSession {
       isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
       mayDefer: !active.hasBegun && !isOrdered,
       onEnd: (end) => {
-        if (end.kind === 'start' && this.#options.remote !== undefined) this.#progress.takeOver();
         if (end.kind === 'fail') this.#failUnstarted(active, end.error);
         else if (end.kind === 'start') this.#start(active, spec);
         else if (end.kind !== 'defer') this.#handBackOne(active);
@@ -373,7 +377,6 @@ export class WorkerSession {
   }
 
   #start(active: ActiveAssignment, spec: AttemptSpec): void {
-    this.#progress.noteDownload(active.taskId, 'done');
     this.#options.pool.add(spec);
     if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
   }
@@ -383,7 +386,6 @@ export class WorkerSession {
     this.#durable.release(active);
     this.#transfers.release(active);
     this.#streams.release(active);
-    this.#progress.expireBlobWait(active.taskId);
   }
 
   /**
@@ -464,6 +466,7 @@ export class WorkerSession {
       policy: active.retry,
     });
     active.phase = 'ending';
+    if (completion.kind === 'final') this.blobWaits.forget(active.taskId);
     this.#release(active);
     active.report = toAttemptReport(active, { attempt, result, completion }, now);
     this.#writer.finish(completion);
@@ -599,7 +602,11 @@ export class WorkerSession {
     const workflows = remote === undefined ? { workflows: 'run' as const } : {};
     const blocked = this.#options.pool.hasBlockedHolder === true && { hasBlockedHolder: true as const };
     const awaitingStore = this.#transfers.stalled;
-    const stalled = awaitingStore.length > 0 && { awaitingStore };
+    const awaitingBlob = this.blobWaits.taskIds;
+    const stalled = {
+      ...(awaitingStore.length > 0 && { awaitingStore }),
+      ...(awaitingBlob.length > 0 && { awaitingBlob }),
+    };
     return { ...record, ...workflows, ...blocked, ...stalled, host: this.#origin.host, pid: remote?.pid ?? record.pid };
   }
 

@@ -38,8 +38,9 @@ export class AttemptValues {
   }
 
   /** Puts the payload and the checkpoint into the spec. @throws BlobError */
-  async load(spec: AttemptSpec, options?: TransferOptions): Promise<void> {
-    const { work, checkpoint } = spec;
+  async load(spec: AttemptSpec, given?: TransferOptions): Promise<void> {
+    const { taskId, work, checkpoint } = spec;
+    const options = { ...given, waiter: taskId };
     this.#inputBlobs.set(spec, this.findInputBlobs(spec));
     const blob = findPayloadBlob(work);
     if (blob !== undefined) spec.work = withInput(work, await this.#blobs.load(blob, options));

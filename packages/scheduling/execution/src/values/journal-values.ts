@@ -1,6 +1,5 @@
 import { eachLimited, measureJson } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
-import { type BlobClient, BlobError, isFinalBlobError } from '@reeve/task-store';
+import { type BlobClient, BlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
 import {
   INTERRUPTION_ENTRY,
@@ -12,8 +11,6 @@ import {
 import { SUMMARY_LOG } from '../durable/failure-summaries.ts';
 
 const DOWNLOADS_IN_FLIGHT = 8;
-/** A download that takes longer is reported as a wait, because a frozen store fails it only much later. */
-const SLOW_MS = 1_000;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
 const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
@@ -25,19 +22,14 @@ function measureEntry(entry: JournalEntry): number {
 /** A task whose journal is full still has this much room to clean up and to undo its steps. */
 const CLEAN_UP_BYTES_MAX = JOURNAL_BYTES_MAX / 2;
 
-/** `waiting`: the download has failed and will be tried again, or is slow. */
-export type DownloadState = 'waiting' | 'done';
-
 /** Keeps one journal within its size in the coordinators, by moving step results to the blob store. */
 export class JournalValues {
   readonly #blobs: BlobClient;
   readonly #taskId: TaskId;
-  readonly #onWait: (state: DownloadState) => void;
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
 
-  constructor(blobs: BlobClient, taskId: TaskId, onWait: (state: DownloadState) => void = () => {}) {
-    this.#onWait = onWait;
+  constructor(blobs: BlobClient, taskId: TaskId) {
     this.#blobs = blobs;
     this.#taskId = taskId;
   }
@@ -48,28 +40,14 @@ export class JournalValues {
     const entries = [...stored];
     const large = [...stored.entries()].filter(([, entry]) => findEntryBlob(entry));
     if (large.length === 0) return entries;
-    const options = { signal, isCached: true };
-    const loading = eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
+    const options = { signal, isCached: true, waiter: this.#taskId };
+    await eachLimited(large, DOWNLOADS_IN_FLIGHT, async ([at, { valueBlob, ...entry }]) => {
       if (valueBlob !== undefined) entries[at] = { ...entry, value: await this.#blobs.load(valueBlob, options) };
       if (entry.signal?.payloadBlob === undefined) return;
       const { payloadBlob, ...received } = entry.signal;
       entries[at] = { ...entry, signal: { ...received, payload: await this.#blobs.load(payloadBlob, options) } };
     });
-    await this.#reportWait(loading);
     return entries;
-  }
-
-  async #reportWait(loading: Promise<unknown>): Promise<void> {
-    const slow = setTimeout(() => this.#onWait('waiting'), SLOW_MS);
-    try {
-      await loading;
-      this.#onWait('done');
-    } catch (error) {
-      if (!isFinalBlobError(error)) this.#onWait('waiting');
-      throw error;
-    } finally {
-      clearTimeout(slow);
-    }
   }
 
   isInline(entry: JournalEntry): boolean {

@@ -4,7 +4,7 @@ import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
-import { initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { BlobWaits, initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
@@ -163,7 +163,8 @@ class Worker implements RunningWorker {
   async #begin(client: Client, store: WorkerStore): Promise<void> {
     const { root, connect, tls } = this.#settings;
     this.#settings.taskLogs?.useSession?.(client);
-    const children = new ChildService({ client, root, connect, tls });
+    const blobWaits = new BlobWaits();
+    const children = new ChildService({ client, root, connect, tls, blobWaits });
     const session: WorkerSession = new WorkerSession({
       client,
       store,
@@ -173,6 +174,7 @@ class Worker implements RunningWorker {
       startedAt: this.#startedAt,
       logger: this.#logger,
       onLost: () => void this.#reopen(client),
+      blobWaits,
       awaitChild: (parent, child, signal) => children.awaitChild(parent, child, signal),
     });
     this.#session = session;

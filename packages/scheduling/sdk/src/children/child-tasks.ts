@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
+import { type BlobWaits, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
 import {
   type AttemptHolder,
   type ChildLink,
@@ -67,6 +67,8 @@ export interface ChildTasksOptions {
   readonly connect: string;
   /** Verifies history processes. */
   readonly tls?: ClientTls | undefined;
+  /** Learns of the parents that wait for the blob store. */
+  readonly blobWaits?: BlobWaits;
 }
 
 /** The attempt that makes a request. */
@@ -104,6 +106,7 @@ interface Submission {
 /** Submits and tracks child tasks for handlers, using the worker's session. */
 export class ChildTasks {
   readonly #connection: ReconnectingClient;
+  readonly #values: LargeValues;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
@@ -114,10 +117,11 @@ export class ChildTasks {
   readonly #fences = new WeakMap<AbortSignal, SubmitFence>();
   readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
-  constructor({ client, root, connect, tls }: ChildTasksOptions) {
+  constructor({ client, root, connect, tls, blobWaits }: ChildTasksOptions) {
     const layout = new Layout(root);
     const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'The worker lost its session.'));
     this.#connection = new ReconnectingClient({ client, open, connect, root, tls, timeoutMs: TIMEOUT_MS });
+    this.#values = LargeValues.of({ connection: this.#connection, layout, waits: blobWaits });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#sizes = new FamilySizes(this.#connection);
     this.#joins = new JoinRecorder(this.#connection, layout);
@@ -155,18 +159,16 @@ export class ChildTasks {
         return this.#limits.isBlocking(parent.taskId, request.taskId);
       case 'list_hosts':
         return this.#listHosts(request.task);
-      case 'finished':
-        return new SubmittedTask(
-          request.taskId,
-          { ...this.#handles, caller: () => parent.taskId },
-          request.how,
-        ).finished({ signal });
+      case 'finished': {
+        const child = new SubmittedTask(request.taskId, { ...this.#handles, caller: () => parent.taskId }, request.how);
+        return SubmittedTask.awaitStatus(child, { signal }).then((status) => this.#withResult(parent, status, signal));
+      }
       case 'open_record':
         return this.#openRecord(parent, signal).then(({ record }) => record);
       case 'record':
         return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
       case 'read_step':
-        return this.#readStep(request.taskId, signal);
+        return this.#readStep(parent, request.taskId, signal);
       case 'was_interrupted':
         return this.#wasInterrupted(request.taskId, signal);
       case 'may_have_effect':
@@ -182,7 +184,7 @@ export class ChildTasks {
       case 'read_waits':
         return readWaits(this.#handles, request.taskId, signal);
       case 'describe':
-        return this.#describe(request.taskId, signal);
+        return this.#describe(parent, request.taskId, signal);
       case 'start':
         return this.#handle(request.taskId).start();
       case 'retry': {
@@ -217,7 +219,7 @@ export class ChildTasks {
     return opening;
   }
 
-  async #readStep(taskId: TaskId, signal: AbortSignal): Promise<StepTask | undefined> {
+  async #readStep(parent: Parent, taskId: TaskId, signal: AbortSignal): Promise<StepTask | undefined> {
     const { layout } = this.#handles;
     const task = await this.#connection.run(
       (client, request) => readFamilyTask({ client, layout }, taskId, request),
@@ -225,7 +227,7 @@ export class ChildTasks {
     );
     if (task === undefined) return undefined;
     const { kind, run, spec, wasHarmless } = task;
-    const status = task.status?.resultBlob === undefined ? task.status : await this.#loadResult(task.status, signal);
+    const status = task.status && (await this.#withResult(parent, task.status, signal));
     return { kind, run, wasHarmless, status, keyHash: spec.unique?.hash };
   }
 
@@ -277,23 +279,18 @@ export class ChildTasks {
   }
 
   /** Includes a large result, because a handler cannot download one. */
-  async #describe(taskId: TaskId, signal: AbortSignal): Promise<TaskReport> {
+  async #describe(parent: Parent, taskId: TaskId, signal: AbortSignal): Promise<TaskReport> {
     const report = await this.#handle(taskId).describe();
     if (report.status !== undefined && hasSkippedUndos(report.status))
       return { ...report, status: await this.#addOpenUndo(taskId, report.status, signal) };
     return report.status?.resultBlob === undefined
       ? report
-      : { ...report, status: await this.#loadResult(report.status, signal) };
+      : { ...report, status: await this.#withResult(parent, report.status, signal) };
   }
 
   /** Outlasts an outage of the store, which the parent would mistake for a failure of its child. */
-  #loadResult(status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
-    return LargeValues.of(this.#handles).loadResult(status, {
-      signal,
-      timeoutMs: Number.POSITIVE_INFINITY,
-      isCached: true,
-      awaitsRestore: true,
-    });
+  #withResult({ taskId: waiter }: Parent, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
+    return this.#values.loadResult(status, { signal, timeoutMs: Number.POSITIVE_INFINITY, isCached: true, waiter });
   }
 
   async #listHosts(task: TaskRequest): Promise<BroadcastHosts> {
@@ -356,14 +353,14 @@ export class ChildTasks {
     const placed = await this.#submitFenced(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
       async (error) => {
         // A submit that has timed out may have been written, and its workflow must then stop the task.
-        if (!isUnwanted?.() || (await this.#readStep(taskId, signal)) === undefined) throw error;
+        if (!isUnwanted?.() || (await this.#readStep(parent, taskId, signal)) === undefined) throw error;
         return { taskId, how: 'found' } as const;
       },
     );
     if (placed.how === 'found') await record.write(pages.slice(-1));
     if (verb === 'submit') return { ...placed, ...due };
     if (placed.how !== 'joined') return { ...placed, link: own } as StepPlacement;
-    const { run: taskRun = 0 } = (await this.#readStep(placed.taskId, signal)) ?? {};
+    const { run: taskRun = 0 } = (await this.#readStep(parent, placed.taskId, signal)) ?? {};
     const link: ChildLink = { ...own, taskId: placed.taskId, taskRun, joined: true };
     await record.write(record.toPages([...entries, link]));
     return { ...placed, link } as StepPlacement;
@@ -430,7 +427,7 @@ export class ChildTasks {
           if (hasSkippedUndos(status))
             void this.#addOpenUndo(taskId, status, signal).then(toDone, toFailed).then(settle);
           else if (status.resultBlob === undefined) settle(toDone(status));
-          else void this.#loadResult(status, signal).then(toDone, toFailed).then(settle);
+          else void this.#withResult(parent, status, signal).then(toDone, toFailed).then(settle);
         },
         reject: (error) => settle(toFailed(error)),
       };

@@ -20,7 +20,7 @@ import type { ScanOptions } from './task-scan.ts';
 export const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
 
 /** The records of a waiting task itself. */
-type OwnRecords = Pick<WaitingTask, 'spec' | 'retry' | 'retried' | 'cancel'>;
+type OwnRecords = Pick<WaitingTask, 'taskId' | 'spec' | 'retry' | 'retried' | 'cancel'>;
 
 type StoredTask = OwnRecords & { readonly taskId: TaskId };
 

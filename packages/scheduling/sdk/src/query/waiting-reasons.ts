@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import type { TaskId, TaskSpec, WaitingReason } from '@reeve/tasks';
+import { BLOB_WAIT, type TaskId, type TaskSpec, type WaitingReason } from '@reeve/tasks';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
@@ -15,7 +15,6 @@ const GROUP_PREFIXES: Readonly<Record<string, string>> = {
   sleeping: 'sleeping; earliest',
   awaiting_signal: 'waiting for a signal; for example',
   awaiting_children: 'waiting for child tasks; for example',
-  awaiting_blob: 'waiting for large values; for example',
 };
 
 export interface Waiting {
@@ -50,8 +49,11 @@ export async function waitingReasons(
   scan: ScanOptions,
   { waiting, workers, running, primary }: ClusterView & { readonly waiting: readonly SampledWaiting[] },
 ): Promise<readonly ReasonSummary[]> {
-  if (waiting.length === 0) return [];
   const groups = new Map<string, Group>();
+  // These tasks count as running, although they make no progress.
+  for (const { workerId, record } of workers)
+    for (const taskId of record?.awaitingBlob ?? [])
+      if (running.get(taskId) === workerId) addTo(groups, { ...BLOB_WAIT, dueAt: 0 }, 1);
   const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
   for (const [at, reason] of reasons.entries()) addTo(groups, reason, (waiting[at] as SampledWaiting).weight);
   return [...groups.values()]
@@ -94,7 +96,8 @@ export async function reasonOfEach(
 }
 
 /** Tasks that are not due or suspended share one group per code, although each has its own message. */
-function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>, tasks: number): void {
+function addTo(groups: Map<string, Group>, own: Reason & Pick<Group, 'dueAt'>, tasks: number): void {
+  const reason = own.code === BLOB_WAIT.code ? { ...own, ...BLOB_WAIT } : own;
   const key = reason.code in GROUP_PREFIXES ? reason.code : reason.message;
   const known = groups.get(key);
   const first = known === undefined || reason.dueAt < known.dueAt ? reason : known;

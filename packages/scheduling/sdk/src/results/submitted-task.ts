@@ -30,8 +30,8 @@ import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
+import { explainRunning, omitAnsweredWaits } from '../query/explain-running.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
-import { explainHeldDownload } from '../query/held-download.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { StreamReader, type StreamSource } from '../streams/stream-reader.ts';
@@ -96,10 +96,11 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
 
   async describe(options?: CallOptions): Promise<TaskReport> {
     const found = await this.#describe(options);
-    const [waits, reason] = await Promise.all([
+    const [open, reason] = await Promise.all([
       this.#readWaits(found, options),
-      found.state === 'waiting' ? this.#explain(found, options) : this.#explainHeld(found, options),
+      found.state === 'waiting' ? this.#explain(found, options) : this.#explainRunning(found, options),
     ]);
+    const waits = reason?.code === 'awaiting_blob' && open.length > 0 ? await this.#omitAnswered(open, options) : open;
     const status = found.status && mayHideUndos(found.status) && (await this.#nameSkippedUndos(found.status, options));
     return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
   }
@@ -355,10 +356,16 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     }, options);
   }
 
-  async #explainHeld(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | undefined> {
+  async #explainRunning(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | undefined> {
     if (task.state !== 'running') return undefined;
     const { connection, layout } = this.#context;
-    return connection.run((client, request) => explainHeldDownload(client, { layout, request }, task), options);
+    return connection.run((client, request) => explainRunning(client, { layout, request }, task), options);
+  }
+
+  #omitAnswered(waits: readonly OpenWait[], options?: CallOptions): Promise<readonly OpenWait[]> {
+    const { connection, layout } = this.#context;
+    const task = { taskId: this.taskId, waits };
+    return connection.run((client, request) => omitAnsweredWaits(client, { layout, request }, task), options);
   }
 
   #change<T>(

@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, codeOf, ignoreCodes } from '@reeve/base';
-import { BlobClient, BlobError, type StoreOptions } from '@reeve/task-store';
-import type { BlobReference, Layout, TaskStatus } from '@reeve/tasks';
+import { BlobClient, BlobError, type BlobWaits, type StoreOptions } from '@reeve/task-store';
+import type { BlobReference, Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -10,12 +10,14 @@ const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5
 interface Place {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
+  /** Set in a worker. It counts only in the first call for a connection. */
+  readonly waits?: BlobWaits | undefined;
 }
 
 interface LoadOptions extends CallOptions {
   readonly isCached?: boolean;
-  /** Waits for a lost blob as for an outage, because a task would otherwise fail before the store is restored. */
-  readonly awaitsRestore?: boolean;
+  /** The task that needs the value. It waits for a lost blob as for an outage, or it would fail before the store is restored. */
+  readonly waiter?: TaskId;
 }
 
 const instances = new WeakMap<ReconnectingClient, LargeValues>();
@@ -33,12 +35,18 @@ export class LargeValues {
     return values;
   }
 
-  private constructor({ connection, layout }: Place) {
+  private constructor({ connection, layout, waits }: Place) {
     this.#connection = connection;
     const onProgress = () => {
       this.#progressAt = performance.now();
     };
-    this.blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls, onProgress });
+    this.blobs = new BlobClient({
+      run: (work) => connection.run(work),
+      layout,
+      tls: connection.tls,
+      onProgress,
+      waits,
+    });
   }
 
   /** Returns undefined if the value stays inline. @throws ReeveError */
@@ -59,15 +67,12 @@ export class LargeValues {
   }
 
   /** @throws ReeveError `blob_store_unavailable`, `blob_missing` */
-  load(
-    blob: BlobReference,
-    { isCached = false, awaitsRestore = false, ...options }: LoadOptions = {},
-  ): Promise<unknown> {
+  load(blob: BlobReference, { isCached = false, waiter, ...options }: LoadOptions = {}): Promise<unknown> {
     const failIfLost = (error: unknown) => {
       const isLost = error instanceof BlobError && error.facts.isLost === true;
-      throw isLost && !awaitsRestore ? new BlobError({ code: 'blob_missing' }, error.message) : error;
+      throw isLost && waiter === undefined ? new BlobError({ code: 'blob_missing' }, error.message) : error;
     };
-    return this.#repeat((signal) => this.blobs.load(blob, { signal, isCached }).catch(failIfLost), options);
+    return this.#repeat((signal) => this.blobs.load(blob, { signal, isCached, waiter }).catch(failIfLost), options);
   }
 
   /** Returns the status with its result in place of the reference. */

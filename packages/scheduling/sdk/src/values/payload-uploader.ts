@@ -104,7 +104,11 @@ export class PayloadUploader {
           )
         : [];
     const existing = known?.kind === 'found' ? findPayloadBlob(known.value.work) : undefined;
-    const blob = await this.#values.store(input, { taskId, what: 'payload', inlineMax, existing }, options);
+    const blob = await this.#values.store(
+      input,
+      { taskId, what: 'payload', inlineMax, existing, waiter: spec.parent },
+      options,
+    );
     return blob === undefined ? withInput(work, input) : withInput(work, null, blob);
   }
 }

@@ -12,6 +12,7 @@ import {
 import { BlobEndpoint, type BlobEndpointOptions } from './blob-endpoint.ts';
 import { BlobPolicy } from './blob-policy.ts';
 import { BLOB_STATUS, BlobError } from './blob-protocol.ts';
+import type { BlobWaits } from './blob-waits.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { hashInSlices, yieldIfLarge } from './slices.ts';
 
@@ -23,6 +24,13 @@ export interface TransferOptions {
   readonly signal?: AbortSignal | undefined;
   /** Keeps the value in memory, because a replay will read it again. */
   readonly isCached?: boolean;
+  /** The task that cannot continue without the value. Default for an upload: its `taskId`. */
+  readonly waiter?: TaskId | undefined;
+}
+
+export interface BlobClientOptions extends BlobEndpointOptions {
+  /** Set in a worker, which publishes them. */
+  readonly waits?: BlobWaits | undefined;
 }
 
 export interface StoreOptions extends TransferOptions {
@@ -65,12 +73,14 @@ export class BlobClient {
   readonly #endpoint: BlobEndpoint;
   readonly #policy: BlobPolicy;
   readonly #budget: ByteBudget;
+  readonly #waits: BlobWaits | undefined;
   /** By blob id, least recently used first. */
   readonly #cache = new Map<string, Buffer>();
   #cachedBytes = 0;
 
   /** @param transfers bounds the transfers in progress */
-  constructor(options: BlobEndpointOptions, transfers = TRANSFERS) {
+  constructor(options: BlobClientOptions, transfers = TRANSFERS) {
+    this.#waits = options.waits;
     this.#budget = new ByteBudget(transfers);
     this.#endpoint = new BlobEndpoint(options);
     this.#policy = new BlobPolicy(options);
@@ -96,7 +106,12 @@ export class BlobClient {
    *
    * @throws BlobError
    */
-  async store(value: unknown, options: StoreOptions): Promise<BlobReference | undefined> {
+  store(value: unknown, options: StoreOptions): Promise<BlobReference | undefined> {
+    const { taskId, what, waiter = taskId, signal } = options;
+    return this.#observe(`${what} of ${taskId}`, { waiter, signal }, () => this.#upload(value, options));
+  }
+
+  async #upload(value: unknown, options: StoreOptions): Promise<BlobReference | undefined> {
     const { taskId, what, inlineMax, existing, signal } = options;
     const known = this.#policy.peek();
     const settings = known?.hasStore === true ? known : await this.#policy.read();
@@ -130,8 +145,9 @@ export class BlobClient {
   }
 
   /** @throws BlobError */
-  async load(blob: BlobReference, { signal, isCached }: TransferOptions = {}): Promise<unknown> {
-    const data = this.#cache.get(blob.id) ?? (await this.download(blob, signal));
+  async load(blob: BlobReference, { signal, isCached, waiter }: TransferOptions = {}): Promise<unknown> {
+    const read = async () => this.#cache.get(blob.id) ?? (await this.download(blob, signal));
+    const data = await this.#observe(blob.id, { waiter, signal }, read);
     if (isCached === true) this.#keep(blob.id, data);
     const json = data.toString();
     await yieldIfLarge(data.length);
@@ -159,6 +175,11 @@ export class BlobClient {
           : 'is missing from the store: it was lost or deleted. Check what its task has done before you submit it again.';
       throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} (${blob.bytes} bytes) ${problem}`);
     });
+  }
+
+  #observe<T>(value: string, { waiter, signal }: TransferOptions, transfer: () => Promise<T>): Promise<T> {
+    if (waiter === undefined || this.#waits === undefined) return transfer();
+    return this.#waits.observe({ taskId: waiter, value, signal }, transfer);
   }
 
   #keep(id: string, data: Buffer): void {

@@ -18,6 +18,7 @@ import type {
 } from '../records/task.ts';
 import { toTaskProgress } from '../records/task-progress.ts';
 import type { QueuePause } from '../settings/live-settings.ts';
+import { BLOB_WAIT, BLOB_WAIT_KEEP_MS } from './blob-wait.ts';
 import { describeBusyResources, describeUnofferedNeeds } from './explain-resources.ts';
 import { formatWait } from './format-wait.ts';
 import { describeThrottle, type Throttle } from './throttle-reason.ts';
@@ -43,6 +44,7 @@ export interface FullKey {
 
 /** A waiting task, with the limits and pauses that apply to it. */
 export interface WaitingTask {
+  readonly taskId?: TaskId;
   readonly spec: TaskSpec;
   readonly retry?: RetryRecord;
   /** Its last manual retry. */
@@ -112,19 +114,23 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   // A sleeping task is reported at once, so that an operator can act before it is due.
   const stranded =
     task.spec.pinnedTo === undefined ? undefined : describeMissingRelease(toRequirements(task.spec), workers);
-  const reason = stranded ?? describeWait(task, now) ?? describeDue(task, workers, now);
+  const reason = stranded ?? describeWait(task, workers, now) ?? describeDue(task, workers, now);
   // A free slot does not help a task that the next worker hands back again.
   const isInLine = reason.code === 'next_in_line' || reason.code === 'slots_busy';
   const change = isInLine ? toTaskProgress(task.retry).wake?.missingChange : undefined;
   if (change !== undefined) return describeMissingChange(change);
-  return (isInLine ? describeBlobWait(task.retry) : undefined) ?? reason;
+  return (isInLine ? describeBlobWait(task, workers) : undefined) ?? reason;
 }
 
-/** Explains the wait of a task whose last worker could not download one of its large values. */
-function describeBlobWait(retry: RetryRecord | undefined): WaitingReason | undefined {
-  if (retry?.suspended?.awaitsBlob === true)
-    return { code: 'awaiting_blob', message: 'waiting for the blob store to serve or take one of its large values' };
-  const error = retry?.lastError;
+/** Explains the wait of a task whose last worker could not move one of its large values. */
+function describeBlobWait({ taskId, retry }: WaitingTask, workers: readonly BusyWorker[]): WaitingReason | undefined {
+  const isListed = taskId !== undefined && workers.some(({ record }) => record.awaitingBlob?.includes(taskId));
+  return describeDeferral(retry) ?? (isListed ? BLOB_WAIT : undefined);
+}
+
+/** A task that has not begun can be put off for longer than a worker lists it. */
+function describeDeferral(retry: RetryRecord | undefined): WaitingReason | undefined {
+  const error = retry?.suspended === undefined ? retry?.lastError : undefined;
   return error?.code === 'blob_store_unavailable' ? { code: 'awaiting_blob', message: error.message } : undefined;
 }
 
@@ -148,17 +154,20 @@ function describeMissingRelease(
 }
 
 /** Returns undefined if the task is due. */
-function describeWait({ spec, retry, isWoken }: WaitingTask, now: number): WaitingReason | undefined {
+function describeWait(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason | undefined {
+  const { spec, retry, isWoken } = task;
   const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
   if (notBefore <= now || isWoken === true) return undefined;
   const { wake } = toTaskProgress(retry);
-  if (wake !== undefined && wake.awaitsBlob !== true) return describeSuspension(wake, now);
-  return describeBlobWait(retry) ?? notDue(notBefore, retry, now);
+  if (wake === undefined) return describeDeferral(retry) ?? notDue(notBefore, retry, now);
+  // Any other suspension has followed a transfer that succeeded, maybe on another worker.
+  const isPause = (wake.signals ?? wake.anyOf ?? wake.allOf) === undefined && notBefore <= now + BLOB_WAIT_KEEP_MS;
+  return (isPause ? describeBlobWait(task, workers) : undefined) ?? describeSuspension(wake, now);
 }
 
 /** A durable task or workflow that has begun runs once more to clean up, and every limit applies to that run. */
 function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
-  const wait = toTaskProgress(task.retry).isCleaningUp ? describeWait(task, now) : undefined;
+  const wait = toTaskProgress(task.retry).isCleaningUp ? describeWait(task, workers, now) : undefined;
   const mayHaveBegun = task.retry !== undefined || task.retried !== undefined;
   const obstacle = wait ?? (mayHaveBegun ? describeDue(task, workers, now) : undefined);
   const isBlocked = obstacle !== undefined && obstacle.code !== 'next_in_line';

@@ -130,8 +130,6 @@ export interface Progress {
  */
 export interface ProgressRecord {
   readonly tasks: Readonly<Record<string, Progress>>;
-  /** The tasks that wait for a download. It counts only for those that are assigned to this worker. */
-  readonly awaitingBlob?: readonly string[];
 }
 
 /** Maximum size of an inline checkpoint as JSON. */

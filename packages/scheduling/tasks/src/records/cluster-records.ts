@@ -34,6 +34,8 @@ export interface WorkerRecord {
   readonly resources?: Resources;
   /** The resources that are devices. A task holds whole devices. */
   readonly devices?: Devices;
+  /** Up to 1,000 tasks whose last transfer of a large value is slow or has failed. It may have handed some of them back. */
+  readonly awaitingBlob?: readonly TaskId[];
   /** Its tasks that run no code while they wait for the blob store. They do not count towards the limits of their queues. */
   readonly awaitingStore?: readonly TaskId[];
   /** Set while one of its tasks holds resources and waits for another task. */

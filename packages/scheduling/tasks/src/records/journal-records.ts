@@ -104,8 +104,6 @@ export interface WakeConditions {
   readonly allOf?: readonly TaskId[];
   /** The task waits only for `until`, because the code of its last worker lacked its branch of this `changed()` call. */
   readonly missingChange?: string;
-  /** Set if the task tries the blob store again at `until`. */
-  readonly awaitsBlob?: true;
 }
 
 /** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. It has a stamp until other code loads the journal. */

@@ -236,7 +236,6 @@ const wakeConditions = z.object({
   anyOf: taskIds.exactOptional(),
   allOf: taskIds.exactOptional(),
   missingChange: z.string().exactOptional(),
-  awaitsBlob: z.literal(true).exactOptional(),
 });
 
 const retry = z.object({
@@ -287,6 +286,7 @@ const worker = z.object({
   labels: strings,
   memoryMb: count.exactOptional(),
   resources: resources.exactOptional(),
+  awaitingBlob: z.array(z.string().refine(isTaskId)).exactOptional(),
   awaitingStore: z.array(z.string().refine(isTaskId)).exactOptional(),
   hasBlockedHolder: z.literal(true).exactOptional(),
   isDisconnected: z.literal(true).exactOptional(),
@@ -404,7 +404,6 @@ const step = z.object({
 
 const progress = z.object({
   tasks: z.record(z.string(), taskProgress),
-  awaitingBlob: z.array(z.string()).exactOptional(),
 });
 
 /** The schema of each record. Unknown fields are dropped. */

@@ -220,6 +220,32 @@ test('a replay that misses the result of a child fails its task without a retry,
   expect(await task.finished()).toMatchObject({ outcome: 'failed', error });
 });
 
+test.each(['failed', 'cancelled'])(
+  'a %s task with a corrupt payload stores that its undo has not run',
+  async (outcome) => {
+    const name = `undoing-${outcome}`;
+    const undoing = durableHandler({
+      async run(_: unknown, { step, waitForSignal }) {
+        await step('reserve', () => 'seat', { undo: () => {} });
+        await waitForSignal('go');
+      },
+    });
+    const start = () => runWorker({ connect: address, handlers: { [name]: undoing }, signals: [], logger: silent });
+    const first = await start();
+    const task = await reeve.submit(name, LARGE);
+    await eventually(async () => (await task.describe()).reason?.code === 'awaiting_signal', { what: 'it waits' });
+    await first.drain();
+    writeFileSync(await findFile(task), `"${LARGE.replace('é', 'è')}"`);
+    await (outcome === 'cancelled' ? task.cancel() : task.sendSignal('go'));
+    const second = await start();
+    atTestEnd(() => second.stop());
+    await task.finished();
+    const stored = JSON.parse(`${(await client.getData(layout.status(task.taskId))).data}`);
+    const message = expect.stringMatching(/[^.]; the work of step reserve was not undone$/);
+    expect(stored).toMatchObject({ outcome, error: { undoFailed: true, message } });
+  },
+);
+
 test('blobs count towards the byte quota of a namespace', async () => {
   await reeve.namespaces.create('small');
   await reeve.namespaces.limit('small', { bytes: 250_000 });

@@ -419,14 +419,11 @@ test.each([
   await finish();
 });
 
-test.each([
-  ['lost', 'worker_lost'],
-  ['failed', 'blob_missing'],
-])('the error of a task that is %s with %s names the work that was not undone', async (outcome, code) => {
+test('the error of a lost task names the work that was not undone', async () => {
   const { run, hanging } = await start({ steps: { charge: { task: { handler: 'hang' } }, refund: order.refund } });
   await hanging;
   await run.cancel({ force: true });
-  const status = { ...(await run.finished()), outcome, error: { code, message: 'lost' } };
+  const status = { ...(await run.finished()), outcome: 'lost', error: { code: 'worker_lost', message: 'lost' } };
   const { connection, layout } = getSession(reeve);
   const data = Buffer.from(JSON.stringify({ v: 1, ...status }));
   await connection.run((client) => client.multi([{ op: 'setData', path: layout.status(run.taskId), data }]), {});

@@ -21,7 +21,12 @@ function createTransfers() {
   const download = () => {
     const active = { taskId: 'task', attemptSpec: { queuedMs: 0 } };
     const onEnd = ({ kind }: { readonly kind: string }) => void ends.push(kind);
-    transfers.download(active as unknown as ActiveAssignment, { isCached: false, mayDefer: true, onEnd });
+    transfers.download(active as unknown as ActiveAssignment, {
+      isCached: false,
+      mayDefer: true,
+      toFinalError: async (error) => error,
+      onEnd,
+    });
     return active.attemptSpec;
   };
   return { transfers, ends, download, answer: () => store.resolve() };

@@ -1,7 +1,7 @@
 import { onAbort } from '@reeve/base/signals';
 import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { TaskId } from '@reeve/tasks';
+import type { TaskError, TaskId } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
 /** Serves the child task requests of handlers through the worker's session. */
@@ -50,6 +50,10 @@ export class ChildService {
       { do: 'finished', taskId, how: 'found' },
       signal,
     );
+  }
+
+  async nameSkippedUndos(taskId: TaskId, error: TaskError, signal: AbortSignal): Promise<TaskError> {
+    return (await this.#open()).nameSkippedUndos(taskId, error, signal);
   }
 
   /** Aborts the pending requests of a finished attempt. */

@@ -6,6 +6,7 @@ import { BlobError, isFinalBlobError, toUnavailableError } from '@reeve/task-sto
 import { estimateJsonSize, type TaskError, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import { retryBackoff } from '../retry-backoff.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
 import { DELAY_MS_MAX, DownloadDelays } from './download-delays.ts';
@@ -37,6 +38,8 @@ interface DownloadOptions {
   readonly isCached: boolean;
   /** False if a retry record would cost the task its place in line, or replace an earlier one. */
   readonly mayDefer: boolean;
+  /** Returns the error that ends a task whose input is gone for good. It is retried if it rejects. */
+  readonly toFinalError: (error: TaskError, signal: AbortSignal) => Promise<TaskError>;
   readonly onEnd: (end: DownloadEnd) => void;
 }
 
@@ -101,7 +104,7 @@ export class ValueTransfers {
     this.#silentSince = performance.now();
   }
 
-  download(active: ActiveAssignment, { isCached, mayDefer, onEnd }: DownloadOptions): void {
+  download(active: ActiveAssignment, { isCached, mayDefer, toFinalError, onEnd }: DownloadOptions): void {
     const spec = active.attemptSpec as AttemptSpec;
     this.#begin(active, { kind: 'download', onEnd }, async (signal): Promise<DownloadEnd> => {
       try {
@@ -112,7 +115,10 @@ export class ValueTransfers {
       } catch (cause) {
         signal.throwIfAborted();
         const message = messageOf(cause);
-        if (isFinalBlobError(cause)) return { kind: 'fail', error: { code: cause.code, message } };
+        if (isFinalBlobError(cause)) {
+          const complete = () => toFinalError({ code: cause.code, message }, signal);
+          return { kind: 'fail', error: await retry(complete, { backoff: retryBackoff, signal }) };
+        }
         const isLost = cause instanceof BlobError && cause.facts.isLost === true;
         const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
         const error = { code: 'blob_store_unavailable', message };

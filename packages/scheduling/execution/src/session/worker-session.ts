@@ -83,6 +83,8 @@ export interface WorkerSessionOptions {
   readonly onLost: (reason: string) => void;
   /** Needed only to run durable handlers and workflows. */
   readonly awaitChild?: DurableAssignmentsOptions['awaitChild'];
+  /** Needed only to run durable handlers and workflows. */
+  readonly nameSkippedUndos?: (taskId: TaskId, error: TaskError, signal: AbortSignal) => Promise<TaskError>;
   /** Shared with the service for child tasks, which also moves large values. */
   readonly blobWaits?: BlobWaits;
   /** Set if the session acts for an HTTP worker. */
@@ -362,8 +364,10 @@ export class WorkerSession {
     this.#transfers.download(active, {
       isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
       mayDefer: !active.hasBegun && !isOrdered,
+      toFinalError: async (error, signal) =>
+        (await this.#options.nameSkippedUndos?.(active.taskId, error, signal)) ?? error,
       onEnd: (end) => {
-        if (end.kind === 'fail') this.#failUnstarted(active, end.error);
+        if (end.kind === 'fail') this.#endWithoutInput(active, end.error);
         else if (end.kind === 'start') this.#start(active, spec);
         else if (end.kind !== 'defer') this.#handBackOne(active);
         else
@@ -374,6 +378,15 @@ export class WorkerSession {
           });
       },
     });
+  }
+
+  #endWithoutInput(active: ActiveAssignment, error: TaskError): void {
+    if (active.assignment.cancel !== 'requested') return this.#failUnstarted(active, error);
+    const { code, message } = abortError('cancelled');
+    this.#finish(
+      active,
+      toFailure({ ...error, code, message: `${message}; its clean-up could not run: ${error.message}` }),
+    );
   }
 
   #start(active: ActiveAssignment, spec: AttemptSpec): void {

@@ -175,6 +175,7 @@ class Worker implements RunningWorker {
       logger: this.#logger,
       onLost: () => void this.#reopen(client),
       blobWaits,
+      nameSkippedUndos: (taskId, error, signal) => children.nameSkippedUndos(taskId, error, signal),
       awaitChild: (parent, child, signal) => children.awaitChild(parent, child, signal),
     });
     this.#session = session;

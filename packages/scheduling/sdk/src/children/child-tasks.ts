@@ -13,6 +13,7 @@ import {
   type RecordPage,
   type ScheduleTick,
   type Shard,
+  type TaskError,
   type TaskId,
   type TaskStatus,
   type TraceContext,
@@ -21,6 +22,7 @@ import {
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
 import { findLeftWork, hasOpenUndo } from '../families/read-open-undos.ts';
+import { toErrorWithSkippedUndos } from '../families/retry-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -142,6 +144,15 @@ export class ChildTasks {
     } catch (error) {
       return Promise.resolve(toFailed(error));
     }
+  }
+
+  /** Adds the undos that a task skips, also those of its descendants, to the error that ends it without its handler. */
+  nameSkippedUndos(taskId: TaskId, error: TaskError, signal: AbortSignal): Promise<TaskError> {
+    const { layout } = this.#handles;
+    return this.#connection.run(
+      (client, request) => toErrorWithSkippedUndos({ client, layout }, { taskId, error }, request),
+      { signal },
+    );
   }
 
   /** Aborts all waits. Does not close the client. */
@@ -454,8 +465,7 @@ function listDueKeys(record: FamilyRecord, { restarts = 0 }: RequestingParent): 
 }
 
 /** Whether the task has ended without a chance to undo its steps, and so to set `undoFailed`. */
-function hasSkippedUndos({ outcome, error, cancellation }: TaskStatus): boolean {
-  if (error?.code === 'blob_missing') return true;
+function hasSkippedUndos({ outcome, cancellation }: TaskStatus): boolean {
   return outcome === 'lost' || outcome === 'expired' || (outcome === 'cancelled' && cancellation?.force === true);
 }
 

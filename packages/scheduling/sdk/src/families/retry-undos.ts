@@ -10,7 +10,15 @@ import {
   readStoredRecord,
   toFamily,
 } from '@reeve/task-store';
-import { type HandlerCall, hasUndoSteps, type TaskId, type TaskStatus, toChildEntryName } from '@reeve/tasks';
+import {
+  type HandlerCall,
+  hasUndoSteps,
+  type TaskError,
+  type TaskId,
+  type TaskStatus,
+  toChildEntryName,
+  toClause,
+} from '@reeve/tasks';
 import { toStepLabel } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { UnreversedStep } from '../results/task-handle.ts';
@@ -111,7 +119,7 @@ export function toUnreversedSteps(undos: readonly UnreversedStep[]): readonly Un
   return [...new Map(steps).values()].slice(0, LISTED_MAX);
 }
 
-/** Adds the open undos of a task that has ended without its handler to its error. */
+/** Adds the open undos of a lost task to its error. */
 export async function withSkippedUndos(
   target: Pick<AdoptionTarget, 'client' | 'layout'>,
   { taskId, status }: { readonly taskId: TaskId; readonly status: TaskStatus },
@@ -119,10 +127,25 @@ export async function withSkippedUndos(
 ): Promise<TaskStatus> {
   const [task] = await readFamilyOutlines(target, [taskId], request);
   if (status.error === undefined || task?.status?.finishedAt !== status.finishedAt) return status;
-  const open = await readOpenUndos(target, task, request);
-  if (open.length === 0) return status;
-  const message = `${status.error.message}; the work of ${formatSteps(taskId, toUnreversedSteps(open))} was not undone`;
-  return { ...status, error: { ...status.error, message, undoFailed: true } };
+  return { ...status, error: nameOpenUndos(status.error, taskId, await readOpenUndos(target, task, request)) };
+}
+
+/** Completes the error with which a worker is about to end a task whose handler it cannot run. */
+export async function toErrorWithSkippedUndos(
+  target: Pick<AdoptionTarget, 'client' | 'layout'>,
+  { taskId, error }: { readonly taskId: TaskId; readonly error: TaskError },
+  request: RequestOptions,
+): Promise<TaskError> {
+  const [task] = await readFamilyOutlines(target, [taskId], request);
+  if (task === undefined) return error;
+  const status: TaskStatus = { outcome: 'failed', error, attempts: 1, finishedAt: Date.now() };
+  return nameOpenUndos(error, taskId, await readOpenUndos(target, { ...task, status }, request));
+}
+
+function nameOpenUndos(error: TaskError, taskId: TaskId, open: readonly FoundUndo[]): TaskError {
+  if (open.length === 0) return error;
+  const message = `${toClause(error.message)}; the work of ${formatSteps(taskId, toUnreversedSteps(open))} was not undone`;
+  return { ...error, message, undoFailed: true };
 }
 
 export function describeNotUndone(root: TaskId, steps: readonly UnreversedStep[]): string {

@@ -101,10 +101,11 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
       found.state === 'waiting' ? this.#explain(found, options) : this.#explainRunning(found, options),
     ]);
     const waits = reason?.code === 'awaiting_blob' && open.length > 0 ? await this.#omitAnswered(open, options) : open;
-    const status = found.status && mayHideUndos(found.status) && (await this.#nameSkippedUndos(found.status, options));
+    const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
     return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
   }
 
+  /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
   async #nameSkippedUndos(status: TaskStatus, options?: CallOptions): Promise<TaskStatus> {
     const { connection, layout } = this.#context;
     const { withSkippedUndos } = await import('../families/retry-undos.ts');
@@ -135,7 +136,7 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
         origin: this.#origin,
         waiter,
       });
-      if (mayHideUndos(status)) return await this.#nameSkippedUndos(status, { signal });
+      if (status.outcome === 'lost') return await this.#nameSkippedUndos(status, { signal });
       if (status.resultBlob === undefined || result === 'reference') return status;
       return await LargeValues.of(this.#context).loadResult(status, {
         timeoutMs: Number.POSITIVE_INFINITY,
@@ -385,9 +386,4 @@ function finished(taskId: TaskId, status: TaskStatus | undefined, advice: string
     { code: 'task_finished', taskId, ...(status && { status }), advice },
     `Task ${taskId} has already finished${outcome}.`,
   );
-}
-
-/** A lost task, or one whose payload is gone, is ended without a look at its steps. Its stored error cannot name their undos. */
-function mayHideUndos({ outcome, error }: TaskStatus): boolean {
-  return outcome === 'lost' || (error?.code === 'blob_missing' && error.undoFailed !== true);
 }

@@ -88,7 +88,7 @@ export function withLeftovers(error: TaskError, entries: readonly JournalEntry[]
   const steps = `${describeStep(first)}${others.length === 0 ? '' : ` and ${others.length} more`}`;
   return {
     ...error,
-    message: `${error.message}; the work of an earlier run was not undone: ${steps}`,
+    message: `${toClause(error.message)}; the work of an earlier run was not undone: ${steps}`,
     undoFailed: true,
   };
 }
@@ -99,7 +99,11 @@ export function withFailedUndos(error: TaskError, entries: readonly JournalEntry
   if (first === undefined) return error;
   const child = `child ${JSON.stringify(first.childKey)} (task ${first.taskId})`;
   const more = others.length === 0 ? '' : ` and in ${others.length} more`;
-  return { ...error, message: `${error.message}; an undo in ${child}${more} has failed or not run`, undoFailed: true };
+  return {
+    ...error,
+    message: `${toClause(error.message)}; an undo in ${child}${more} has failed or not run`,
+    undoFailed: true,
+  };
 }
 
 /** Returns the status of a child as its parent has to see it, if the child's records show an open undo. */
@@ -108,8 +112,13 @@ export function withOpenUndo(status: TaskStatus): TaskStatus {
   if ('undoFailed' in error) return status;
   return {
     ...status,
-    error: { ...error, message: `${error.message}; an undo in it has failed or not run`, undoFailed: true },
+    error: { ...error, message: `${toClause(error.message)}; an undo in it has failed or not run`, undoFailed: true },
   };
+}
+
+/** Drops the full stop of a message that another clause follows. */
+export function toClause(message: string): string {
+  return message.replace(/(?<!\.)\.$/, '');
 }
 
 export function describeChangedChild(parent: TaskId, { childKey, step }: ChangedChild): string {
@@ -208,6 +217,6 @@ export function continueUndo(
   if (first === undefined) return { kind: 'finish', failure };
   const more = others.length === 0 ? '' : ` (and of ${others.length} more)`;
   const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
-  const message = `${failure.error.message}; the undo of ${describeStep(first.step)}${more} did not complete${reason}`;
+  const message = `${toClause(failure.error.message)}; the undo of ${describeStep(first.step)}${more} did not complete${reason}`;
   return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message, undoFailed: true } } };
 }

@@ -9,7 +9,7 @@ import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { type AttemptContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { getSession, verifyBlobs } from '@reeve/sdk/following';
-import { HistoryStore, hashBlob } from '@reeve/task-store';
+import { HistoryStore, hashBlob, listBlobProblems } from '@reeve/task-store';
 import { encodeWorker, findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { recordAcceptance } from '../../apps/cli/src/commands/cluster/history-accept-loss.ts';
@@ -187,6 +187,10 @@ test('a corrupt payload fails its task at once, and a retry succeeds after a res
   await task.start();
   const error = { code: 'blob_missing', message: expect.stringContaining('reeve tasks retry') };
   expect(await task.finished()).toMatchObject({ attempts: 1, error });
+  await eventuallyPasses(async () => {
+    const { servers = [] } = (await new HistoryStore(client, layout.root).read()) ?? {};
+    expect(listBlobProblems({ servers })).toMatchObject([{ code: 'blob_store_corrupt' }]);
+  });
   writeFileSync(file, JSON.stringify(LARGE));
   await task.retry();
   expect((await task.result()) === LARGE).toBe(true);

@@ -81,6 +81,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   history_session_failed: 'See `reason`, and check the coordinators.',
   blob_store_unavailable: 'Check `reeve history status`, and that this host can reach the history process.',
   blobs_not_collected: 'Fix the database or store problem in `reason`. Erased blobs remain until then.',
+  blob_store_corrupt: 'Run `reeve history verify`, and restore the blobs that it lists from a backup.',
   blob_store_failing: 'Fix the disk, database or bucket problem in `reason`.',
   blob_store_wrong: 'Give the process the store in `reason`. If that is gone, run `reeve history accept-loss`.',
   blobs_lost: 'Restore the blobs, or run `reeve history accept-loss`. `reeve history verify` lists the tasks.',

@@ -79,6 +79,7 @@ export class HistorySession {
       ...store,
       guard,
       onTransfer: (kind, error) => this.storeMonitor.noteTransfer(kind, error),
+      onChecked: (id, verdict) => this.storeMonitor.noteContent(id, verdict),
       onMissing: (namespace, taskId) => this.#auditor?.noteMissing(namespace, taskId),
     });
     this.#guard = new ArchiveGuard({ ...options, client: this.client, access: this.#access });

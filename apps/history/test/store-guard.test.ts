@@ -165,6 +165,13 @@ test('StoreMonitor reports a swapped store, failing writes and failing transfers
   expect(await check()).toEqual({ kind: 'failing', message: 'denied' });
   now += 30_000;
   expect(await check()).toBeUndefined();
+  for (const id of ['a', 'b']) monitor.noteContent(id, 'corrupt');
+  monitor.noteContent('c', 'intact');
+  expect(await check()).toEqual({ kind: 'corrupt', message: 'blob a and 1 more' });
+  monitor.noteContent('a', 'intact');
+  expect(await check()).toEqual({ kind: 'corrupt', message: 'blob b' });
+  now += 3_600_000;
+  expect(await check()).toBeUndefined();
 });
 
 test('BlobCollector deletes nothing on behalf of another database', async () => {

@@ -62,7 +62,7 @@ export class BlobApi {
       signal.throwIfAborted();
       const call = isUpload
         ? ({ do: 'put', taskId: `${query.get('task')}`, bytes, ...digests, chunks: transfer.receive() } as const)
-        : ({ do: 'get', id: `${query.get('id')}`, bytes } as const);
+        : ({ do: 'get', id: `${query.get('id')}`, bytes, sha256: query.get('sha256') ?? undefined } as const);
       const answer = await deadline.race(service.answer({ ...call, namespace, signal }, tree));
       return 'status' in answer ? transfer.reply(answer) : deadline.race(transfer.send(answer));
     });

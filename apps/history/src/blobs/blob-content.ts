@@ -45,6 +45,28 @@ export async function* verifyUpload({ bytes, sha256, chunks }: BlobUpload): Asyn
   throw new TransferError({ code: 'transfer_invalid' }, 'The data does not have the announced size and hash.');
 }
 
+export type BlobVerdict = 'intact' | 'corrupt';
+
+/** Passes all data on, because the client checks it too. The verdict precedes the last chunk, after which the client leaves. */
+export async function* checkDownload(
+  content: BlobContent,
+  { bytes, sha256 }: Pick<BlobUpload, 'bytes' | 'sha256'>,
+  onChecked: (verdict: BlobVerdict) => void,
+): AsyncIterable<Buffer> {
+  if (content.bytes !== bytes) {
+    onChecked('corrupt');
+    return yield* content.chunks;
+  }
+  const hash = createHash('sha256');
+  let left = bytes;
+  for await (const chunk of content.chunks) {
+    if (left > 0) hash.update(chunk);
+    if (left > 0 && left <= chunk.length) onChecked(hash.digest('hex') === sha256 ? 'intact' : 'corrupt');
+    left -= chunk.length;
+    yield chunk;
+  }
+}
+
 /** The time that a store may need for data that has left this process. */
 export function toDeliveryMs(bytes: number): number {
   return Math.ceil(bytes / BYTES_PER_MS_MIN);

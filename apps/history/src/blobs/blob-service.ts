@@ -21,7 +21,14 @@ import {
 } from '@reeve/tasks';
 import { type BlobBackend, createBlobId, parseBlobId } from './blob-backend.ts';
 import type { BlobCatalog } from './blob-catalog.ts';
-import { type BlobContent, type BlobUpload, TransferError, verifyUpload } from './blob-content.ts';
+import {
+  type BlobContent,
+  type BlobUpload,
+  type BlobVerdict,
+  checkDownload,
+  TransferError,
+  verifyUpload,
+} from './blob-content.ts';
 import type { BlobTimes } from './blob-fate.ts';
 import { isAwaited } from './missing-blob.ts';
 import type { StoreGuard } from './store-guard.ts';
@@ -45,13 +52,15 @@ export interface BlobContext extends BlobStore {
 interface ServiceContext extends BlobContext {
   /** Called with the store's error, or without one after a success. */
   readonly onTransfer?: (kind: BlobRequest['do'], error?: unknown) => void;
+  /** Called when a download has been compared with the hash that its client expects. */
+  readonly onChecked?: (id: string, verdict: BlobVerdict) => void;
   /** Called when a task waits for a blob that the store lacks. */
   readonly onMissing?: (namespace: string, taskId: TaskId) => void;
 }
 
 /** An authorized request. Its signal aborts when the client has left. */
 type BlobCall = { readonly namespace: string; readonly signal?: AbortSignal | undefined } & (
-  | { readonly do: 'get'; readonly id: string; readonly bytes: number }
+  | { readonly do: 'get'; readonly id: string; readonly bytes: number; readonly sha256?: string | undefined }
   | ({ readonly do: 'put'; readonly taskId: string } & BlobUpload)
 );
 
@@ -92,13 +101,16 @@ export class BlobService {
   }
 
   async #download(call: BlobCall & { readonly do: 'get' }): Promise<BlobResponse | BlobContent> {
-    const { backend, guard, onMissing } = this.#context;
-    const { namespace, id, bytes, signal } = call;
+    const { backend, guard, onMissing, onChecked } = this.#context;
+    const { namespace, id, bytes, sha256, signal } = call;
     const taskId = parseBlobId(id)?.taskId;
     if (taskId === undefined) return toResponse('missing', 'No such blob.');
     const content = await this.#observe(call, backend.get(`${namespace}/${id}`, signal));
     // A file is shorter while a restore is still copying it.
-    if (content !== undefined && content.bytes >= bytes) return content;
+    if (content !== undefined && content.bytes >= bytes)
+      return sha256 === undefined
+        ? content
+        : { ...content, chunks: checkDownload(content, { bytes, sha256 }, (verdict) => onChecked?.(id, verdict)) };
     await guard.verify();
     if (!(await isAwaited(this.#context, { namespace, taskId, id }))) return toResponse('missing', 'No such blob.');
     onMissing?.(namespace, taskId);

@@ -29,7 +29,9 @@ export async function acceptLoss(context: Context): Promise<ExitCode> {
 /** Keeps the store's identity while a process serves it, so that a misconfigured second process cannot take its place. */
 export async function recordAcceptance(client: Coordination, root: string): Promise<'blobs' | 'store'> {
   const servers = (await new HistoryStore(client, root).read())?.servers ?? [];
-  const accepted = servers.some(({ blobProblem }) => blobProblem === undefined) ? 'blobs' : 'store';
+  const accepted = servers.some(({ blobProblem }) => blobProblem === undefined || blobProblem.kind === 'corrupt')
+    ? 'blobs'
+    : 'store';
   for (const namespace of await new NamespaceStore(client, root).names()) {
     if (namespace === NAMESPACE_DEFAULT) continue;
     await updateBlobRecord(client, new Layout(namespaceRoot({ root, namespace })), () => ({ accepted: 'blobs' }));

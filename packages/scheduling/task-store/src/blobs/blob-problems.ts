@@ -3,7 +3,7 @@ import type { HistoryState } from '../history-store.ts';
 const NAMED_TASKS_MAX = 3;
 
 export interface BlobProblem {
-  readonly code: 'blob_store_wrong' | 'blob_store_failing' | 'blobs_lost';
+  readonly code: 'blob_store_wrong' | 'blob_store_failing' | 'blob_store_corrupt' | 'blobs_lost';
   readonly message: string;
   readonly advice: string;
 }
@@ -13,6 +13,11 @@ export const LOST_BLOBS_ADVICE = 'Restore the data, or give it up with "reeve hi
 const PROBLEMS = {
   wrong: { subject: 'has the wrong blob store', advice: 'Restart that process with the right store.' },
   failing: { subject: 'cannot use the blob store', advice: 'Repair the store. Tasks with large values wait for it.' },
+  corrupt: {
+    subject: 'has read corrupt data from the blob store',
+    advice:
+      '"reeve history verify" lists the tasks. Restore their blobs from a backup, and retry those that have failed.',
+  },
 } as const;
 
 /** Lists what history has reported about its blob store, for the CLI and the console. */

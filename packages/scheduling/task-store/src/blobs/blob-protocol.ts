@@ -3,7 +3,7 @@ import { CodedError } from '@reeve/base';
 
 /** A request to the blob store of a history process. */
 export type BlobRequest = { readonly namespace: string; readonly token: string } & (
-  | { readonly do: 'get'; readonly id: string; readonly bytes: number }
+  | { readonly do: 'get'; readonly id: string; readonly bytes: number; readonly sha256?: string }
   | {
       readonly do: 'put';
       readonly taskId: string;

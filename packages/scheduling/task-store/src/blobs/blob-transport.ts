@@ -82,7 +82,7 @@ export class BlobTransport {
     const query = new URLSearchParams(
       isUpload
         ? { task: request.taskId, sha256: request.sha256, ...(request.md5 && { md5: request.md5 }) }
-        : { id: request.id, bytes: `${request.bytes}` },
+        : { id: request.id, bytes: `${request.bytes}`, ...(request.sha256 && { sha256: request.sha256 }) },
     );
     const options: RequestOptions = {
       method: isUpload ? 'POST' : 'GET',

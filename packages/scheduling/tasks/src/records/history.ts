@@ -48,9 +48,9 @@ export interface HistoryServerRecord {
   readonly blobProblem?: BlobStoreProblem | undefined;
 }
 
-/** Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. */
+/** Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. `corrupt`: only some blobs are affected. */
 export interface BlobStoreProblem {
-  readonly kind: 'wrong' | 'failing';
+  readonly kind: 'wrong' | 'failing' | 'corrupt';
   readonly message: string;
 }
 
@@ -184,7 +184,9 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
       blobs: text.optional(),
-      blobProblem: z.object({ kind: z.enum(['wrong', 'failing']).catch('failing'), message: text }).optional(),
+      blobProblem: z
+        .object({ kind: z.enum(['wrong', 'failing', 'corrupt']).catch('failing'), message: text })
+        .optional(),
     }),
     cursor: z.object({
       zxid: number,

@@ -26,3 +26,11 @@ test.each<[string, HistoryState | undefined, readonly string[]]>([
 ])('findHistoryProblems() for %s', (_, history, codes) => {
   expect(findHistoryProblems(history, NOW).map(({ code }) => code)).toEqual(codes);
 });
+
+test('findHistoryProblems() does not claim that a process without a session has stopped', () => {
+  const [problem] = findHistoryProblems({ ...healthy, servers: [] }, 0);
+  expect([problem?.message, problem?.advice]).toEqual([
+    expect.stringContaining('is connected'),
+    expect.stringContaining('frozen'),
+  ]);
+});

@@ -15,8 +15,10 @@ export function findHistoryProblems(history: HistoryState | undefined, now: numb
     problems.push({
       code: 'history_unavailable',
       severity: 'warning',
-      message: 'No history process is running: finished tasks are not archived, and archived ones cannot be read',
-      advice: 'Start one with "reeve history", or turn history off with "reeve history disable".',
+      message:
+        'No history process is connected to the coordinators: finished tasks are not archived, and archived ones cannot be read',
+      advice:
+        'If one is running, it is frozen or cannot reach them. Otherwise start one with "reeve history", or turn history off with "reeve history disable".',
     });
   } else if (history.problem !== undefined) {
     const message = `Finished tasks are not being archived: ${history.problem}`;

@@ -46,7 +46,10 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   context.stop.throwIfAborted();
   const archiver = servers.find(({ status }) => status?.role === 'archiver')?.status;
   const { role: _, ...figures } = archiver ?? servers.find(({ status }) => status)?.status ?? { role: undefined };
-  const absence = servers.length === 0 ? 'No history process is running.' : 'No archiver answers.';
+  const absence =
+    servers.length === 0
+      ? 'No history process is connected: it may be stopped, frozen or cut off from the coordinators.'
+      : 'No archiver answers.';
   const archiving = (servers.length > 0 ? state.problem : undefined) ?? (archiver === undefined ? absence : undefined);
   const blobProblems = listBlobProblems(state);
   const problem = archiving ?? blobProblems[0]?.message;

@@ -44,7 +44,7 @@ export class HistoryClient {
     const namespace = namespaceAt(this.#layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     const addresses = state.servers.map(({ address }) => address);
     addresses.sort((a, b) => Number(b === this.#preferred) - Number(a === this.#preferred));
-    let reason = 'no history process is running';
+    let reason = 'no history process is connected to the coordinators; it may be stopped, frozen or cut off';
     const call = this.#connection.call(options);
     try {
       for (const address of addresses) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { parsePollBody, RefusedValue } from '../src/remote-workers/poll-body.ts';
+import { DELAY_MS_MAX, parsePollBody, RefusedValue } from '../src/remote-workers/poll-body.ts';
 
 const nested = (levels: number) => `${'['.repeat(levels)}${']'.repeat(levels)}`;
 const parse = (text: string) => parsePollBody(Buffer.from(text, 'latin1'));
@@ -22,6 +22,14 @@ describe('parsePollBody()', () => {
       finished: [{ result: good }, { result: refused }, { error: { message: expect.stringMatching(/^The error /) } }],
     });
   });
+
+  test.each(['9223372036854775807', '1e300', `1${'0'.repeat(400)}`, `${Number.MAX_SAFE_INTEGER}`])(
+    'shortens the delay of row %#',
+    (delay) => {
+      const finished = [{ tryAfterMs: DELAY_MS_MAX }, { tryAfterMs: 5 }];
+      expect(parse(`{"finished":[{"tryAfterMs":${delay}},{"tryAfterMs": 5}]}`)).toEqual({ finished });
+    },
+  );
 
   test('does not count the levels of the poll towards those of a value', () => {
     const text = `{"finished":[{"result":${nested(1_000)}}]}`;

@@ -3,9 +3,12 @@ import { isRecord, jsonStringEnd, readJson } from '@reeve/base';
 import { decodeUtf8, parseJson, parseJsonBody } from '../api/request-text.ts';
 
 /** The places in a poll for what a handler has produced. `*` is any index. */
-const VALUE_PATH = /^\/(?:running|finished)\/\*\/(?:result|error|save|writes\/\*\/value)$/;
+const VALUE_PATH = /^\/(?:running|finished)\/\*\/(?:result|error|save|tryAfterMs|writes\/\*\/value)$/;
 /** The depth of the deepest of these places. */
 const PATH_DEPTH_MAX = 5;
+
+/** A hundred years. The end of a longer delay might not be a valid time. */
+export const DELAY_MS_MAX = 100 * 365 * 86_400_000;
 
 /** Stands for a value of a poll that cannot be read. */
 export class RefusedValue {
@@ -27,6 +30,16 @@ export class RefusedValue {
  * @throws ApiError `invalid_argument` if the fault is outside the values
  */
 export function parsePollBody(bytes: Buffer): unknown {
+  const poll = parseWithRefusals(bytes);
+  const finished: unknown[] = isRecord(poll) && Array.isArray(poll.finished) ? poll.finished : [];
+  // A handler chooses the delay, and other languages have larger integers.
+  for (const one of finished)
+    if (isRecord(one) && typeof one.tryAfterMs === 'number' && one.tryAfterMs > DELAY_MS_MAX)
+      Object.assign(one, { tryAfterMs: DELAY_MS_MAX });
+  return poll;
+}
+
+function parseWithRefusals(bytes: Buffer): unknown {
   try {
     return parseJsonBody(bytes);
   } catch (error) {
@@ -77,7 +90,9 @@ function findValueEnd(text: string, start: number): number {
 
 function restoreValues(node: unknown, path: string, values: readonly string[]): unknown {
   if (VALUE_PATH.test(path)) {
-    const value = readValue(values[Number(node)] ?? '');
+    const text = values[Number(node)] ?? '';
+    if (path.endsWith('/tryAfterMs')) return Number(text);
+    const value = readValue(text);
     return value instanceof RefusedValue && path.endsWith('/error') ? { message: value.describe('error') } : value;
   }
   if (Array.isArray(node)) return node.map((item) => restoreValues(item, `${path}/*`, values));

@@ -104,8 +104,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: The blob store of {{ $labels.instance }} fails or is the wrong one
-          description: Tasks with large values wait for it. "reeve history status" shows the cause.
+          summary: The blob store of {{ $labels.instance }} fails, returns corrupt data or is the wrong one
+          description: Tasks with large values wait for it, and fail on corrupt data. "reeve history status" shows the cause.
 
       - alert: ReeveBlobsLost
         expr: max by (reeve_namespace) (reeve_history_lost_blob_tasks) > 0

@@ -28,7 +28,7 @@ export class HistoryMetrics {
     define('reeve_history_gap_runs', 'Finished runs that may be missing from history', 'reeve_namespace'),
   );
   readonly #isStoreUp = new Gauge(
-    define('reeve_history_blob_store_up', '1 if the blob store works and is the right one'),
+    define('reeve_history_blob_store_up', '1 if the blob store works, is the right one, and serves no corrupt data'),
   );
   readonly #lostTasks = new Gauge(
     define('reeve_history_lost_blob_tasks', 'Tasks whose large values the blob store has lost', 'reeve_namespace'),

@@ -4,7 +4,7 @@ import type TypeScript from 'typescript-5';
 import type { Tsconfig } from '../../tsconfig.ts';
 
 /** Part of the cache key. Change it whenever the same source and options give different code. */
-export const COMPILER_VERSION = '5.9.3-3';
+export const COMPILER_VERSION = '5.9.3-4';
 
 /** The compiler options that change what the code of one file does. */
 export type EmitOptions = Pick<

@@ -92,7 +92,8 @@ beforeAll(async () => {
   await history.stop();
   const second = await startWorker();
   atTestEnd(() => second.stop());
-  for (const [name, task] of tasks) await (ROWS[name]?.reason === undefined ? task.start() : task.sendSignal('go'));
+  for (const [name, task] of tasks)
+    await (ROWS[name]?.reason === undefined ? task.start() : reeve.task(task.taskId).sendSignal('go'));
 });
 
 test.each(Object.keys(ROWS))('a task reports its wait for the %s', async (name) => {

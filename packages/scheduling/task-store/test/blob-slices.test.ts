@@ -3,7 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import { estimateJsonSize, SerializedValue } from '@reeve/tasks';
 import { encodeBlob } from '../src/blobs/blob-client.ts';
 import { hashBlob, hashMd5 } from '../src/blobs/blob-protocol.ts';
-import { hashInSlices } from '../src/blobs/slices.ts';
+import { hashInSlices, yieldIfLarge } from '../src/blobs/slices.ts';
 
 test('hashInSlices returns the hash of the whole, and lets the event loop run', async () => {
   const data = randomBytes(5_000_001);
@@ -12,6 +12,18 @@ test('hashInSlices returns the hash of the whole, and lets the event loop run', 
   expect(await hashInSlices('sha256', data)).toBe(hashBlob(data));
   expect(other).toHaveBeenCalled();
   expect(await hashInSlices('md5', data)).toBe(hashMd5(data));
+});
+
+test('yieldIfLarge lets the event loop run between the passes of different values', async () => {
+  let turns = 0;
+  const count = () => {
+    turns += 1;
+    counter = setImmediate(count);
+  };
+  let counter = setImmediate(count);
+  const seen = await Promise.all([1, 2, 3].map(() => yieldIfLarge(30_000_000)?.then(() => turns)));
+  clearImmediate(counter);
+  expect(new Set(seen).size).toBe(3);
 });
 
 test('a SerializedValue is measured and encoded without being parsed', () => {

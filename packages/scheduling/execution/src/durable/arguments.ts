@@ -1,4 +1,5 @@
 /** Validates the arguments of a durable handler's calls, which may come from JavaScript. */
+
 import { types } from 'node:util';
 import { isNegativeDuration, isNestedDeeper, messageOf, NESTING_MAX, nearest, parseDurationMs } from '@reeve/base';
 import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
@@ -7,6 +8,7 @@ import type { RetryPolicy } from '@reeve/tasks';
 import { isSignalName, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { WaitRequest } from './durable-waits.ts';
+import { parseMeasured } from './entry-size.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import type { Interest } from './wait-promise.ts';
 
@@ -121,7 +123,7 @@ export function toStoredResult(name: string, result: unknown, onInstance: () => 
     if (json === undefined) return undefined;
     if (isNestedDeeper(json, NESTING_MAX)) throw refuse(`it is nested more than ${NESTING_MAX} levels deep`);
     if (hasInstance) onInstance();
-    return JSON.parse(json);
+    return parseMeasured(json);
   } catch (error) {
     throw error instanceof MisuseError ? error : refuse(messageOf(error).replace(/\n.*/s, '').slice(0, 200));
   }

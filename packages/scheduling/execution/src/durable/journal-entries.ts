@@ -1,4 +1,3 @@
-import { measureJson } from '@reeve/base';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import {
@@ -12,6 +11,7 @@ import {
   toChildEntryName,
 } from '@reeve/tasks/journal';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
+import { measureEntry } from './entry-size.ts';
 import type { Journal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 
@@ -42,7 +42,7 @@ export class JournalEntries {
   constructor(journal: Journal, loaded: readonly JournalEntry[], stamp: CodeStamp = {}) {
     this.#journal = journal;
     this.#stamp = stamp;
-    for (const entry of loaded) this.#keep(entry, measureJson(entry));
+    for (const entry of loaded) this.#keep(entry, measureEntry(entry));
   }
 
   get all(): readonly JournalEntry[] {
@@ -81,7 +81,7 @@ export class JournalEntries {
   /** @throws MisuseError */
   async record(given: JournalEntry): Promise<JournalEntry> {
     const entry = this.#withStamp(given);
-    const bytes = measureJson(entry);
+    const bytes = measureEntry(entry);
     if (bytes > VALUE_BYTES_MAX) {
       throw misuse(
         'step_limit',
@@ -96,7 +96,7 @@ export class JournalEntries {
       await this.#journal.record(entry);
     } catch (error) {
       // The worker has refused it, and the handler runs its clean-up.
-      this.#keep(previous ?? entry, previous === undefined ? 0 : measureJson(previous));
+      this.#keep(previous ?? entry, previous === undefined ? 0 : measureEntry(previous));
       if (previous === undefined) this.#entries.delete(entry.name);
       throw error;
     }
@@ -106,12 +106,12 @@ export class JournalEntries {
   /** Like `Journal.receive`. @throws MisuseError */
   async receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined> {
     // The size of the payload is known only after it is recorded, so the next write reports an excess.
-    this.#checkTotal(entry.name, measureJson(entry));
+    this.#checkTotal(entry.name, measureEntry(entry));
     const decided = await this.#journal.receive(
       this.#withStamp(entry),
       terms?.otherwise ? { ...terms, otherwise: this.#withStamp(terms.otherwise) } : terms,
     );
-    if (decided !== undefined) this.#keep(decided, measureJson(decided));
+    if (decided !== undefined) this.#keep(decided, measureEntry(decided));
     return decided;
   }
 

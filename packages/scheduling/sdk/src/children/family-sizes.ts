@@ -1,5 +1,5 @@
 import { readCapacityBytes } from '@reeve/task-store';
-import { RECORD_BYTES_MAX } from '@reeve/tasks';
+import { estimateJsonSize, RECORD_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -9,6 +9,7 @@ export const TASK_OVERHEAD_BYTES = 500;
 const CAPACITY_SHARE_MAX = 0.75;
 /** The unit of the time for which a smaller family waits. It is about the time that a refused submit takes. */
 const PATIENCE_MS = 30_000;
+const MEASURED_BYTES_MAX = 4 * RECORD_BYTES_MAX;
 const MEBIBYTE = 1024 * 1024;
 
 /**
@@ -28,8 +29,7 @@ export class FamilySizes {
 
   /** Counts a payload or a result, unless it is so large that it goes to the blob store. */
   add(attempt: AbortSignal, value: unknown, overheadBytes = 0): void {
-    const bytes = Buffer.byteLength(typeof value === 'string' ? value : (JSON.stringify(value) ?? ''));
-    this.#bytes.set(attempt, (this.#bytes.get(attempt) ?? 0) + (bytes > RECORD_BYTES_MAX ? 0 : bytes) + overheadBytes);
+    this.#bytes.set(attempt, (this.#bytes.get(attempt) ?? 0) + measureInline(value) + overheadBytes);
   }
 
   /** Call it when a child of the attempt was submitted or has finished. */
@@ -55,4 +55,11 @@ export class FamilySizes {
       `of its capacity of ${Math.round(capacityBytes / MEBIBYTE)} MiB. They are kept until the task finishes.`;
     throw new ReeveError({ code: 'coordinator_full', advice }, message);
   }
+}
+
+/** Returns 0 for a value that no record can hold. The estimate, which may be a few times too high, spares the largest from being serialized. */
+function measureInline(value: unknown): number {
+  if (estimateJsonSize(value, MEASURED_BYTES_MAX) > MEASURED_BYTES_MAX) return 0;
+  const bytes = Buffer.byteLength(typeof value === 'string' ? value : (JSON.stringify(value) ?? ''));
+  return bytes > RECORD_BYTES_MAX ? 0 : bytes;
 }

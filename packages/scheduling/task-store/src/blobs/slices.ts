@@ -1,13 +1,21 @@
 /* Splits the work on a large value, so that heartbeats and other tasks of the process run in between. */
 
 import { createHash } from 'node:crypto';
-import { sleep } from '@reeve/base/timers';
+import { setImmediate } from 'node:timers/promises';
 
 const SLICE_BYTES = 2 * 1024 * 1024;
 
-/** Lets the event loop run between two passes over a value of this size. */
+/** The turn of the last pass in line. All values of the process share the line, as they share the event loop. */
+let lastTurn = Promise.resolve();
+
+/**
+ * Gives the next pass over a value of this size a turn of the event loop to itself. Timers would not: those that are due
+ * together run before any socket is read.
+ */
 export function yieldIfLarge(bytes: number): Promise<void> | undefined {
-  return bytes > SLICE_BYTES ? sleep(0) : undefined;
+  if (bytes <= SLICE_BYTES) return undefined;
+  lastTurn = lastTurn.then(() => setImmediate());
+  return lastTurn;
 }
 
 /** Returns the hash in hexadecimal. */

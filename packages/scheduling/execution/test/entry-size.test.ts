@@ -1,0 +1,14 @@
+import { expect, jest, test } from '@jest/globals';
+import { measureJson } from '@reeve/base';
+import type { JournalEntry } from '@reeve/tasks';
+import { toStoredResult } from '../src/durable/arguments.ts';
+import { measureEntry } from '../src/durable/entry-size.ts';
+
+test('measureEntry() returns the exact size without serializing a large step result again', () => {
+  const value = toStoredResult('a', { text: 'é'.repeat(300_000) }, () => {}) as object;
+  const entry = { name: 'a', value } as JournalEntry;
+  const bytes = measureJson(entry);
+  const toJSON = jest.fn();
+  Object.assign(value, { toJSON });
+  expect([measureEntry(entry), toJSON.mock.calls]).toEqual([bytes, []]);
+});

@@ -11,7 +11,6 @@ const COMPILED = "Object.defineProperty(exports, '__esModule', { value: true });
 
 const PACKAGES = {
   'compiled/index.js': `${COMPILED} exports.default = class Greeter { static id = 1 }; exports.named = 2;`,
-  'passed/index.js': `${COMPILED} exports.default = class { #id = 1; id() { return this.#id; } }; exports.named = 2;`,
   'named/index.js': `${COMPILED} exports.count = 0; exports.add = () => ++exports.count;`,
   'function/index.js': "module.exports = () => 'called'; module.exports['hid' + 'den'] = 3;",
   'instance/index.js': "module.exports = new (class { query() { return 'inherited'; } then() {} })();",
@@ -67,8 +66,6 @@ const ROWS: readonly (readonly [string, string, unknown, Partial<Record<keyof ty
   ["import G from 'compiled'", '[(G as any).default.id, G.named]', [1, 2]],
   ["import G from 'compiled'; const alias = G as any; const { default: H } = alias", 'H.id', 1],
   ["import * as G from 'compiled'", 'G.default.default.id', 1],
-  ["import G from 'passed'; const use = (m: any) => [new m.default().id(), m.named]", 'use(G)', [1, 2]],
-  ["import G from 'passed'; const all: any = { G }", 'Object.keys(all.G.default)', []],
   ["import n from 'named'; import * as f from 'function'", '[typeof n.add, f.default()]', ['function', 'called']],
   ['', "await import('compiled').then((m) => m.default.default.id)", 1],
   ['const load = (name: string) => import(name)', "(await load('function')).default()", 'called'],

@@ -31,8 +31,6 @@ interface ImportSite {
 export const HOOK = 'reeve.imports';
 /** Stands for a call, `new` or `extends` in a use. */
 export const CALL = '()';
-/** The use of a module or its default import by code that the file does not show. */
-export const PASSED_ON = '...';
 
 const nodeRequire = createRequire(import.meta.url);
 
@@ -125,24 +123,7 @@ function chooseDefault(exported: unknown, { rule, uses }: ImportSite): unknown {
   const hasOwnDefault = isCompiledEsModule(exported) || rule.default === 'property';
   const inner = hasOwnDefault ? (Object(exported) as Namespace).default : undefined;
   if (inner === undefined) return exported;
-  const main = choose(rule.default === 'exports' ? [exported, inner] : [inner, exported], uses);
-  if (main !== exported && uses.includes(PASSED_ON)) addExportsTo(main, exported as Namespace);
-  return main;
-}
-
-/**
- * Lets other code read `default` and the named exports from a default export, as it could from the `module.exports` that
- * release 1.2 passed. A proxy would break identity and private fields, so the export itself gets hidden members.
- */
-function addExportsTo(main: unknown, exported: Namespace): void {
-  if (!Object.isExtensible(main)) return;
-  for (const key of Object.keys(exported)) {
-    if (key in (main as object) || key === '__esModule' || key === 'then') continue;
-    const set = function (this: object, value: unknown) {
-      Object.defineProperty(this, key, { value, writable: true, enumerable: true, configurable: true });
-    };
-    Reflect.defineProperty(main as object, key, { get: () => exported[key], set, configurable: true });
-  }
+  return choose(rule.default === 'exports' ? [exported, inner] : [inner, exported], uses);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { CALL, type FileImports, HOOK, PASSED_ON } from './commonjs-imports.ts';
+import { CALL, type FileImports, HOOK } from './commonjs-imports.ts';
 import type { ModuleRules } from './module-rules.ts';
 
 interface SyntaxNode {
@@ -98,8 +98,7 @@ class Uses {
 
   addExport(exported: Path): void {
     const source = exported.parentPath.get('source').node as SyntaxNode | null;
-    if (!source || exported.get('local').node.name !== 'default') return;
-    for (const use of ['default', PASSED_ON]) this.#note(String(source.value), use);
+    if (source && exported.get('local').node.name === 'default') this.#add(String(source.value), ['default']);
   }
 
   /** `members` lead from the module to the value of the expression. */
@@ -112,8 +111,6 @@ class Uses {
     else if (key === 'right' && parent.type === 'AssignmentExpression')
       this.#addPattern(specifier, parent.get('left'), members);
     else if (key === 'object' && parent.type.endsWith('MemberExpression')) this.#addMember(specifier, parent, members);
-    else if (members.every((name) => name === 'default') && !parent.type.startsWith('TS'))
-      this.#note(specifier, PASSED_ON);
   }
 
   #addMember(specifier: string, access: Path, members: readonly string[]): void {
@@ -144,12 +141,8 @@ class Uses {
     const [first] = members;
     if (first === undefined) return true;
     if (first !== 'default' && first !== CALL) return false;
-    this.#note(specifier, members.join('.'));
+    this.#bySpecifier.set(specifier, (this.#bySpecifier.get(specifier) ?? new Set<string>()).add(members.join('.')));
     return members.length < DEPTH_MAX;
-  }
-
-  #note(specifier: string, use: string): void {
-    this.#bySpecifier.set(specifier, (this.#bySpecifier.get(specifier) ?? new Set<string>()).add(use));
   }
 }
 

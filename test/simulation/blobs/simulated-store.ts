@@ -76,9 +76,12 @@ export class SimulatedStore {
     const drawLatency = () => this.#process.random.exponential(this.#has('slow') ? SLOW_MS : LATENCY_MS);
     return new Promise((resolve) => {
       this.#process.after(drawLatency(), async () => {
+        const lacksBlobs = this.#has('lagging');
         const response = await this.#answer(request).catch(() => FAILED);
+        // The service answers `missing` instead of `lost` if the blob's task has been deleted.
+        const isLost = response.status === BLOB_STATUS.lost || (lacksBlobs && response.status === BLOB_STATUS.missing);
         // A client's `result()` rejects for a lost blob by design. These clients wait for it, as those of version 1.2 do.
-        const isHidden = this.#has('mute') || (response.status === BLOB_STATUS.lost && CLIENT_NAME.test(caller.name));
+        const isHidden = this.#has('mute') || (isLost && CLIENT_NAME.test(caller.name));
         caller.after(drawLatency(), () => resolve(isHidden ? FAILED : response));
       });
     });

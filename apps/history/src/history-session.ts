@@ -211,6 +211,7 @@ export class HistorySession {
     const retention = new RetentionGuard(driver, this.#options.retention, logger);
     const beforeClaim = async () => {
       await this.#storeGuard.verifyDatabase();
+      this.#collector?.wake();
       this.#auditor?.wake();
     };
     this.#archiver = new Archiver({ ...context, retention, guard: this.#guard, beforeClaim }, () => this.registrations);

@@ -189,6 +189,30 @@ test('BlobCollector deletes nothing on behalf of another database', async () => 
   expect(right.objects.has(key)).toBe(true);
 });
 
+test('BlobCollector deletes the blobs of erased tasks that a restored database did not know', async () => {
+  const { layout, right, open, submit } = await createCluster();
+  const context = open();
+  await context.guard.admitUpload();
+  const [erased, deleted, live] = [await submit(1), await submit(2), await submit(3)];
+  const forget = () => right.driver.transaction((sql) => sql.query('DELETE FROM reeve_blobs'));
+  const awaitListing = () =>
+    eventually(async () => (await context.catalog.listNewest(9)).length > 0, { what: 'the listing' });
+  await forget();
+  const collector = new BlobCollector({ ...context, times: { ...BLOB_TIMES, checkMsMin: 1 } });
+  atTestEnd(() => collector.stop());
+  await awaitListing();
+
+  await forget();
+  const paths = new HistoryLayout(layout.root);
+  for (const { taskId } of [erased, deleted]) await client.delete(layout.task(taskId));
+  for (const path of [paths.folder, paths.erased]) await client.create(path, null);
+  // The id of the live task was erased before it was used again.
+  await client.create(`${paths.erased}/1-2`, encodeHistoryRecord({ taskIds: [erased.taskId, live.taskId] }));
+  collector.wake();
+  await eventually(() => !right.objects.has(erased.key), { what: 'the deletion' });
+  expect([deleted, live].map(({ key }) => right.objects.has(key))).toEqual([true, true]);
+});
+
 test('BlobAuditor reports live and archived tasks until their blobs are back or given up', async () => {
   const { layout, right, open, submit, readRecord } = await createCluster();
   const context = open();

@@ -21,7 +21,7 @@ export function createBackend(blobs: Map<string, Buffer>, onDelete: (key: string
   };
 }
 
-/** The simulator has no archive, no quotas, and no operator who gives blobs up. */
+/** The simulator has no archive, no quotas, no erasures, and no operator who gives blobs up. */
 export function createCatalog(entries: Map<string, BlobEntry>): BlobCatalog {
   return {
     async add(added) {
@@ -35,6 +35,7 @@ export function createCatalog(entries: Map<string, BlobEntry>): BlobCatalog {
         else entries.set(entry.id, { ...entry, ...fate });
       }
     },
+    markErased: async () => {},
     listArchived: async () => new Set(),
     readTotals: async () => [],
     async *listAll() {

@@ -1,6 +1,6 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { HistoryLayout } from '@reeve/tasks';
+import { decodeHistoryRecord, type HistoryLayout, type TaskId } from '@reeve/tasks';
 
 /** A completed erasure. Its znode is named `<serial>-<tasks>`. */
 export interface Receipt {
@@ -16,6 +16,18 @@ export async function listReceipts(
 ): Promise<Receipt[]> {
   const names = (await client.getChildren(paths.erased, options).catch(ignoreCodes('no_node'))) ?? [];
   return names.flatMap(parseReceipt).sort((a, b) => a.serial - b.serial);
+}
+
+/** Yields the tasks of each erasure that is requested or has a receipt. */
+export async function* listErasedTasks(client: Coordination, paths: HistoryLayout): AsyncIterable<readonly TaskId[]> {
+  // In this order, because a request becomes a receipt.
+  for (const folder of [paths.erasures, paths.erased]) {
+    for (const name of (await client.getChildren(folder).catch(ignoreCodes('no_node'))) ?? []) {
+      const znode = await client.getData(`${folder}/${name}`).catch(ignoreCodes('no_node'));
+      const erasure = decodeHistoryRecord('erasure', znode?.data ?? null);
+      if (erasure !== undefined && 'taskIds' in erasure) yield erasure.taskIds;
+    }
+  }
 }
 
 export function toReceiptPath(paths: HistoryLayout, { serial, tasks }: Receipt): string {

@@ -19,10 +19,14 @@ export interface BlobTotals {
   readonly liveBytes: number;
 }
 
+type AdoptedEntry = Pick<BlobEntry, 'namespace' | 'uploadedAt' | 'checkAt'>;
+
 /** The collector's list of blobs. Downloads do not need it, and a listing of the store repairs it. */
 export interface BlobCatalog {
   /** Skips the entries that exist. */
   add(entries: readonly BlobEntry[]): Promise<void>;
+  /** Marks the entries of these tasks that have this `uploadedAt` as erased, and sets their `checkAt`. */
+  markErased(taskIds: readonly TaskId[], entry: AdoptedEntry): Promise<void>;
   /** Returns some of the entries to check, the most overdue first. */
   listDue(now: number): Promise<readonly BlobEntry[]>;
   /** Skips the entries that have changed since they were listed. */
@@ -50,6 +54,16 @@ export class SqlBlobCatalog implements BlobCatalog {
 
   add(entries: readonly BlobEntry[]): Promise<void> {
     return this.#additions.add(entries);
+  }
+
+  markErased(taskIds: readonly TaskId[], { namespace, uploadedAt, checkAt }: AdoptedEntry): Promise<void> {
+    return this.#driver.transaction(async (sql) => {
+      for (const some of chunk(taskIds, ROWS_PER_STATEMENT)) {
+        const where = `task_id IN ${toList(some)} AND namespace = ? AND uploaded_at = ?`;
+        const values = [checkAt, ...some, namespace, uploadedAt];
+        await sql.query(`UPDATE reeve_blobs SET erased = 1, check_at = ? WHERE ${where}`, values);
+      }
+    });
   }
 
   listDue(now: number): Promise<readonly BlobEntry[]> {

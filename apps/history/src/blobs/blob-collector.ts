@@ -1,7 +1,8 @@
 import { eachLimited, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { readBlobRecord, readBlobReferences, updateBlobRecord } from '@reeve/task-store';
-import { Layout, namespaceRoot } from '@reeve/tasks';
+import { HistoryLayout, Layout, namespaceRoot } from '@reeve/tasks';
+import { listErasedTasks } from '../archiver/receipts.ts';
 import { parseBlobId } from './blob-backend.ts';
 import { type BlobEntry, type BlobFate, type BlobUse, decideFate } from './blob-fate.ts';
 import type { BlobContext } from './blob-service.ts';
@@ -10,6 +11,15 @@ const IDLE_MS = 1_000;
 const BUSY_MS = 20;
 const RETRY_MS = 5_000;
 const DELETES_IN_FLIGHT = 8;
+/** The shortest pause after a listing, as a multiple of its duration. */
+const LISTING_PAUSE_FACTOR = 3;
+
+/** The last listing of a namespace. The next one is at `nextAt`, or at `earliestAt` if there are new doubts. */
+interface Listing {
+  readonly doubts: number;
+  readonly nextAt: number;
+  readonly earliestAt: number;
+}
 
 interface CollectorContext extends BlobContext {
   readonly logger: Logger;
@@ -20,13 +30,20 @@ interface CollectorContext extends BlobContext {
 export class BlobCollector {
   readonly #context: CollectorContext;
   readonly #stopping = new AbortController();
-  readonly #listedAt = new Map<string, number>();
+  readonly #listings = new Map<string, Listing>();
   readonly #published = new Map<string, number>();
+  /** Counts the events after which the catalog may lack entries. */
+  #doubts = 0;
 
   constructor(context: CollectorContext) {
     this.#context = context;
     // Separate, so that a long listing or a failing store delays neither erasures nor quotas.
     for (const step of [() => this.#collect(), () => this.#adopt(), () => this.#publish()]) void this.#repeat(step);
+  }
+
+  /** Brings the next listing forward, after an event that may have lost commits of the database. */
+  wake(): void {
+    this.#doubts += 1;
   }
 
   /** Does not wait for the store. Any step may be cut off, as by a crash. */
@@ -94,23 +111,37 @@ export class BlobCollector {
 
   /** Adds the blobs that the catalog lacks after a crash during an upload, or a restore of the database. */
   async #adopt(): Promise<undefined> {
-    const { backend, catalog, guard, clock, times, listNamespaces } = this.#context;
+    const { clock, times, listNamespaces } = this.#context;
     for (const namespace of [...listNamespaces()]) {
-      if (clock.now() < (this.#listedAt.get(namespace) ?? 0) + times.graceMs) continue;
-      await guard.verify();
-      const { record } = await this.#readNamespace(namespace);
-      for await (const page of record === undefined ? [] : backend.list(`${namespace}/${record.tree}`)) {
-        this.#stopping.signal.throwIfAborted();
-        const state = { uploadedAt: clock.now(), checkAt: clock.now() + times.checkMsMin, releasedAt: null, erased: 0 };
-        const entries = page.flatMap(({ key, bytes }) => {
-          const id = key.slice(namespace.length + 1);
-          const taskId = parseBlobId(id)?.taskId;
-          return taskId === undefined ? [] : [{ namespace, taskId, id, bytes, ...state }];
-        });
-        if (entries.length > 0) await catalog.add(entries);
-      }
-      this.#listedAt.set(namespace, clock.now());
+      const [startedAt, doubts, last] = [clock.now(), this.#doubts, this.#listings.get(namespace)];
+      if (last !== undefined && startedAt < (last.doubts === doubts ? last.nextAt : last.earliestAt)) continue;
+      await this.#adoptFrom(namespace);
+      const now = clock.now();
+      const earliestAt = now + LISTING_PAUSE_FACTOR * (now - startedAt);
+      this.#listings.set(namespace, { doubts, nextAt: now + times.graceMs, earliestAt });
     }
+  }
+
+  async #adoptFrom(namespace: string): Promise<void> {
+    const { client, backend, catalog, guard, clock, times } = this.#context;
+    await guard.verify();
+    const { layout, record } = await this.#readNamespace(namespace);
+    if (record === undefined) return;
+    const uploadedAt = clock.now();
+    // Not checked at once, because the listing may show an upload whose task is about to be created.
+    const createState = () => ({ namespace, uploadedAt, checkAt: clock.now() + times.checkMsMin });
+    for await (const page of backend.list(`${namespace}/${record.tree}`)) {
+      this.#stopping.signal.throwIfAborted();
+      const entries = page.flatMap(({ key, bytes }) => {
+        const id = key.slice(namespace.length + 1);
+        const taskId = parseBlobId(id)?.taskId;
+        return taskId === undefined ? [] : [{ ...createState(), taskId, id, bytes, releasedAt: null, erased: 0 }];
+      });
+      if (entries.length > 0) await catalog.add(entries);
+    }
+    // An erasure marks only the entries that exist when it runs.
+    for await (const taskIds of listErasedTasks(client, new HistoryLayout(layout.root)))
+      await catalog.markErased(taskIds, createState());
   }
 
   async #publish(): Promise<undefined> {

@@ -9,6 +9,8 @@ const MESSAGES = {
   blobs: 'History gives up the large values that its store lacks.',
   store: 'The next history process that can use its store keeps it, and gives up the large values that it lacks.',
 } as const;
+const CONSEQUENCES =
+  'Tasks that need them fail with blob_missing. A durable task then cannot run its undos, which its error lists in undoFailed.';
 
 /** `reeve history accept-loss`. */
 export async function acceptLoss(context: Context): Promise<ExitCode> {
@@ -22,7 +24,7 @@ export async function acceptLoss(context: Context): Promise<ExitCode> {
     } as const;
     throw new CliError(facts, 'This cluster has never had a blob store');
   });
-  await context.output.show({ accepted }, () => `${MESSAGES[accepted]} Tasks that need them fail with blob_missing.`);
+  await context.output.show({ accepted }, () => `${MESSAGES[accepted]} ${CONSEQUENCES}`);
   return EXIT_CODES.ok;
 }
 

@@ -138,7 +138,7 @@ function addSubcommands(command: Command, act: Act): void {
       .command('accept-loss')
       .summary('Give up lost large values, or a lost blob store')
       .description(
-        'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing. If no history process has a working store, the next one keeps its store, even an empty one.',
+        'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing, without running their undos. If no history process has a working store, the next one keeps its store, even an empty one.',
       ),
   ).action((_: unknown, self: Command) =>
     act(self, async (context) => (await import('./history-accept-loss.ts')).acceptLoss(context)),

@@ -94,7 +94,8 @@ export class BlobEndpoint {
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let lost: BlobResponse | undefined;
-    let reason = 'no history process of version 1.2 or later is running or answering';
+    const areTooOld = servers.length > 0 && candidates.length === 0;
+    let reason = areTooOld ? 'the history processes are older than version 1.2' : 'no history process is connected';
     const onProgress = () => {
       // Other calls need not fail until a slow transfer has finished.
       this.#outages.delete(call.do);

@@ -39,7 +39,7 @@ async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}
   };
   const store = { backend: s3.open(), catalog: catalog as BlobCatalog, times: BLOB_TIMES };
   const pass = async () => {};
-  const guard = { refusal: undefined, verify: pass, verifyDatabase: pass, admitUpload: pass };
+  const guard = { refusal: undefined, verify: pass, verifyDatabase: pass, admitUpload: pass, confirmUpload: pass };
   const service = new BlobService({ guard, ...store, client: coordinator.client, root: '/reeve', clock: Date });
   jest.spyOn(service, 'authorize').mockResolvedValue(TREE);
   const api = new BlobApi(() => service, { heartbeatMs: HEARTBEAT_MS, ...times });

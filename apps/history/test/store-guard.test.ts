@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { initialise, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
+import { BLOB_STATUS, initialise, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
 import { encodeHistoryRecord, encodeSpec, HistoryLayout, Layout, withInput } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { createBackend } from '../../../test/simulation/blobs/memory-store.ts';
@@ -9,7 +9,9 @@ import { BlobAuditor } from '../src/blobs/blob-auditor.ts';
 import { type BlobBackend, createBlobId } from '../src/blobs/blob-backend.ts';
 import { SqlBlobCatalog } from '../src/blobs/blob-catalog.ts';
 import { BlobCollector } from '../src/blobs/blob-collector.ts';
+import { toUpload } from '../src/blobs/blob-content.ts';
 import { BLOB_TIMES } from '../src/blobs/blob-fate.ts';
+import { BlobService } from '../src/blobs/blob-service.ts';
 import { isAwaited } from '../src/blobs/missing-blob.ts';
 import { StoreGuard } from '../src/blobs/store-guard.ts';
 import { StoreMonitor } from '../src/blobs/store-monitor.ts';
@@ -142,6 +144,25 @@ test('StoreGuard keeps an empty store once an operator has accepted the loss, an
   expect(await readRecord()).toMatchObject({ accepted: 'blobs' });
   await open(empty).guard.verify();
   await expect(open().guard.verify()).rejects.toMatchObject(WRONG);
+});
+
+test('BlobService acknowledges no upload to a store that was swapped since the last check', async () => {
+  const { right, open, submit } = await createCluster();
+  const { taskId } = await submit(1);
+  const context = open();
+  const service = new BlobService({ ...context, times: BLOB_TIMES });
+  const call = { do: 'put', namespace: 'default', taskId, ...toUpload(Buffer.from('null')) } as const;
+  expect(await service.answer(call, TREE)).toMatchObject({ status: BLOB_STATUS.ok });
+
+  const original = new Map(right.objects);
+  right.objects.clear();
+  await expect(service.answer(call, TREE)).rejects.toMatchObject(WRONG);
+  expect(right.objects.size).toBe(0);
+
+  // The right store, of which an expiry rule has deleted the marker.
+  for (const [key, data] of original) if (!key.startsWith('_probe/')) right.objects.set(key, data);
+  await context.guard.verify();
+  expect(await service.answer(call, TREE)).toMatchObject({ status: BLOB_STATUS.ok });
 });
 
 test('StoreMonitor reports a swapped store, failing writes and failing transfers, and clears each', async () => {

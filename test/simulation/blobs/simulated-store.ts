@@ -106,7 +106,7 @@ export class SimulatedStore {
     const verify = async () => {
       if (this.#has('wrong')) throw new HistoryError({ code: 'blob_store_unusable' }, 'simulated wrong store');
     };
-    return { refusal: undefined, verify, verifyDatabase: verify, admitUpload: verify };
+    return { refusal: undefined, verify, verifyDatabase: verify, admitUpload: async () => {}, confirmUpload: verify };
   }
 
   async #run(ledger: BlobLedger, connect: () => Promise<Client>): Promise<void> {

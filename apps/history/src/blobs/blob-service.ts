@@ -46,7 +46,7 @@ export interface BlobContext extends BlobStore {
   /** The cluster root. */
   readonly root: string;
   readonly clock: Clock;
-  readonly guard: Pick<StoreGuard, 'refusal' | 'verify' | 'verifyDatabase' | 'admitUpload'>;
+  readonly guard: Pick<StoreGuard, 'refusal' | 'verify' | 'verifyDatabase' | 'admitUpload' | 'confirmUpload'>;
 }
 
 interface ServiceContext extends BlobContext {
@@ -139,6 +139,7 @@ export class BlobService {
     const id = createBlobId(tree, taskId);
     try {
       await this.#observe(call, backend.put(`${namespace}/${id}`, { bytes, sha256, md5, chunks: verifyUpload(call) }));
+      await guard.confirmUpload();
       signal?.throwIfAborted();
       const now = clock.now();
       const state = { uploadedAt: now, checkAt: now + times.checkMsMin, releasedAt: null, erased: 0 };

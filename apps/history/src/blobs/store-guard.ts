@@ -1,4 +1,4 @@
-import { codeOf, ignoreCodes } from '@reeve/base';
+import { codeOf, GroupCommit, ignoreCodes } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { NamespaceStore, readBlobRecord, updateBlobRecord } from '@reeve/task-store';
@@ -6,7 +6,7 @@ import { type BlobStoreIdentity, HistoryLayout, Layout, namespaceRoot } from '@r
 import type { Driver } from '../database/driver.ts';
 import { describeFailure } from '../database/open-database.ts';
 import { HistoryError } from '../history-error.ts';
-import { type BlobBackend, hasBlob, writeBlob } from './blob-backend.ts';
+import { type BlobBackend, hasBlob, readBlob, writeBlob } from './blob-backend.ts';
 import type { BlobCatalog } from './blob-catalog.ts';
 import { listLiveBlobs, type NeededBlob, toBlobKey } from './needed-blobs.ts';
 
@@ -59,6 +59,9 @@ export class StoreGuard {
   #binding: Promise<void> | undefined;
   #mayMove: boolean;
   #isBound = false;
+  readonly #confirmations = new GroupCommit<never, void>(() => this.#confirm());
+  /** The key of the marker, once a store has been found right. */
+  #marker: string | undefined;
   /** The key of the marker, while the store lacks it. */
   #unwritten: string | undefined;
   #sample: { readonly blobs: readonly NeededBlob[]; readonly until: number } | undefined;
@@ -106,6 +109,11 @@ export class StoreGuard {
     await this.#binding;
   }
 
+  /** Call it after each upload, because the endpoint or the mount may have led to another store since the last check. */
+  confirmUpload(): Promise<void> {
+    return this.#confirmations.add([]);
+  }
+
   /** Checks only the database, because archiving continues while a bucket fails. */
   async verifyDatabase(): Promise<void> {
     const stored = await readBlobRecord(this.#options.client, this.#layout, REQUEST);
@@ -144,6 +152,16 @@ export class StoreGuard {
     throw toFailure(silence);
   }
 
+  async #confirm(): Promise<void> {
+    const isMarked = async (key = this.#marker) =>
+      key !== undefined && (await this.call(() => readBlob(this.#options.backend, key))) !== undefined;
+    if (await isMarked()) return;
+    await this.verify();
+    await this.mark();
+    // The verification may have begun before the store was swapped.
+    if (!(await isMarked())) throw new HistoryError({ code: 'blob_store_failing' }, 'the store has lost its marker');
+  }
+
   async #verify(): Promise<void> {
     const { client, driver, backend, place } = this.#options;
     await client.sync(this.#layout.root, REQUEST);
@@ -162,7 +180,7 @@ export class StoreGuard {
       await this.call(() =>
         driver.transaction((sql) => sql.query('UPDATE reeve_database SET blobs = ?', [place.bucket])),
       );
-    [this.#verdict, this.#mayMove] = ['right', false];
+    [this.#verdict, this.#mayMove, this.#marker] = ['right', false, marker];
     if (isMarked) this.#sample = undefined;
     else this.#unwritten = marker;
     if (accepted === 'store') {

@@ -12,7 +12,7 @@ import { nameOption } from './completion/name-kinds.ts';
 import { addIdentity, parseIdentities } from './input/identities.ts';
 import type { TlsFiles } from './input/tls-files.ts';
 
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** The connection and output settings shared by all commands. */
@@ -151,7 +151,8 @@ function tlsFiles(raw: RawSettings, env: Environment): TlsFiles | undefined {
   return isWanted || Object.values(files).some((file) => file !== undefined) ? files : undefined;
 }
 
-function checkedRoot(root: string): string {
+/** @throws CliError `usage` */
+export function checkedRoot(root: string): string {
   if (/^(\/[^/\s]+)+$/.test(root)) return root;
   throw usageError(`Invalid root ${quote(root)}`, 'Use an absolute znode path, such as /reeve.');
 }

@@ -18,3 +18,10 @@ export function memoryWithin({ min, max }: Bounds): (text: string) => number {
     throw usageError(`Memory size ${quote(text)} must be between ${min}M and ${max}M`);
   });
 }
+
+/** Parser for the size of the archive. A small bare number was probably meant as GiB, and would delete the archive. */
+export const archiveSize = optionValue((text) => {
+  const bare = Number(text);
+  if (bare > 0 && bare < 1024) throw usageError(`Size ${quote(text)} has no unit`, `Write ${bare}G or ${bare}M.`);
+  return memoryWithin({ min: 1, max: 1024 ** 3 })(text);
+});

@@ -21,3 +21,13 @@ const parseOrigin = optionValue((text) => {
 export function allowedOrigin(text: string, before: readonly string[] = []): readonly string[] {
   return [...before, parseOrigin(text)];
 }
+
+/** Parser for the external URL of a console. */
+export const publicUrl = optionValue((text) => {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/') return url;
+  throw usageError(
+    `Invalid console URL ${quote(text)}`,
+    'Use a URL without a path, such as https://reeve.example.com.',
+  );
+});

@@ -11,6 +11,7 @@ export * from './group-commit.ts';
 export * from './hash.ts';
 export * from './heap.ts';
 export * from './json-text.ts';
+export * from './merge-metrics.ts';
 export * from './nearest.ts';
 export * from './ports.ts';
 export * from './retry-after-header.ts';

@@ -1,12 +1,11 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
-import { quote, usageError } from '../../cli-error.ts';
+import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace, withClient } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port } from '../../input/numbers.ts';
-import { optionValue } from '../../input/option-value.ts';
-import { ALLOW_ORIGIN, allowedOrigin } from '../../input/origin.ts';
+import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
 import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
@@ -70,15 +69,6 @@ export function addConsole(program: Command, act: Act): void {
     .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
   addConsoleLink(command, act);
 }
-
-const publicUrl = optionValue((text) => {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/') return url;
-  throw usageError(
-    `Invalid console URL ${quote(text)}`,
-    'Use a URL without a path, such as https://reeve.example.com.',
-  );
-});
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {
   requireTls(raw);

@@ -5,14 +5,13 @@ import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
 import type { Command } from 'commander';
 import { ensureChroot } from '../../chroot.ts';
-import { quote, usageError } from '../../cli-error.ts';
+import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { contentsSync } from '../../input/contents.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
-import { memoryWithin } from '../../input/memory.ts';
+import { archiveSize, memoryWithin } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
-import { optionValue } from '../../input/option-value.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
@@ -50,13 +49,6 @@ const STOP_MS_MAX = 10_000;
 const HEAP_GROWTH = '--heap-growing-percent=30';
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const ALL_INTERFACES = ['*', '0.0.0.0', '::'];
-
-/** A bare number means MiB. A small one was probably meant as GiB, and would delete the archive. */
-const archiveSize = optionValue((text) => {
-  const bare = Number(text);
-  if (bare > 0 && bare < 1024) throw usageError(`Size ${quote(text)} has no unit`, `Write ${bare}G or ${bare}M.`);
-  return memoryWithin({ min: 1, max: SIZE_MAX })(text);
-});
 
 /** `reeve history`: the process, and the commands that manage it. */
 export function addHistory(program: Command, act: Act): void {

@@ -49,10 +49,12 @@ const INSTALLERS = 'test/package/other-ways.test.ts';
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
+  'backup-stores',
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
 const DETAILS = Object.entries({
+  'e2e/backup': ['disaster'],
   'e2e/chaos': ['chaos'],
   'e2e/cli': ['live-settings', 'secrets', 'shell-completion', 'slow-start', 'windows'],
   'e2e/console': [

@@ -258,6 +258,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/storage':
+        specifier: workspace:*
+        version: link:../../packages/coordination/storage
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-index

@@ -1,22 +1,16 @@
-import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import { openDatabase, parseS3Location } from '@reeve/history';
 import { hashMd5 } from '@reeve/task-store';
-import { atTestEnd, eventuallyPasses, freePort, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 import { readBlob, writeBlob } from '../../apps/history/src/blobs/blob-backend.ts';
 import { toUpload } from '../../apps/history/src/blobs/blob-content.ts';
 import { openBackend } from '../../apps/history/src/blobs/open-backend.ts';
 import { S3Backend } from '../../apps/history/src/blobs/s3-backend.ts';
 import { checkBackend } from '../../apps/history/test/backend-contract.ts';
 import { describeWith } from './foreign-cases.ts';
+import { startSeaweed, WEED } from './seaweedfs.ts';
 
 jest.setTimeout(300_000);
-
-/** The default is the location that `.ci/install-peers` installs to. */
-const WEED = process.env.REEVE_WEED ?? join(homedir(), '.cache/reeve-s3/bin/weed');
 
 describeWith('seaweedfs', WEED)('blobs in SeaweedFS', () => {
   let endpoint: string;
@@ -27,30 +21,7 @@ describeWith('seaweedfs', WEED)('blobs in SeaweedFS', () => {
     });
 
   beforeAll(async () => {
-    const cwd = temporaryDirectory();
-    const identity = { name: 'reeve', credentials: [{ accessKey: 'reeve', secretKey: 'secret' }], actions: ['Admin'] };
-    writeFileSync(join(cwd, 's3.json'), JSON.stringify({ identities: [identity] }));
-    const args = [
-      'server',
-      '-dir=.',
-      '-ip=127.0.0.1',
-      '-ip.bind=127.0.0.1',
-      '-master.telemetry=false',
-      '-master.volumeSizeLimitMB=64',
-      '-volume.max=30',
-      '-s3',
-      '-s3.port.iceberg=0',
-      '-s3.config=s3.json',
-    ];
-    for (const service of ['master', 'volume', 'filer', 's3']) {
-      const port = await freePort();
-      args.push(`-${service}.port=${port}`, `-${service}.port.grpc=${await freePort()}`);
-      endpoint = `http://127.0.0.1:${port}`;
-    }
-    const server = spawn(WEED, args, { cwd, stdio: 'ignore' });
-    atTestEnd(async () => void server.kill('SIGKILL'));
-    // A PUT without a key creates the bucket.
-    await eventuallyPasses(() => writeBlob(new S3Backend(locate('data')), '', Buffer.alloc(0)), 120_000);
+    endpoint = await startSeaweed();
   });
 
   test('the back end stores, deletes, and lists more than one page', () =>

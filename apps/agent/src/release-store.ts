@@ -65,7 +65,7 @@ export class ReleaseStore {
       },
     });
     try {
-      await pipeline(archive, checked, createWriteStream(temporary));
+      await pipeline(archive, checked, createWriteStream(temporary, { flush: true }));
       if (hash.digest('hex') !== digest) throw rejection(digest, 'its SHA-256 does not match');
       renameSync(temporary, this.archivePath(digest));
     } finally {

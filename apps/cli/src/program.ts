@@ -24,6 +24,7 @@ const POSIX_COMMANDS: ReadonlySet<string> = new Set([
   'demo',
   'history',
   'master',
+  'restore',
   'up',
   'worker',
 ]);

@@ -65,6 +65,7 @@ const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
   worker_options_invalid: EXIT_CODES.usage,
   handlers_unusable: EXIT_CODES.usage,
   check_failed: EXIT_CODES.failed,
+  backup_incomplete: EXIT_CODES.failed,
   no_node: EXIT_CODES.notFound,
   token_unknown: EXIT_CODES.notFound,
   connection_loss: EXIT_CODES.unreachable,

@@ -92,6 +92,7 @@ export class QueryApi {
       list: (request) => dropDeleted(() => reader.list(request)),
       log: async (request) => ((await readDeleted()).has(request.taskId) ? {} : reader.log(request)),
       statistics: (request) => reader.statistics(request),
+      export: (request) => dropDeleted(() => reader.export(request)),
       status: () => this.#options.readStatus(namespace),
     };
     return toJsonReply(200, await handlers[call](parsed.data));

@@ -56,5 +56,6 @@ export const REQUESTS: { readonly [Call in keyof HistoryCalls]: z.ZodType<Histor
       handler: values.optional(),
     })
     .refine(({ from, to, stepMs }) => (to - from) / stepMs <= INTERVALS_MAX, `at most ${INTERVALS_MAX} intervals`),
+  export: z.strictObject({ after: z.strictObject({ taskId, run: count }).optional() }),
   status: z.strictObject({}),
 };

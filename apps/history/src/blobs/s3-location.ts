@@ -36,17 +36,23 @@ const ENCRYPTIONS = ['AES256', 'aws:kms', 'aws:kms:dsse'];
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const EXAMPLE = 'Example: s3://bucket/reeve?region=eu-west-1, or s3://bucket/reeve?endpoint=https://s3.example.com.';
 
-/** No message quotes the URL, in case it holds a secret. @throws HistoryError `blob_store_unusable` */
-export function parseS3Location(url: string, env: NodeJS.ProcessEnv): S3Location {
+/**
+ * No message quotes the URL, in case it holds a secret.
+ *
+ * @param option names the URL in messages
+ * @throws HistoryError `blob_store_unusable`
+ */
+export function parseS3Location(url: string, env: NodeJS.ProcessEnv, option = '--blobs'): S3Location {
   const [, bucket, path = '', search] =
     /^s3:\/\/([\w.-]+)((?:\/[\w=-][\w.=-]*)*)\/?(?:\?(.*))?$/.exec(url.trim()) ?? [];
-  if (bucket === undefined) throw invalid('--blobs must be s3://BUCKET/PREFIX, with only letters, digits and "._=-/"');
+  if (bucket === undefined)
+    throw invalid(`${option} must be s3://BUCKET/PREFIX, with only letters, digits and "._=-/"`);
   const query = new URLSearchParams(search);
   const unknown = [...query.keys()].find((name) => !PARAMETERS.includes(name));
   if (unknown !== undefined)
-    throw invalid(`--blobs has the unknown parameter "${unknown.slice(0, 50)}"`, `Use ${PARAMETERS.join(', ')}.`);
+    throw invalid(`${option} has the unknown parameter "${unknown.slice(0, 50)}"`, `Use ${PARAMETERS.join(', ')}.`);
   const repeated = PARAMETERS.find((name) => new Set(query.getAll(name)).size > 1);
-  if (repeated !== undefined) throw invalid(`--blobs has the parameter "${repeated}" twice`, 'Remove one.');
+  if (repeated !== undefined) throw invalid(`${option} has the parameter "${repeated}" twice`, 'Remove one.');
   const region = query.get('region') || env.AWS_REGION || env.AWS_DEFAULT_REGION || 'us-east-1';
   const custom = query.get('endpoint') || env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL;
   const endpoint = (custom || `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`).replace(
@@ -58,7 +64,7 @@ export function parseS3Location(url: string, env: NodeJS.ProcessEnv): S3Location
   // Amazon's wildcard certificate does not cover a bucket name with a dot.
   const addressing = query.get('addressing') ?? (custom || /[^a-z\d-]/.test(bucket) ? 'path' : 'virtual');
   if (addressing !== 'path' && addressing !== 'virtual')
-    throw invalid('The addressing of --blobs must be "path" or "virtual"');
+    throw invalid(`The addressing of ${option} must be "path" or "virtual"`);
   const { hostname, pathname } = new URL(endpoint);
   const namesBucket = Boolean(custom) && (pathname.endsWith(`/${bucket}`) || hostname.startsWith(`${bucket}.`));
   return {
@@ -69,7 +75,7 @@ export function parseS3Location(url: string, env: NodeJS.ProcessEnv): S3Location
     prefix: `${path}/`.slice(1),
     region,
     keys: readKeys(env),
-    encryption: toEncryptionHeaders(query),
+    encryption: toEncryptionHeaders(query, option),
     ca: readCa(query.get('ca') ?? (env.AWS_CA_BUNDLE || undefined), env),
   };
 }
@@ -89,16 +95,16 @@ function readKeys(env: NodeJS.ProcessEnv): S3Keys | undefined {
   );
 }
 
-function toEncryptionHeaders(query: URLSearchParams): S3Location['encryption'] {
+function toEncryptionHeaders(query: URLSearchParams, option: string): S3Location['encryption'] {
   const key = query.get('kms-key');
   const given = query.get('sse') ?? (key === null ? undefined : 'aws:kms');
   if (given === undefined) return {};
   const sse = ENCRYPTIONS.find((one) => one.toLowerCase() === given.toLowerCase());
-  if (sse === undefined) throw invalid('The "sse" of --blobs is unknown', `Use ${ENCRYPTIONS.join(', ')}.`);
+  if (sse === undefined) throw invalid(`The "sse" of ${option} is unknown`, `Use ${ENCRYPTIONS.join(', ')}.`);
   if (key === null) return { 'x-amz-server-side-encryption': sse };
   if (sse === 'AES256' || !/^[!-~]+$/.test(key))
     throw invalid(
-      'The "kms-key" of --blobs must be the id, ARN or alias of a key, and cannot be combined with sse=AES256',
+      `The "kms-key" of ${option} must be the id, ARN or alias of a key, and cannot be combined with sse=AES256`,
       'Example: s3://bucket/reeve?kms-key=alias/reeve.',
     );
   return { 'x-amz-server-side-encryption': sse, 'x-amz-server-side-encryption-aws-kms-key-id': key };

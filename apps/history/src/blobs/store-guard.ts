@@ -168,7 +168,7 @@ export class StoreGuard {
     const { store, accepted } = (await readBlobRecord(client, this.#layout, REQUEST))?.record ?? {};
     const database = await this.#readDatabase();
     if (accepted !== 'store') this.#compare(store, database);
-    const marker = `_probe/${backend.kind}-${database.id}`;
+    const marker = toMarkerKey(backend, database.id);
     const isMarked = await this.call(() => hasBlob(backend, marker));
     this.#unwritten = undefined;
     this.#isBound = store !== undefined;
@@ -287,6 +287,11 @@ export class StoreGuard {
     if (row === undefined) throw toRefusal('The history database has been emptied');
     return row;
   }
+}
+
+/** The key of the object by which a store shows that it belongs to a database. */
+export function toMarkerKey({ kind }: BlobBackend, databaseId: string): string {
+  return `_probe/${kind}-${databaseId}`;
 }
 
 function toRefusal(message: string, advice = ADVICE): HistoryError {

@@ -1,6 +1,7 @@
 import type { ArchivedLog, HistoryCalls } from '@reeve/task-index';
 import { readAggregates } from './aggregates.ts';
 import type { Driver } from './driver.ts';
+import { exportRuns } from './export-runs.ts';
 import { listRuns, readLatestRuns } from './list-runs.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from './rows.ts';
 
@@ -49,6 +50,10 @@ export class HistoryReader {
       [this.#namespace, taskId, run, attempt],
     );
     return log === undefined ? {} : { log };
+  }
+
+  export(request: Request<'export'>): Response<'export'> {
+    return exportRuns(this.#driver, this.#namespace, request);
   }
 
   statistics(request: Request<'statistics'>): Response<'statistics'> {

@@ -272,7 +272,7 @@ export class HistoryWriter {
   }
 }
 
-async function insertRuns(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<number> {
+export async function insertRuns(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<number> {
   const stored = await readKeys(sql, namespace, runs);
   const added = runs.flatMap((run) => {
     const earlier = stored.get(run.taskId) ?? [];

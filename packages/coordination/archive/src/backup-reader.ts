@@ -25,13 +25,17 @@ export interface LoadedBackup {
   readonly bytes: number;
 }
 
+/** A path, `-` for standard input, or the bytes and a name for messages. */
+export type BackupSource = string | { readonly name: string; readonly chunks: AsyncIterable<Buffer> };
+
 /**
- * Reads, verifies and loads a backup. `-` means standard input.
+ * Reads, verifies and loads a backup.
  *
  * @throws ArchiveError `backup_damaged`, `format_unknown`, `file_unrecognised` or `file_unreadable`
  */
-export async function readBackup(file: string): Promise<LoadedBackup> {
-  const chunks = file === '-' ? stdin : createReadStream(file, { highWaterMark: CHUNK_BYTES });
+export async function readBackup(source: BackupSource): Promise<LoadedBackup> {
+  const open = (path: string) => (path === '-' ? stdin : createReadStream(path, { highWaterMark: CHUNK_BYTES }));
+  const { name: file, chunks } = typeof source === 'string' ? { name: source, chunks: open(source) } : source;
   const stream = new ByteStream(chunks as AsyncIterable<Buffer>);
   try {
     return await new BackupReader(file, stream).read();

@@ -32,7 +32,7 @@ export async function createBackup(
   return typeof out === 'string' ? writeToFile(resolve(out), write) : write(streamSink(out));
 }
 
-async function writeBackup(sink: BackupSink, tree: Tree): Promise<CreatedBackup> {
+export async function writeBackup(sink: BackupSink, tree: Tree): Promise<CreatedBackup> {
   const facts = describeTree(tree);
   const head = backupHead();
   await sink.write(head);

@@ -2,11 +2,12 @@
 
 export { ArchiveError, type ArchiveFacts } from './archive-error.ts';
 export type { BackupFacts } from './backup-format.ts';
-export { type LoadedBackup, readBackup } from './backup-reader.ts';
+export { type BackupSource, type LoadedBackup, readBackup } from './backup-reader.ts';
 export type { BackupStream } from './backup-sink.ts';
 export { type CreatedBackup, createBackup } from './create-backup.ts';
 export { type DataDirectories, type LoadedState, loadState } from './data-directory.ts';
 export type { BackupSession, RemoteSource } from './download-tree.ts';
+export { DownloadedBackup } from './downloaded-backup.ts';
 export {
   type InspectFilter,
   type InspectItem,
@@ -15,6 +16,7 @@ export {
   inspectFileTree,
   inspectTree,
 } from './inspect.ts';
+export { PendingRestore } from './pending-restore.ts';
 export { type RestoredBackup, type RestoreTarget, restoreBackup } from './restore-backup.ts';
 export type { VersionFences } from './restored-tree.ts';
 export type { ZnodeFacts } from './tree-facts.ts';

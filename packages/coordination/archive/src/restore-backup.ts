@@ -50,25 +50,38 @@ export interface RestoredBackup {
  * @throws StorageError `directory_locked` or `directory_unusable`
  */
 export async function restoreBackup(file: string, target: RestoreTarget): Promise<RestoredBackup> {
-  const { dataDirectory, logDirectory, keptFiles = [], fenceAbove } = target;
+  const { dataDirectory, logDirectory, keptFiles = [] } = target;
   const kept = [...keptFiles, dataDirectory, logDirectory, file];
   for (const directory of new Set([dataDirectory, logDirectory])) await requireEmpty(directory, kept);
   const backup = await readBackup(file);
-  const { facts, tree } = backup;
-  const zxidFloor = chooseZxidFloor({
-    ...facts,
-    bornMs: findBirthMs(tree) ?? facts.madeMs,
-    nowMs: Date.now(),
-    fenceAbove,
-  });
-  prepareRestoredTree(backup, target.versionFences);
+  const zxidFloor = prepareRestore(backup, target);
   const lock = await lockDirectory(dataDirectory);
   try {
     await fill(target, backup, zxidFloor);
   } finally {
     await lock.release();
   }
-  return { facts, zxidFloor };
+  return { facts: backup.facts, zxidFloor };
+}
+
+/** Turns the backup's tree into the restored one, and returns the zxid that all new writes must exceed. */
+export function prepareRestore(backup: LoadedBackup, { fenceAbove, versionFences }: RestoreTarget): number {
+  const { facts, tree } = backup;
+  const bornMs = findBirthMs(tree) ?? facts.madeMs;
+  const zxidFloor = chooseZxidFloor({ ...facts, bornMs, nowMs: Date.now(), fenceAbove });
+  prepareRestoredTree(backup, versionFences);
+  return zxidFloor;
+}
+
+export async function writeRestoredState(
+  target: RestoreTarget,
+  backup: LoadedBackup,
+  zxidFloor: number,
+): Promise<void> {
+  const { dataDirectory, signal } = target;
+  await writeDurably(join(dataDirectory, SESSION_SECRET_FILE), deriveSecret(backup));
+  await writeDurably(join(dataDirectory, ZXID_FLOOR_FILE), formatZxidFloor(zxidFloor));
+  await writeSnapshot({ disk: nodeDisk, dataDirectory }, takeSnapshot(backup.tree), { pace: 'foreground', signal });
 }
 
 async function requireEmpty(directory: string, kept: readonly string[]): Promise<void> {
@@ -81,14 +94,13 @@ async function requireEmpty(directory: string, kept: readonly string[]): Promise
 }
 
 /** The marker file stops a coordinator from starting with an empty tree after an interrupted restore. */
-async function fill({ dataDirectory, signal }: RestoreTarget, backup: LoadedBackup, zxidFloor: number): Promise<void> {
+async function fill(target: RestoreTarget, backup: LoadedBackup, zxidFloor: number): Promise<void> {
+  const { dataDirectory } = target;
   const mark = join(dataDirectory, UNFINISHED_RESTORE_FILE);
   await writeDurably(mark, '');
   await nodeDisk.syncDirectory(dataDirectory);
   try {
-    await writeDurably(join(dataDirectory, SESSION_SECRET_FILE), deriveSecret(backup));
-    await writeDurably(join(dataDirectory, ZXID_FLOOR_FILE), formatZxidFloor(zxidFloor));
-    await writeSnapshot({ disk: nodeDisk, dataDirectory }, takeSnapshot(backup.tree), { pace: 'foreground', signal });
+    await writeRestoredState(target, backup, zxidFloor);
   } catch (error) {
     await empty(dataDirectory);
     throw error;

@@ -18,3 +18,11 @@ export const UNCONFIRMED_FILE = 'unconfirmed';
 
 /** Records how far the log of an ensemble member is committed, and in which epochs. */
 export const LINEAGE_FILE = 'lineage';
+
+const STATE_FILES = [SESSION_SECRET_FILE, EPOCHS_FILE, ZXID_FLOOR_FILE, DIVERGED_FILE, UNCONFIRMED_FILE, LINEAGE_FILE];
+
+/** Whether a file holds the state of a coordinator, or is a temporary copy of such a file. */
+export function isCoordinatorFile(name: string): boolean {
+  const isData = /^(log|snapshot|install)\.([0-9a-f]{1,16}|tmp|cut|spare|probe)$/.test(name);
+  return isData || STATE_FILES.some((file) => name === file || name === `${file}.tmp`);
+}

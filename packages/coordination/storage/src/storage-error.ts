@@ -67,7 +67,7 @@ function messageFor(facts: StorageFacts): string {
         'Choose an empty dataDir, and copy the znodes with "reeve migrate".'
       );
     case 'restore_unfinished':
-      return `A restore into ${facts.directory} was interrupted. Empty the directory and restore again.`;
+      return `A restore into ${facts.directory} was interrupted. Repeat "reeve restore", or empty the directory and repeat "reeve coordinator restore".`;
     case 'directory_locked':
       return `${facts.directory} is in use by another coordinator (${facts.holder}). Stop it or choose another dataDir.`;
     case 'directory_unusable':

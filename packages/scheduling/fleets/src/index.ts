@@ -10,6 +10,12 @@ export { findPinnedRevisions } from './pinned-revisions.ts';
 export { findReleaseName, fits, workerLabels, workerOffers } from './placement.ts';
 export { type FleetSteps, type FleetWorld, planHosts, specKey } from './plan-hosts.ts';
 export { awaitsCheck, describeRefusal } from './release-check.ts';
-export { findRollbackTarget, withAutomaticRollback, withRevision, withScale } from './revisions.ts';
+export {
+  findRollbackTarget,
+  listNeededRevisions,
+  withAutomaticRollback,
+  withRevision,
+  withScale,
+} from './revisions.ts';
 export * from './rollout-progress.ts';
 export { findRevision, workerKind } from './worker-kind.ts';

@@ -32,6 +32,11 @@ export interface ArchivedRun {
   readonly steps?: readonly ArchivedStep[];
 }
 
+/** A run with everything that history has about it. */
+export interface ExportedRun extends ArchivedRun {
+  readonly logs: readonly (ArchivedLog & { readonly text: string })[];
+}
+
 /** Selects tasks by their latest archived run. Values within a field are ORed, and fields are ANDed. */
 export interface HistoryFilter
   extends Omit<IndexFilter, 'state' | 'phase' | 'key' | 'awaitingSignal' | 'pinnedTo' | 'isPinned'> {
@@ -82,6 +87,11 @@ export interface HistoryCalls {
     };
     /** `since` is the first minute of history, absent while it is empty. */
     readonly response: { readonly aggregates: readonly Aggregate[]; readonly since?: number };
+  };
+  /** Every run, by ascending id and run, for a backup. A page can be empty and still have `next`. */
+  readonly export: {
+    readonly request: { readonly after?: Pick<ArchivedRun, 'taskId' | 'run'> | undefined };
+    readonly response: { readonly runs: readonly ExportedRun[]; readonly next?: Pick<ArchivedRun, 'taskId' | 'run'> };
   };
   readonly status: { readonly request: Record<string, never>; readonly response: HistoryStatus };
 }

@@ -1,4 +1,5 @@
 /** Reads and fenced writes of task records on the coordinator. */
+export * from './backup-record.ts';
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
 export * from './blobs/blob-client.ts';
 export * from './blobs/blob-problems.ts';

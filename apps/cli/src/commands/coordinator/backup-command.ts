@@ -23,7 +23,7 @@ interface RawRestore extends RawDataDirs {
 }
 
 /** The version of a namespace's `primary` znode is the epoch of its primary, which then reads `restored`. */
-const PRIMARY_EPOCHS: VersionFences = {
+export const PRIMARY_EPOCHS: VersionFences = {
   name: 'primary',
   siblings: ['masters', 'tasks', 'assignments'],
   notice: 'restored',
@@ -34,7 +34,8 @@ export function addBackup(coordinator: Command, act: Act): void {
     .command('backup')
     .summary('Back up a coordinator')
     .description(
-      'Write a backup of the whole cluster to one file, while it keeps running. With --data-dir or --config, read ' +
+      'Write the data of the coordinators to one file, while they keep running. "reeve backup" also covers large values, ' +
+        'releases and history. With --data-dir or --config, read ' +
         "a coordinator's files. Otherwise, download it from a coordinator, which requires the READ and ADMIN " +
         'permissions on all znodes.',
     )
@@ -146,7 +147,7 @@ async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-function describeBackup({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {
+export function describeBackup({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {
   const made = new Date(madeMs).toISOString();
   return `zxid ${formatZxid(zxid)}, ${znodes} znodes (${ephemerals} ephemeral), ${sessions} sessions, created ${made}`;
 }

@@ -48,6 +48,10 @@ export function createFields({ directory, readVariable }: Surroundings) {
     scalar,
     boolean: z.boolean().meta({ title: 'boolean' }),
     path,
+    /** A directory, or a URL that its user checks. */
+    destination: text
+      .transform(attempt((given) => (/^[a-z][a-z\d+.-]+:\/\//i.test(given) ? given : toPath(directory, given))))
+      .meta({ title: 'text' }),
     file,
     secret,
     checked,

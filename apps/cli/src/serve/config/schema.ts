@@ -43,6 +43,9 @@ export function createSchema(surroundings: Surroundings) {
     console: webConsole(f).describe(
       'Serves the web console and the HTTP API, and sends webhooks. `false` turns it off.',
     ),
+    backup: backup(f).describe(
+      'Takes and prunes [backups](../operations/backup.md). Off unless the section is present.',
+    ),
     agent: agent(f).describe('Runs the workers of fleets. Off unless the section is present.'),
     handlers: handlers(f).describe('Runs one worker. Off unless the section is present.'),
   });
@@ -165,6 +168,17 @@ function webConsole(f: Fields) {
     allowOrigin: f.list(f.checked('text', allowedOrigin)).describe(ALLOW_ORIGIN),
     behindProxy: f.list(f.checked('text', proxyAddress)).describe('Addresses of an authenticating proxy'),
     userHeader: f.checked('text', headerName).describe(`Header with the proxy's user. Default: \`${USER_HEADER}\`.`),
+  });
+}
+
+function backup(f: Fields) {
+  return component({
+    auth: f.credentials.describe('Credentials with the operator role in every namespace. Default: those of `console`.'),
+    env: f.map(f.secret).describe('Environment variables, such as `AWS_SECRET_ACCESS_KEY`. Each is a secret.'),
+    to: f.destination.describe('Directory, or `s3://BUCKET/PREFIX`. Required.'),
+    every: f.duration.describe('Time between two backups. Default: `1h`.'),
+    keep: f.integer({ min: 1, max: 10_000 }).describe('Number of complete backups to keep. Default: 48.'),
+    history: f.boolean.describe('Include archived tasks and their large values. Default: true.'),
   });
 }
 

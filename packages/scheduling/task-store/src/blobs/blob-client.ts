@@ -173,7 +173,8 @@ export class BlobClient {
         status === BLOB_STATUS.ok
           ? 'is corrupt. Restore it from a backup, and run "reeve tasks retry" for a task that has failed.'
           : 'is missing from the store: it was lost or deleted. Check what its task has done before you submit it again.';
-      throw new BlobError({ code: 'blob_missing' }, `Blob ${blob.id} (${blob.bytes} bytes) ${problem}`);
+      const facts = { code: 'blob_missing', ...(status === BLOB_STATUS.ok && { isCorrupt: true as const }) } as const;
+      throw new BlobError(facts, `Blob ${blob.id} (${blob.bytes} bytes) ${problem}`);
     });
   }
 

@@ -42,6 +42,8 @@ export class BlobError extends CodedError<{
   readonly code: 'blob_store_unavailable' | 'blob_missing' | 'blob_store_absent' | 'value_refused';
   /** With `blob_store_unavailable`: the store works, but lacks this blob until it is restored. */
   readonly isLost?: true;
+  /** With `blob_missing`: the store has other data under this id. */
+  readonly isCorrupt?: true;
 }> {}
 
 export function toUnavailableError(message: string): BlobError {

@@ -1,0 +1,137 @@
+import { hostname } from 'node:os';
+import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
+import { updateBackupRecord } from '@reeve/task-store';
+import { type BackupRecord, listCurrentFailures } from '@reeve/tasks';
+import { type Context, withClient } from '../context.ts';
+import { Child } from '../processes/child.ts';
+import { toReport } from '../report-error.ts';
+import { identityEnvironment } from '../settings.ts';
+import { readClusterId } from './create/cluster-id.ts';
+import { recordSuccess, toFailure } from './record-outcome.ts';
+import { findLock } from './repository/locks.ts';
+import { listManifests, type Manifest } from './repository/manifest.ts';
+import type { Repository } from './repository/repository.ts';
+
+/** Spreads the servers that share a schedule, so that one of them sees the backup of another. */
+const JITTER_MS_MAX = 30_000;
+const RETRY_MS_MIN = 60_000;
+/** A backup whose lock is older has probably crashed. Starting another one beside it is safe. */
+const RUNNING_MS_MAX = 120_000;
+const STOP_GRACE_MS = 5_000;
+
+export interface ScheduleOptions {
+  readonly repository: Repository;
+  readonly everyMs: number;
+  /** The arguments of the `reeve` command that takes one backup. */
+  readonly args: readonly string[];
+  readonly logger: Logger;
+}
+
+/** Returns how long the newest complete backup remains fresh. One from the future counts for nothing. */
+export function findFreshMs(newest: Pick<Manifest, 'at'> | undefined, everyMs: number, now: number): number {
+  const ageMs = now - (newest?.at ?? Number.NEGATIVE_INFINITY);
+  return ageMs < -everyMs ? 0 : Math.max(0, Math.min(everyMs, everyMs - ageMs));
+}
+
+/**
+ * Takes a backup whenever the destination has no recent one. Servers need no election for that: if they share the
+ * destination, one backup satisfies all, and if each has its own disk, each keeps a full set.
+ */
+export class BackupSchedule {
+  readonly #context: Context;
+  readonly #options: ScheduleOptions;
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<void>;
+  #child: Child | undefined;
+  #failures = 0;
+
+  /** @param context of the default namespace */
+  constructor(context: Context, options: ScheduleOptions) {
+    this.#context = { ...context, stop: this.#stopping.signal, signal: this.#stopping.signal };
+    this.#options = options;
+    this.#running = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all([this.#child?.stop(STOP_GRACE_MS), this.#running]);
+  }
+
+  async #run(): Promise<void> {
+    const { everyMs } = this.#options;
+    const { signal } = this.#stopping;
+    for (let waitMs = 0; ; ) {
+      await sleep(waitMs + Math.random() * Math.min(JITTER_MS_MAX, everyMs / 10), { signal }).catch(() => undefined);
+      if (signal.aborted) return;
+      waitMs = await this.#backUpIfDue().catch((error: unknown) => (signal.aborted ? 0 : this.#fail(error)));
+    }
+  }
+
+  /** Returns the time until the next check. */
+  async #backUpIfDue(): Promise<number> {
+    const { repository, everyMs } = this.#options;
+    const cluster = await withClient(this.#context, (client) => readClusterId(client, this.#context.settings.root));
+    await this.#record(() => ({}));
+    const findNewest = async () =>
+      listManifests(await repository.listBackups()).find((one) => one.cluster === cluster && one.problems.length === 0);
+    // The lock first, because a backup releases it after it has written its manifest.
+    const running = await findLock(repository, 'backup', Date.now() - RUNNING_MS_MAX);
+    let newest = await findNewest();
+    // After a failure, such as that of a prune, only a success of its own shows that this host works again.
+    if (this.#failures > 0 || findFreshMs(newest, everyMs, Date.now()) === 0) {
+      if (running !== undefined) return Math.min(everyMs / 4, RETRY_MS_MIN);
+      await this.#takeBackup();
+      newest = await findNewest();
+    }
+    this.#failures = 0;
+    await this.#record((record) => ({
+      ...(newest && recordSuccess(record, newest, repository.name)),
+      failing: listOtherFailures(record),
+    }));
+    return findFreshMs(newest, everyMs, Date.now());
+  }
+
+  /** A backup needs the memory of a coordinator, which a child process gives back. */
+  async #takeBackup(): Promise<void> {
+    const { settings, stop } = this.#context;
+    const { args, logger } = this.#options;
+    stop.throwIfAborted();
+    const cluster = { REEVE_CONNECT: settings.connect, REEVE_ROOT: settings.root, REEVE_NAMESPACE: undefined };
+    const env = { ...identityEnvironment(settings), ...cluster };
+    this.#child = new Child({ name: 'backup', args, env, log: 'inherit', stop });
+    const [facts] = await Promise.all([this.#child.ready, this.#child.exited]);
+    logger.info({ event: 'backup_finished', ...facts }, 'the scheduled backup has finished');
+  }
+
+  /** Returns the time until the next try. */
+  async #fail(error: unknown): Promise<number> {
+    const { everyMs, logger } = this.#options;
+    const backoff: Backoff = { baseMs: Math.min(RETRY_MS_MIN, everyMs), factor: 2, ceilingMs: everyMs, jitter: 0 };
+    const waitMs = backoffMs(backoff, ++this.#failures, Math.random);
+    const failure = toFailure(messageOf(error).replace(/^backup: /, ''));
+    const { advice } = toReport(error);
+    logger.error(
+      { event: 'backup_failed', reason: failure.message, advice, waitMs },
+      'the scheduled backup has failed; retrying',
+    );
+    await this.#record((record) => ({ lastFailure: failure, failing: [...listOtherFailures(record), failure] })).catch(
+      (cause: unknown) => logger.debug({ reason: messageOf(cause) }, 'cannot record the failed backup'),
+    );
+    return waitMs;
+  }
+
+  #record(change: (record: BackupRecord) => BackupRecord): Promise<void> {
+    const { everyMs } = this.#options;
+    return withClient(this.#context, (client) =>
+      updateBackupRecord(client, this.#context.settings.root, (record) => ({
+        schedule: { everyMs, since: record.schedule?.since ?? Date.now() },
+        ...change(record),
+      })),
+    );
+  }
+}
+
+function listOtherFailures(record: BackupRecord): NonNullable<BackupRecord['failing']> {
+  return listCurrentFailures(record, Date.now()).filter(({ host }) => host !== hostname());
+}

@@ -1,0 +1,110 @@
+import { hostname } from 'node:os';
+import { sleep } from '@reeve/base/timers';
+import type { Context } from '../../context.ts';
+import { BackupError } from '../backup-error.ts';
+import { findLock, LOCK_EXPIRY_MS, RepositoryLock } from '../repository/locks.ts';
+import { createBackupId, listManifests, type Manifest } from '../repository/manifest.ts';
+import type { Repository } from '../repository/repository.ts';
+import { ObjectWriter } from '../repository/stored-files.ts';
+import type { StageProgress } from '../stage-progress.ts';
+import { ClusterCopy, type CopyOptions } from './cluster-copy.ts';
+import { readClusterId } from './cluster-id.ts';
+
+const SNAPSHOTS_MAX = 3;
+const PRUNE_POLL_MS = 1_000;
+const PRUNE_WAIT_MS_MAX = 4 * LOCK_EXPIRY_MS;
+
+export interface BackupOptions {
+  readonly repository: Repository;
+  /** Whether to include the archived runs and their blobs. */
+  readonly history: boolean;
+  readonly progress: StageProgress;
+}
+
+export interface TakenBackup {
+  readonly manifest: Manifest;
+  /** The compressed size of what earlier backups did not have. */
+  readonly copiedBytes: number;
+}
+
+/** Backs up a running cluster. The manifest lists what could not be copied. @param context of the default namespace */
+export function takeBackup(context: Context, options: BackupOptions): Promise<TakenBackup> {
+  const { repository, progress } = options;
+  const startedAt = Date.now();
+  return RepositoryLock.hold(repository, { kind: 'backup' }, async (lock) => {
+    await waitForPrune(repository, progress, context.signal);
+    const earlier = listManifests(await repository.listBackups());
+    const objects = await ObjectWriter.open(repository);
+    const intact = earlier
+      .flatMap(({ releases }) => releases)
+      .filter(({ archive }) => archive.parts.every((sha256) => objects.has(sha256)));
+    const storedReleases = new Map(intact.map(({ digest, archive }) => [digest, archive]));
+    const { copy, cluster } = await copyCluster({ context, objects, storedReleases, progress }, (own) =>
+      requireSuccessor(own, earlier[0], repository.name),
+    );
+    const content = await copy.finish(options);
+    const { at, zxid } = copy;
+    const tookMs = Math.max(0, Date.now() - startedAt);
+    const manifest: Manifest = { id: createBackupId(at), cluster, zxid, at, tookMs, host: hostname(), ...content };
+    context.signal.throwIfAborted();
+    lock.check();
+    await repository.writeManifest(manifest);
+    return { manifest, copiedBytes: objects.copiedBytes };
+  });
+}
+
+/**
+ * The cluster may delete a blob, a release or a namespace between the snapshot and its copy. A new snapshot then no
+ * longer refers to it, and leaves much less to copy than the first.
+ */
+async function copyCluster(options: CopyOptions, check: (own: Pick<Manifest, 'cluster' | 'zxid'>) => void) {
+  const known = new Set<string>();
+  const attempt = async (isLast: () => boolean) => {
+    const copy = await ClusterCopy.begin(options);
+    const cluster = await readClusterId(copy.client, options.context.settings.place.root);
+    check({ cluster, zxid: copy.zxid });
+    await copy.copyReferences();
+    const fresh = copy.gaps.filter((gap) => !known.has(gap));
+    for (const gap of fresh) known.add(gap);
+    return fresh.length === 0 || isLast() ? { copy, cluster } : undefined;
+  };
+  for (let snapshots = 1; ; snapshots += 1) {
+    const result = await attempt(() => snapshots === SNAPSHOTS_MAX);
+    if (result !== undefined) return result;
+  }
+}
+
+/** Keeps an empty or outdated cluster from hiding the backups that a restore needs, and from pruning them. */
+export function requireSuccessor(
+  own: Pick<Manifest, 'cluster' | 'zxid'>,
+  newest: Pick<Manifest, 'id' | 'cluster' | 'zxid'> | undefined,
+  destination: string,
+): void {
+  if (newest === undefined || (newest.cluster === own.cluster && newest.zxid <= own.zxid)) return;
+  const [message, advice] =
+    newest.cluster === own.cluster
+      ? [
+          `has a later state of this cluster, in backup ${newest.id}`,
+          'If the cluster was restored elsewhere, stop these servers.',
+        ]
+      : ['holds the backups of another cluster', 'If this cluster replaces that one, run "reeve restore".'];
+  throw new BackupError(
+    { code: 'backup_conflict', advice: `${advice} Otherwise, back up to another directory or prefix.` },
+    `${destination} ${message}`,
+  );
+}
+
+/** A prune that began before this backup's lock may be deleting objects that the backup would reuse. */
+async function waitForPrune(repository: Repository, progress: StageProgress, signal: AbortSignal): Promise<void> {
+  for (let waitedMs = 0; ; waitedMs += PRUNE_POLL_MS) {
+    const prune = await findLock(repository, 'prune', Date.now() - LOCK_EXPIRY_MS);
+    if (prune === undefined) return;
+    if (waitedMs >= PRUNE_WAIT_MS_MAX) {
+      const advice = 'Check that process and the clock of its host. If it has ended, delete its file in locks/.';
+      throw new BackupError({ code: 'backup_conflict', advice }, `${prune.host} is still pruning ${repository.name}`);
+    }
+    if (waitedMs === 0) progress.begin('seconds waited for a prune');
+    await sleep(PRUNE_POLL_MS, { signal });
+    progress.advance(PRUNE_POLL_MS / 1_000);
+  }
+}

@@ -1,0 +1,18 @@
+import { hostname } from 'node:os';
+import { messageOf, withoutPasswords } from '@reeve/base';
+import type { BackupFailure, BackupRecord } from '@reeve/tasks';
+import type { Manifest } from './repository/manifest.ts';
+
+const MESSAGE_LENGTH_MAX = 500;
+
+/** Returns the change that records a complete backup, unless the cluster knows a later one. */
+export function recordSuccess(record: BackupRecord, manifest: Manifest, destination: string): BackupRecord {
+  const { id, host, at, tookMs } = manifest;
+  const known = record.lastSuccess?.at ?? 0;
+  // A time in the future would hide every later backup.
+  return known >= at && known <= Date.now() ? {} : { lastSuccess: { id, destination, host, at, tookMs } };
+}
+
+export function toFailure(error: unknown): BackupFailure {
+  return { host: hostname(), at: Date.now(), message: withoutPasswords(messageOf(error)).slice(0, MESSAGE_LENGTH_MAX) };
+}

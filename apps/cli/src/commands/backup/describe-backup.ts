@@ -1,0 +1,35 @@
+import { listFiles, type Manifest } from '../../backup/repository/manifest.ts';
+import type { PruneResult } from '../../backup/repository/prune.ts';
+import { count, formatBytes } from '../../output/format.ts';
+
+/** The JSON form of a backup. */
+export function summarize(manifest: Manifest) {
+  const { id, at, tookMs, host, zxid, problems, blobs, releases, history } = manifest;
+  const archives = history?.namespaces.flatMap(({ runs }) => runs ?? []) ?? [];
+  return {
+    id,
+    state: problems.length === 0 ? ('complete' as const) : ('incomplete' as const),
+    at,
+    tookMs,
+    host,
+    zxid,
+    bytes: listFiles(manifest).reduce((sum, file) => sum + file.bytes, blobs.bytes),
+    blobs: blobs.count,
+    deletedBlobs: blobs.deleted,
+    releases: releases.length,
+    runs: archives.length === 0 ? undefined : archives.reduce((sum, archive) => sum + archive.count, 0),
+    problems,
+  };
+}
+
+export function describeContent({ bytes, blobs, releases, runs }: ReturnType<typeof summarize>): string {
+  const archive = runs === undefined ? 'no history' : count(runs, 'archived run');
+  return `${formatBytes(bytes)}, with ${count(blobs, 'large value')}, ${count(releases, 'release')} and ${archive}`;
+}
+
+export function describePrune({ deleted, deletedObjects, postponedBy }: PruneResult): string {
+  const backups = `Deleted ${count(deleted.length, 'backup')}`;
+  return postponedBy === undefined
+    ? `${backups} and ${count(deletedObjects, 'unused file')}`
+    : `${backups}. Unused files stay until the next prune, because ${postponedBy} is taking a backup.`;
+}

@@ -1,0 +1,131 @@
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isCoordinatorFile } from '@reeve/storage';
+import { BackupError } from '../../backup/backup-error.ts';
+import type { Manifest } from '../../backup/repository/manifest.ts';
+import { openRepository, type Repository } from '../../backup/repository/repository.ts';
+import { findBackup } from '../../backup/repository/verify.ts';
+import { planHandOver } from '../../backup/restore/hand-over.ts';
+import { type HostTarget, type RestoredHost, restoreFile, restoreHost } from '../../backup/restore/restore-host.ts';
+import { StageProgress } from '../../backup/stage-progress.ts';
+import { refusal, usageError } from '../../cli-error.ts';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { runnerUser } from '../../input/user.ts';
+import { renderDetails } from '../../output/details.ts';
+import { count } from '../../output/format.ts';
+import { barStream } from '../../output/progress.ts';
+import { PRIMARY_EPOCHS } from '../coordinator/backup-command.ts';
+import type { RawRestore } from './options.ts';
+import { isBackupFile } from './repository-actions.ts';
+import { findPlaces, type RestorePlaces } from './restore-places.ts';
+
+/** `reeve restore`. */
+export async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
+  const { output, signal } = context;
+  const places = await findPlaces(raw);
+  const target: HostTarget = {
+    coordinator: places.coordinator && {
+      ...places.coordinator,
+      versionFences: PRIMARY_EPOCHS,
+      fenceAbove: raw.fenceAbove,
+      signal,
+    },
+    history: places.history,
+    agentDirectory: places.releases,
+    force: raw.force === true,
+  };
+  if (isBackupFile(raw)) {
+    if (target.coordinator === undefined)
+      throw usageError(
+        `${raw.from} has only the data of the coordinators`,
+        'Pass --config or --data-dir of a coordinator.',
+      );
+    const restored = await asOwner(places, () => restoreFile(target, raw.from));
+    await output.show({ file: raw.from, ...restored }, () => `Restored ${raw.from}\n${describe(restored, context)}`);
+    output.warn('This file has only the data of the coordinators: no large values, releases or history.');
+  } else {
+    const repository = openRepository(raw.from, '--from', { ...process.env, ...places.backupEnv });
+    const manifest = await findBackup(repository, raw.backup);
+    if (raw.allowIncomplete !== true) await requireComplete(manifest, repository);
+    const progress = new StageProgress(barStream(output));
+    const work = () => restoreHost(target, { repository, manifest, progress, signal }).finally(() => progress.stop());
+    const restored = await asOwner(places, work);
+    const { id, at, problems } = manifest;
+    const skipped = listSkipped(manifest, restored);
+    const heading = `Restored backup ${id} of ${new Date(at).toISOString()}`;
+    await output.show({ id, at, ...restored, skipped, problems }, () => `${heading}\n${describe(restored, context)}`);
+    for (const problem of problems) output.warn(`The backup is incomplete. ${problem}`);
+    if (skipped.length > 0 && raw.only === undefined)
+      output.note(`Not restored here: ${skipped.join(', ')}. Restore backup ${id} on the servers that run them.`);
+  }
+  if (places.coordinator === undefined) return EXIT_CODES.ok;
+  const myid = join(places.coordinator.dataDirectory, 'myid');
+  if (places.needsId === true && !existsSync(myid))
+    output.note(`Write this member's id to ${myid} before you start it.`);
+  output.note(
+    'At-most-once tasks that may have run since the backup finish as lost; check them, then retry or delete them.',
+  );
+  return EXIT_CODES.ok;
+}
+
+async function requireComplete({ id, problems }: Manifest, repository: Repository): Promise<void> {
+  if (problems.length === 0) return;
+  const complete = (await repository.listBackups()).find(({ state }) => state === 'complete');
+  const other = complete === undefined ? '' : `, or --backup ${complete.id} for the newest complete one`;
+  const facts = { code: 'backup_incomplete', advice: `Pass --allow-incomplete to restore it anyway${other}.` } as const;
+  throw new BackupError(facts, `Backup ${id} is incomplete. ${problems.join('\n')}`);
+}
+
+/** Runs the restore, gives its files to the users of the services, and explains a failure of the disk. */
+async function asOwner(places: RestorePlaces, work: () => Promise<RestoredHost>): Promise<RestoredHost> {
+  const { coordinator, history, releases } = places;
+  const [user, agentUser] = [places.user, places.agentUser].map((name) =>
+    name === undefined ? undefined : runnerUser(name),
+  );
+  const directories = coordinator === undefined ? [] : [coordinator.dataDirectory, coordinator.logDirectory];
+  const isHistoryFile = (name: string) => name === 'blobs' || name.startsWith('history.db');
+  const handOvers = [
+    ...directories.map((directory) => planHandOver(directory, isCoordinatorFile, user)),
+    ...(history?.database.kind === 'sqlite' ? [planHandOver(history.database.directory, isHistoryFile, user)] : []),
+    ...(releases === undefined ? [] : [planHandOver(releases, (name) => name === 'releases', agentUser)]),
+  ];
+  try {
+    for (const directory of directories) await mkdir(directory, { recursive: true, mode: 0o700 });
+    return await work();
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    throw refusal(
+      `Cannot restore: ${error.message}`,
+      'Check the permissions and the free space, and repeat the command.',
+    );
+  } finally {
+    for (const handOver of handOvers) await handOver();
+  }
+}
+
+function listSkipped(manifest: Manifest, restored: RestoredHost): readonly string[] {
+  return [
+    restored.coordinator === undefined ? 'coordinator' : [],
+    manifest.history !== undefined && restored.history === undefined ? 'history' : [],
+    manifest.releases.length > 0 && restored.releases === undefined ? 'releases' : [],
+  ].flat();
+}
+
+function describe({ coordinator, history, releases, replaced }: RestoredHost, { output }: Context): string {
+  const database =
+    history?.database === 'kept' ? 'kept the existing database' : count(history?.runs ?? 0, 'archived run');
+  return renderDetails(
+    [
+      [
+        'coordinator',
+        coordinator && `${coordinator.dataDirectory}; new fencing tokens exceed ${coordinator.fenceAbove}`,
+      ],
+      ['history', history && `${database}, and added ${count(history.blobs, 'large value')}`],
+      ['releases', releases?.toString()],
+      ['replaced', replaced.length === 0 ? undefined : replaced.join('\n')],
+    ],
+    output,
+  );
+}

@@ -44,6 +44,8 @@ export interface RunningAgent {
   readonly address: string;
   /** Aborted if the coordinators reject the agent's credentials. The caller must then call `stop`. */
   readonly failed: AbortSignal;
+  /** The reason why the agent is unhealthy, if it is. */
+  findProblem(): string | undefined;
   /** Stops the agent. With `stopWorkersMs`, first waits for the workers to exit. */
   stop(): Promise<void>;
 }
@@ -120,6 +122,10 @@ class Agent implements RunningAgent, SessionSubscriber {
     return this.#failure.signal;
   }
 
+  findProblem(): string | undefined {
+    return this.#presence?.state === 'present' ? undefined : 'not connected to a coordinator';
+  }
+
   /** A failed start leaves the workers running, so that the next attempt adopts them. */
   async start(): Promise<void> {
     try {
@@ -144,7 +150,7 @@ class Agent implements RunningAgent, SessionSubscriber {
       host,
       port: listenPort,
       token: (options) => this.#store?.token(options),
-      problem: () => (this.#presence?.state === 'present' ? undefined : 'not connected to a coordinator'),
+      problem: () => this.findProblem(),
       releases: this.#releases,
       logPath: (worker) => this.#supervisor.logPath(worker),
       logger: this.#logger,

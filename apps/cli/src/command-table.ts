@@ -23,6 +23,7 @@ export const groups: readonly Group[] = [
     heading: 'Server commands:',
     rows: [
       { names: ['up'], load: async () => (await import('./commands/cluster/up-command.ts')).addUp },
+      { names: ['serve'], load: async () => (await import('./commands/cluster/serve-command.ts')).addServe },
       { names: ['coordinator'], load: async () => (await import('./commands/coordinator/command.ts')).addCoordinator },
       { names: ['master'], load: async () => (await import('./commands/cluster/master-command.ts')).addMaster },
       { names: ['worker'], load: async () => (await import('./commands/cluster/worker-command.ts')).addWorker },

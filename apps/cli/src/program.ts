@@ -25,6 +25,7 @@ const POSIX_COMMANDS: ReadonlySet<string> = new Set([
   'history',
   'master',
   'restore',
+  'serve',
   'up',
   'worker',
 ]);

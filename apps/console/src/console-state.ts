@@ -43,3 +43,9 @@ export function describeSearchRange({ index }: Pick<ConsoleState, 'index'>, filt
 export function describeLoading({ index, watcher }: Pick<ConsoleState, 'index' | 'watcher'>) {
   return watcher.phase === 'following' ? {} : { reading: { tasks: index.unreadTasks } };
 }
+
+/** Whether the console can reach a coordinator. */
+export async function isConnected({ caches }: Pick<ConsoleState, 'caches'>): Promise<boolean> {
+  const { away } = await caches.membership.get().catch(() => ({ away: true }));
+  return away === undefined;
+}

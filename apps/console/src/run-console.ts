@@ -15,7 +15,7 @@ import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
 import { Cookies } from './auth/cookies.ts';
-import { Guard, WILDCARD_HOSTS } from './auth/guard.ts';
+import { Guard, type GuardOptions, WILDCARD_HOSTS } from './auth/guard.ts';
 import { ConsoleLinks } from './auth/links/console-links.ts';
 import { linkTo } from './auth/links/links.ts';
 import type { ProxyOptions } from './auth/proxy-login.ts';
@@ -24,9 +24,11 @@ import { CachedValue } from './cache/cached-value.ts';
 import { ClusterCaches } from './cache/cluster-caches.ts';
 import { SharedReads } from './cache/shared-reads.ts';
 import { TaskWatcher } from './cache/task-watcher.ts';
-import { type ConsoleState, describeLoading, describeSearchRange } from './console-state.ts';
+import { type ConsoleState, describeLoading, describeSearchRange, isConnected } from './console-state.ts';
 import { createServer } from './http/api-server.ts';
 import { EventBroadcaster } from './http/event-broadcaster.ts';
+import type { Gateway } from './http/gateway.ts';
+import { createMetricsReader } from './http/metrics-route.ts';
 import { startNotifier } from './notifications/notifier.ts';
 import { readDetailedReasons } from './overview/detailed-reasons.ts';
 import { buildOverview } from './overview/overview.ts';
@@ -55,6 +57,7 @@ export interface ConsoleOptions
   readonly allowOrigins?: readonly string[] | undefined;
   /** An authenticating reverse proxy. */
   readonly proxy?: ProxyOptions | undefined;
+  readonly gateway?: Gateway | undefined;
   /** Maximum number of tasks in memory. Beyond it, the oldest finished tasks are dropped. */
   readonly tasksMax?: number | undefined;
   readonly logger: Logger;
@@ -66,6 +69,9 @@ export interface RunningConsole {
   readonly link: string;
   /** A single-use sign-in link with read-only access. */
   readonly readOnlyLink: string;
+  isConnected(): Promise<boolean>;
+  /** In the Prometheus text format. */
+  readMetrics(): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -76,18 +82,9 @@ export interface RunningConsole {
  * @throws HttpError if it cannot listen
  */
 export async function runConsole(options: ConsoleOptions): Promise<RunningConsole> {
-  const {
-    host,
-    port,
-    secret,
-    publicUrl,
-    allowOrigins,
-    proxy,
-    notifyTo = [],
-    tasksMax,
-    logger,
-    ...connection
-  } = options;
+  const { secret, notifyTo = [], tasksMax, logger, gateway } = options;
+  const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
+  const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
   const reeve = await connect({ ...connection, logger });
   const index = new TaskIndex({ tasksMax });
   const caches = new ClusterCaches(reeve, connection, index);
@@ -102,7 +99,6 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const tokens = new TokenAuthenticator(reeve, logger);
   const audit = new Audit(reeve, logger);
   const registry = new ReeveRegistry();
-  const { namespace = 'default' } = connection;
   const overview = createOverviewCache({ reeve, index, caches, watcher }, namespace);
   const turnWorkers = createRemoteWorkers(reeve, registry, options);
   const idempotency = new IdempotencyStore(reeve, logger);
@@ -123,9 +119,9 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   };
   const live = new EventBroadcaster(state, logger);
   const links = new ConsoleLinks(reeve, logger);
-  const cookies = new Cookies(secret, publicUrl?.protocol === 'https:' ? 'tls' : 'plain');
-  const guard = new Guard({ cookies, links, tokens, host, publicUrl, allowOrigins, proxy });
-  const app = createServer({ state, guard, live, registry, logger });
+  const guard = createGuard(options, { links, tokens });
+  const readMetrics = createMetricsReader(registry, state);
+  const app = createServer({ state, guard, live, registry, readMetrics, gateway, logger });
   const following = watcher.run();
   const workerPoll = setInterval(() => caches.membership.latest(), WORKER_POLL_MS);
   const notifier = startNotifier({ state, connection, notifyTo, logger });
@@ -143,15 +139,28 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     await following;
   };
   try {
-    const chosen = await listen(app, { host, port });
-    const { origin } = publicUrl ?? new URL(`http://${browserHost(host)}:${chosen}`);
+    const port = await listen(app, options);
+    const { origin } = findUrl({ ...options, port });
     const { operate, read } = await links.make(Date.now());
     await links.announce(origin);
-    return { port: chosen, link: linkTo(origin, operate), readOnlyLink: linkTo(origin, read), stop };
+    const signIn = { link: linkTo(origin, operate), readOnlyLink: linkTo(origin, read) };
+    return { port, ...signIn, isConnected: () => isConnected(state), readMetrics, stop };
   } catch (error) {
     await stop();
     throw error;
   }
+}
+
+function createGuard(options: ConsoleOptions, stores: Pick<GuardOptions, 'links' | 'tokens'>): Guard {
+  const { secret, publicUrl, allowOrigins, proxy, gateway } = options;
+  const cookies = new Cookies(secret, (publicUrl?.protocol ?? gateway?.protocol) === 'https:' ? 'tls' : 'plain');
+  return new Guard({ ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy });
+}
+
+/** The URL under which a browser reaches the console. */
+function findUrl({ publicUrl, gateway, ...own }: ConsoleOptions): URL {
+  const { host, port } = gateway ?? own;
+  return publicUrl ?? new URL(`${gateway?.protocol ?? 'http:'}//${browserHost(host)}:${port}`);
 }
 
 function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleOptions): TurnWorkers {

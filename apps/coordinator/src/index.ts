@@ -1,6 +1,7 @@
 /** The coordinator process: configuration, logging, startup and shutdown. */
 
 export type { TlsFiles } from './client-endpoint.ts';
+export { parseConfigText, type TextOptions } from './config-text.ts';
 export { CoordinatorError, type CoordinatorFacts } from './coordinator-error.ts';
 export {
   type FileOptions,

@@ -1,4 +1,4 @@
-import { HttpError, type HttpService, serveAdmin, serveMetrics } from '@reeve/admin';
+import { findHealthProblem, HttpError, type HttpService, loadMetrics, serveAdmin, serveMetrics } from '@reeve/admin';
 import type { Coordinator, CoordinatorConfig } from '@reeve/server';
 import type { Logger } from 'pino';
 
@@ -6,6 +6,10 @@ import type { Logger } from 'pino';
 export interface OperatorServices {
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
+  /** The reason why the coordinator does not serve clients, if it does not. */
+  findProblem(): string | undefined;
+  /** In the Prometheus text format. */
+  readMetrics(): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -24,7 +28,13 @@ export async function serveOperators(
   const metrics = config.metrics === undefined ? undefined : await serveMetrics(config.metrics, report, logger);
   const admin =
     config.admin === undefined ? undefined : await warnIfUnavailable(serveAdmin(config.admin, report, logger), logger);
+  let loading: ReturnType<typeof loadMetrics> | undefined;
   return {
+    findProblem: () => findHealthProblem(report()),
+    async readMetrics() {
+      loading ??= loadMetrics(report, 'exported');
+      return (await loading).text();
+    },
     adminPort: admin?.port,
     metricsPort: metrics?.port,
     async stop() {

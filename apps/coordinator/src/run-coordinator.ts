@@ -8,12 +8,14 @@ import {
   createServer,
   parseZooCfg,
   parseZooCfgFiles,
+  type ZooCfg,
   type ZooCfgFiles,
 } from '@reeve/server';
 import type { Logger } from 'pino';
 import { type AuditLog, openAuditLog } from './audit-log.ts';
 import { classifyWrite } from './classify-write.ts';
 import { endpointConfig, type TlsFiles } from './client-endpoint.ts';
+import { parseConfigText, type TextOptions } from './config-text.ts';
 import { CoordinatorError } from './coordinator-error.ts';
 import { type OperatorServices, serveOperators } from './operator-services.ts';
 import { waitForOwnNames } from './wait-for-own-name.ts';
@@ -48,10 +50,10 @@ export interface StandaloneOptions {
   readonly jaasFile?: string | undefined;
 }
 
-export type RunOptions = (FileOptions | StandaloneOptions) & { readonly logger: Logger };
+export type RunOptions = (FileOptions | TextOptions | StandaloneOptions) & { readonly logger: Logger };
 
 export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop'> &
-  Pick<OperatorServices, 'adminPort' | 'metricsPort'> & {
+  Pick<OperatorServices, 'adminPort' | 'metricsPort' | 'findProblem' | 'readMetrics'> & {
     readonly config: CoordinatorConfig;
     /** Aborted with a `CoordinatorError` on a fatal failure. The caller must then call `stop`. */
     readonly failed: AbortSignal;
@@ -68,8 +70,7 @@ export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop
  */
 export async function runCoordinator(options: RunOptions): Promise<RunningCoordinator> {
   const { logger } = options;
-  const config =
-    'configFile' in options ? await configOfFile(options.configFile, logger, options) : standaloneConfig(options);
+  const config = await loadConfig(options);
   await waitForOwnNames(config, { logger });
   const { auditFile } = config;
   const audit = auditFile === undefined ? undefined : await openAuditLog(auditFile, logger);
@@ -79,6 +80,13 @@ export async function runCoordinator(options: RunOptions): Promise<RunningCoordi
     await audit?.close();
     throw error;
   }
+}
+
+async function loadConfig(options: RunOptions): Promise<CoordinatorConfig> {
+  if ('configFile' in options) return configOfFile(options.configFile, options.logger, options);
+  return 'text' in options
+    ? logWarnings(parseConfigText(options), options.name, options.logger)
+    : standaloneConfig(options);
 }
 
 async function serve(
@@ -102,6 +110,8 @@ async function serve(
     securePort,
     adminPort,
     metricsPort,
+    findProblem: services.findProblem,
+    readMetrics: services.readMetrics,
     failed: failure.signal,
     async stop() {
       logger.info({ event: 'coordinator_stopping', port }, 'coordinator stopping');
@@ -141,7 +151,10 @@ export async function configOfFile(
   logger: Logger,
   overrides: Pick<FileOptions, 'jaasFile'> = {},
 ): Promise<CoordinatorConfig> {
-  const { config, warnings } = parseZooCfg(await readConfigText(file), file, overrides);
+  return logWarnings(parseZooCfg(await readConfigText(file), file, overrides), file, logger);
+}
+
+function logWarnings({ config, warnings }: ZooCfg, file: string, logger: Logger): CoordinatorConfig {
   for (const { message, ...facts } of warnings) logger.warn({ event: 'config_questionable', file, ...facts }, message);
   return config;
 }

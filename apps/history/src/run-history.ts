@@ -61,6 +61,10 @@ export interface RunningHistory {
   /** The registered address of its query API. */
   readonly address: string;
   readonly port: number;
+  /** The reason why it is unhealthy, if it is. */
+  findProblem(): Promise<string | undefined>;
+  /** In the Prometheus text format. */
+  readMetrics(): Promise<string>;
   /** Idempotent. */
   stop(): Promise<void>;
 }
@@ -167,7 +171,13 @@ class History {
     await this.#openSession(options);
     // It rejects only with the reason of `#stopping`.
     this.#running = this.#keepRunning({ ...options, isFirst: false }).catch(() => undefined);
-    return { address, port: this.#server.port, stop: () => this.stop() };
+    return {
+      address,
+      port: this.#server.port,
+      findProblem: () => this.#findProblem(),
+      readMetrics: () => this.#readMetrics(),
+      stop: () => this.stop(),
+    };
   }
 
   stop(): Promise<void> {
@@ -210,23 +220,36 @@ class History {
   }
 
   async #answer(request: IncomingMessage, path: string): Promise<Reply> {
-    if (path !== '/healthz' && path !== '/metrics') return this.#api.answer(request, path);
+    if (path === '/metrics') {
+      return { status: 200, contentType: this.#metrics.registry.contentType, body: await this.#readMetrics() };
+    }
+    if (path !== '/healthz') return this.#api.answer(request, path);
+    const problem = await this.#findProblem();
+    return { status: problem === undefined ? 200 : 503, contentType: 'text/plain', body: `${problem ?? 'ok'}\n` };
+  }
+
+  async #readMetrics(): Promise<string> {
+    const bytes = await this.#measureDatabase();
+    await this.#metrics.refresh(this.#session, this.#root, bytes);
+    return this.#metrics.registry.metrics();
+  }
+
+  async #findProblem(): Promise<string | undefined> {
+    const bytes = await this.#measureDatabase();
+    if (this.#session?.client.state !== 'connected') return 'not connected to a coordinator';
+    if (!this.#session.isReady) return 'not registered yet, or the blob store is not verified yet';
+    // A bucket that fails later leaves the process ready, because it still answers queries.
+    if (this.#session.storeMonitor.problem?.kind === 'wrong') return 'wrong blob store';
+    return bytes === undefined ? 'the database is unavailable' : undefined;
+  }
+
+  /** Returns undefined if the database does not answer. */
+  async #measureDatabase(): Promise<number | undefined> {
     const measured = await withTimeout(
       measureDatabase(this.#database.driver).catch(() => undefined),
       PROBE_MS_MAX,
     );
-    const bytes = measured === TIMED_OUT ? undefined : measured;
-    if (path === '/metrics') {
-      const { registry } = this.#metrics;
-      await this.#metrics.refresh(this.#session, this.#root, bytes);
-      return { status: 200, contentType: registry.contentType, body: await registry.metrics() };
-    }
-    const toReply = (status: number, text: string) => ({ status, contentType: 'text/plain', body: `${text}\n` });
-    if (this.#session?.client.state !== 'connected') return toReply(503, 'not connected to a coordinator');
-    if (!this.#session.isReady) return toReply(503, 'not registered yet, or the blob store is not verified yet');
-    // A bucket that fails later leaves the process ready, because it still answers queries.
-    if (this.#session.storeMonitor.problem?.kind === 'wrong') return toReply(503, 'wrong blob store');
-    return bytes === undefined ? toReply(503, 'the database is unavailable') : toReply(200, 'ok');
+    return measured === TIMED_OUT ? undefined : measured;
   }
 
   async #readStatus(namespace: string): Promise<HistoryStatus> {

@@ -2,7 +2,8 @@ import type { Logger } from '@reeve/base';
 import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
 import { Counter, collectDefaultMetrics, Gauge } from 'prom-client';
-import type { Health, ProcessMetrics } from './serve-metrics.ts';
+import type { Health } from '../processes/parent.ts';
+import type { ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
 
 /** The Prometheus metrics and health of a master. */

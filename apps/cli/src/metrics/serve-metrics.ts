@@ -1,12 +1,10 @@
 import type { Logger } from '@reeve/base';
 import type { Registry } from 'prom-client';
+import { type Health, instructions, type Probe } from '../processes/parent.ts';
 import { metricsAddress, type RawMetrics } from './metrics-options.ts';
 
 /** Idle timeout of connections. */
 const IDLE_MS = 30_000;
-
-/** The result of `/healthz`. */
-export type Health = { readonly status: 'ok' } | { readonly status: 'unavailable'; readonly reason: string };
 
 export interface ProcessMetrics {
   readonly registry: Registry;
@@ -18,12 +16,14 @@ export interface ProcessMetrics {
 /** A running metrics server. */
 export interface ServedMetrics<M> {
   readonly metrics: M;
-  readonly port: number;
+  /** Undefined if only `reeve serve` reads them. */
+  readonly port: number | undefined;
+  readonly probe: Probe;
   stop(): Promise<void>;
 }
 
 /**
- * Serves `/metrics` and `/healthz` if the options enable them. `load` is only called in that case.
+ * Serves `/metrics` and `/healthz` if the options enable them. `load` is only called then, and under `reeve serve`.
  *
  * @throws HttpError if it cannot listen, for example because the port is in use
  */
@@ -33,23 +33,28 @@ export async function serveMetrics<M extends ProcessMetrics>(
   logger: Logger,
 ): Promise<ServedMetrics<M> | undefined> {
   const place = metricsAddress(raw);
-  if (place === undefined) return undefined;
-  const { plain, serveHttp } = await import('@reeve/admin');
+  if (place === undefined && instructions === undefined) return undefined;
   const metrics = await load();
   const { registry } = metrics;
+  const probe: Probe = {
+    health: () => metrics.health(),
+    metrics() {
+      metrics.refresh?.();
+      return registry.metrics();
+    },
+  };
+  if (place === undefined) return { metrics, port: undefined, probe, stop: async () => {} };
+  const { plain, serveHttp } = await import('@reeve/admin');
   const settings = { host: '--metrics-host', port: '--metrics-port' };
   const service = await serveHttp(
     { ...place, idleMs: IDLE_MS, settings },
     async ({ path }) => {
-      if (path === '/metrics') {
-        metrics.refresh?.();
-        return { status: 200, contentType: registry.contentType, body: await registry.metrics() };
-      }
+      if (path === '/metrics') return { status: 200, contentType: registry.contentType, body: await probe.metrics() };
       if (path !== '/healthz') return plain(404, 'Not found. Available paths: /metrics, /healthz\n');
       const health = metrics.health();
       return health.status === 'ok' ? plain(200, 'ok\n') : plain(503, `${health.reason}\n`);
     },
     logger,
   );
-  return { metrics, port: service.port, stop: () => service.stop() };
+  return { metrics, port: service.port, probe, stop: () => service.stop() };
 }

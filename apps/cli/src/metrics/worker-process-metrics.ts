@@ -1,7 +1,8 @@
 import { WorkerMetrics } from '@reeve/execution/metrics';
 import type { AttemptReport, RunningWorker, WorkerReport } from '@reeve/worker';
 import { Counter, collectDefaultMetrics, Histogram } from 'prom-client';
-import type { Health, ProcessMetrics } from './serve-metrics.ts';
+import type { Health } from '../processes/parent.ts';
+import type { ProcessMetrics } from './serve-metrics.ts';
 
 const REASONS: Readonly<Record<Exclude<WorkerReport['state'], 'working'>, string>> = {
   away: 'not connected to a coordinator',

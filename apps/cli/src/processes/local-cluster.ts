@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import type { ProcessResources } from '@reeve/agent/expire-session';
 import { messageOf } from '@reeve/base';
 import getPort from 'get-port';
-import { clientTls } from '../input/tls-files.ts';
+import { isLoopback } from '../input/listen-host.ts';
+import { type DataLayout, locateData } from '../serve/data-layout.ts';
 import { identityEnvironment, type LogLevel, type Settings } from '../settings.ts';
 import { Child, type ChildOptions } from './child.ts';
 import { CONSOLE_PORT } from './console-port.ts';
+import { endDeadSession } from './end-dead-session.ts';
+import { makeDataDirectory } from './make-data-directory.ts';
 import { SupervisedProcess, type SupervisorEvent } from './supervised-process.ts';
 
 export interface LocalClusterOptions {
@@ -47,12 +48,12 @@ const DRAIN = '5s';
 const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, history: 5_000, master: 3_000, coordinator: 5_000 };
 
 const CONSOLE_HOST = '127.0.0.1';
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 
 /** Runs and supervises a coordinator, masters, workers, an agent, history and a console as child processes. */
 export class LocalCluster {
   readonly #options: LocalClusterOptions;
   readonly #onEvent: (event: SupervisorEvent) => void;
+  readonly #layout: DataLayout;
   #coordinator: SupervisedProcess | undefined;
   #masters: readonly SupervisedProcess[] = [];
   #workers: readonly SupervisedProcess[] = [];
@@ -65,6 +66,7 @@ export class LocalCluster {
   constructor(options: LocalClusterOptions, onEvent: (event: SupervisorEvent) => void) {
     this.#options = options;
     this.#onEvent = onEvent;
+    this.#layout = locateData({ dataDir: options.dataDir });
     this.#port = options.port;
   }
 
@@ -80,6 +82,7 @@ export class LocalCluster {
 
   /** Starts the coordinator, then the other processes. Resolves when they are ready, or on shutdown. */
   async start(): Promise<void> {
+    makeDataDirectory(this.#layout.dataDir);
     this.#coordinator = this.#supervise('coordinator', () => this.#coordinatorArgs());
     const { port } = await this.#coordinator.ready();
     this.#port = Number(port);
@@ -132,7 +135,7 @@ export class LocalCluster {
 
   /** If an earlier run had history, retention and queries would keep waiting for it. The database stays on disk. */
   async #disableHistory(): Promise<void> {
-    if (!existsSync(join(this.#options.dataDir, 'history'))) return;
+    if (!existsSync(this.#layout.historyDir)) return;
     const child = new Child(this.#toChildOptions('history', ['history', 'disable', '--connect', this.connect]));
     this.#history = child;
     await child.exited;
@@ -145,8 +148,8 @@ export class LocalCluster {
 
   /** Returns the error message on failure. The port stays fixed, so that links survive a restart. */
   async #tryConsole(port: number): Promise<string | undefined> {
-    const { dataDir, notifyTo = [], allowOrigin = [] } = this.#options;
-    const place = ['--port', String(port), '--host', CONSOLE_HOST, '--key-file', join(dataDir, 'console-key')];
+    const { notifyTo = [], allowOrigin = [] } = this.#options;
+    const place = ['--port', String(port), '--host', CONSOLE_HOST, '--key-file', this.#layout.consoleKey];
     const notifyArgs = notifyTo.length === 0 ? [] : ['--notify-to', ...notifyTo];
     const originArgs = allowOrigin.length === 0 ? [] : ['--allow-origin', ...allowOrigin];
     this.#console = this.#supervise('console', () => [
@@ -183,15 +186,8 @@ export class LocalCluster {
     return new SupervisedProcess({
       child: () => this.#toChildOptions(name, args()),
       onEvent: this.#onEvent,
-      onDead: (resources) => void this.#expireSession(resources),
+      onDead: (resources) => void endDeadSession(resources, { ...this.#options, connect: this.connect }),
     });
-  }
-
-  /** Expires a dead process's session, so that failover is immediate. If this fails, the session times out. */
-  async #expireSession(resources: ProcessResources): Promise<void> {
-    const { expireSession } = await import('@reeve/agent/expire-session');
-    const { auth, tls } = this.#options;
-    await expireSession(resources, { servers: this.connect, auth, ...clientTls(tls) }).catch(() => undefined);
   }
 
   #coordinatorArgs(): readonly string[] {
@@ -203,9 +199,9 @@ export class LocalCluster {
   }
 
   #historyArgs(): readonly string[] {
-    const { dataDir, host, tls } = this.#options;
-    const place = ['--data-dir', join(dataDir, 'history'), '--port', '0', '--host', host];
-    const isSecure = !LOOPBACK.test(host) && tls?.cert !== undefined && tls.key !== undefined;
+    const { host, tls } = this.#options;
+    const place = ['--data-dir', this.#layout.historyDir, '--port', '0', '--host', host];
+    const isSecure = !isLoopback(host) && tls?.cert !== undefined && tls.key !== undefined;
     const security = isSecure ? ['--cert-file', `${tls.cert}`, '--key-file', `${tls.key}`] : ['--plain'];
     return ['history', '--connect', this.connect, ...place, ...security];
   }
@@ -215,7 +211,7 @@ export class LocalCluster {
   }
 
   #agentArgs(): readonly string[] {
-    const directory = join(this.#options.dataDir, 'agent');
+    const directory = this.#layout.agentDir;
     const limits = ['--stop-workers', DRAIN, '--finish-once', DRAIN];
     return ['agent', '--connect', this.connect, '--data-dir', directory, ...limits];
   }

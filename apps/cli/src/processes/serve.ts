@@ -3,7 +3,7 @@ import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { onParentGone, sendToParent } from './parent.ts';
+import { answerProbes, onParentGone, type Probe, sendToParent } from './parent.ts';
 import { shrinkWhenIdle } from './shrink-when-idle.ts';
 
 /** A long-running server process. */
@@ -17,6 +17,7 @@ export interface Service {
   /** Aborted with the error if the service fails. */
   readonly failed?: AbortSignal;
   readonly stopMsMax: number;
+  readonly probe?: Partial<Probe> | undefined;
 }
 
 /**
@@ -27,6 +28,7 @@ export interface Service {
 export async function serve({ output, stop }: Context, service: Service): Promise<ExitCode> {
   const parentGone = new AbortController();
   onParentGone(() => parentGone.abort());
+  answerProbes(service.probe);
   await sendToParent({ kind: 'ready', facts: service.facts });
   await output.show(service.facts, () => service.message);
   // A closed standard output does not stop a service.

@@ -5,6 +5,7 @@ import type { Context } from '../context.ts';
 import { duration } from '../input/duration.ts';
 import { createLogger } from '../logger.ts';
 import { interruptible } from './interruptible.ts';
+import { waitForTurn } from './parent.ts';
 import { withConnectionDiagnosis } from './wait-for-coordinator.ts';
 
 /** The parsed `--start-timeout`. */
@@ -33,7 +34,7 @@ export function startService<T>(
   };
   const options = { timeoutMs: startTimeout, signal: stop, onRetry };
   return interruptible(
-    retryStart(() => withConnectionDiagnosis(settings, start), options),
+    waitForTurn().then(() => retryStart(() => withConnectionDiagnosis(settings, start), options)),
     stop,
   );
 }

@@ -13,11 +13,13 @@ import { withTags } from '../api/schemas/task-filter.ts';
 import { pickSubmitSchema, submitRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
+import { isConnected } from '../console-state.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
 import { closeOnRevocation } from './close-on-revocation.ts';
 import { ConcurrencyLimiter, KeyedLimiter, RequestSlot } from './concurrency-limiter.ts';
 import { addCors } from './cors.ts';
 import { addEvents } from './events-route.ts';
+import { trustGateway } from './gateway.ts';
 import { addMetrics } from './metrics-route.ts';
 import { addPages } from './page-routes.ts';
 import { RequestDrain } from './request-drain.ts';
@@ -60,6 +62,7 @@ export function createServer(options: ServerOptions): FastifyInstance {
   const drain = new RequestDrain();
   // Fastify answers new requests with 503 meanwhile, and closes all connections afterwards.
   app.addHook('preClose', () => drain.drain(DRAIN_MS_MAX));
+  if (options.gateway !== undefined) trustGateway(app, options.gateway);
   addCors(app, options.guard);
   app.addHook('onRequest', async (request, reply) => {
     drain.track(reply.raw);
@@ -88,11 +91,11 @@ function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestD
     },
   );
   app.get('/healthz', async (_request, reply) => {
-    const { away } = await options.state.caches.membership.get().catch(() => ({ away: true }));
+    const isUp = await isConnected(options.state);
     return reply
-      .code(away === undefined ? 200 : 503)
+      .code(isUp ? 200 : 503)
       .type('text/plain')
-      .send(away === undefined ? 'ok\n' : 'away\n');
+      .send(isUp ? 'ok\n' : 'away\n');
   });
   addMetrics(app, options);
   addSession(app, options);

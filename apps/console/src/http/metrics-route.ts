@@ -7,15 +7,22 @@ import type { ServerOptions } from './server-options.ts';
 const BUCKETS_SECONDS = [0.005, 0.05, 0.25, 1, 5, 30];
 
 /** Serves `/metrics` to callers with the "read" right. */
-export function addMetrics(app: FastifyInstance, { state, guard, registry }: ServerOptions): void {
-  collectDefaultMetrics({ register: registry });
+export function addMetrics(app: FastifyInstance, { guard, registry, readMetrics }: ServerOptions): void {
   countRequests(app, registry);
-  const refresh = overviewGauges(registry, state);
   app.get('/metrics', async (request, reply) => {
     requireAllQueues(await guard.admit(request, 'read', Date.now()));
-    await refresh();
-    return reply.type(registry.contentType).send(await registry.metrics());
+    return reply.type(registry.contentType).send(await readMetrics());
   });
+}
+
+/** Registers the metrics of the process and of the overview. Returns a function that renders the registry. */
+export function createMetricsReader(registry: Registry, state: ConsoleState): () => Promise<string> {
+  collectDefaultMetrics({ register: registry });
+  const refresh = overviewGauges(registry, state);
+  return async () => {
+    await refresh();
+    return registry.metrics();
+  };
 }
 
 /** Labels requests by route template rather than by URL, to bound the number of series. */

@@ -3,6 +3,7 @@ import type { Registry } from 'prom-client';
 import type { Guard } from '../auth/guard.ts';
 import type { ConsoleState } from '../console-state.ts';
 import type { EventBroadcaster } from './event-broadcaster.ts';
+import type { Gateway } from './gateway.ts';
 
 export interface ServerOptions {
   readonly state: ConsoleState;
@@ -10,5 +11,7 @@ export interface ServerOptions {
   readonly live: EventBroadcaster;
   /** Registry served at `/metrics`. The server adds its own metrics. */
   readonly registry: Registry;
+  readonly readMetrics: () => Promise<string>;
+  readonly gateway?: Gateway | undefined;
   readonly logger: Logger;
 }

@@ -2,6 +2,7 @@ import type { Logger } from '@reeve/base';
 import type { CoordinatorReport, MetricsConfig } from '@reeve/server';
 import { answerHealth, HEALTH_PATH } from './health.ts';
 import { type HttpService, plain, serveHttp } from './http-service.ts';
+import type { Metrics } from './metrics.ts';
 
 const PATH = '/metrics';
 const IDLE_MS = 30_000;
@@ -18,8 +19,7 @@ export async function serveMetrics(
   logger: Logger,
 ): Promise<HttpService> {
   const { host, port, ofProcess } = config;
-  const { Metrics } = await import('./metrics.ts');
-  const metrics = new Metrics(report, ofProcess);
+  const metrics = await loadMetrics(report, ofProcess);
   const settings = { host: 'metricsProvider.httpHost, --host', port: 'metricsProvider.httpPort, --metrics-port' };
   return serveHttp(
     { host, port, idleMs: IDLE_MS, settings },
@@ -30,4 +30,12 @@ export async function serveMetrics(
     },
     logger,
   );
+}
+
+/** Loads the metrics library, which a coordinator that is never scraped does not need. */
+export async function loadMetrics(
+  report: () => CoordinatorReport,
+  ofProcess: MetricsConfig['ofProcess'],
+): Promise<Metrics> {
+  return new (await import('./metrics.ts')).Metrics(report, ofProcess);
 }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace, withClient } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
+import { isLoopback } from '../../input/listen-host.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port } from '../../input/numbers.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
@@ -10,6 +11,7 @@ import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { CONSOLE_PORT } from '../../processes/console-port.ts';
+import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -35,7 +37,6 @@ const STOP_MS_MAX = 13_000;
  * frequent collections take only milliseconds and save about 50 MiB while it loads.
  */
 const HEAP_GROWTH = '--heap-growing-percent=50';
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 
 /** `reeve console`: the web console and the HTTP API. */
 export function addConsole(program: Command, act: Act): void {
@@ -85,7 +86,18 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const proxy = parseProxyOptions(raw);
   const secret = keySecret(raw.keyFile);
   const connection = { connect, ...place, auth, ...clientTls(tls) };
-  const options = { ...connection, host, port: wanted, publicUrl: url, notifyTo, allowOrigins, proxy, secret, logger };
+  const options = {
+    ...connection,
+    host,
+    port: wanted,
+    gateway: instructions?.gateway,
+    publicUrl: url,
+    notifyTo,
+    allowOrigins,
+    proxy,
+    secret,
+    logger,
+  };
   const running = await startService(context, { ...raw, logger }, async () => {
     await checkNamespace(context);
     if (!raw.sharedKey) return runConsole(options);
@@ -103,7 +115,9 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const namespaceSuffix = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
   const links = `  ${link}\nRead-only:\n  ${readOnlyLink}`;
   const message = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.`;
-  return serve(context, { facts, message, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+  const health = async () => toHealth((await running.isConnected()) ? undefined : 'not connected to a coordinator');
+  const probe = { health, metrics: running.readMetrics };
+  return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
 }
 
 function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {
@@ -114,7 +128,7 @@ function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {
 
 /** A stolen API key can run commands on the workers, so remote access requires TLS. @throws CliError `usage` */
 function requireTls({ host, publicUrl: url, plain }: RawConsole): void {
-  if (LOOPBACK.test(host) || plain === true || url?.protocol === 'https:') return;
+  if (isLoopback(host) || plain === true || url?.protocol === 'https:') return;
   const advice = 'Use a TLS proxy and pass --public-url https://…, or pass --plain on a trusted network.';
   throw usageError(`Refusing to listen on ${host} without TLS: API keys would be sent unencrypted`, advice);
 }

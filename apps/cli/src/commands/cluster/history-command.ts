@@ -10,10 +10,12 @@ import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { contentsSync } from '../../input/contents.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
+import { isLoopback, isWildcard } from '../../input/listen-host.ts';
 import { archiveSize, memoryWithin } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
+import { toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -47,8 +49,6 @@ const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
 /** By default V8 lets the heap grow to four times its live size. */
 const HEAP_GROWTH = '--heap-growing-percent=30';
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
-const ALL_INTERFACES = ['*', '0.0.0.0', '::'];
 
 /** `reeve history`: the process, and the commands that manage it. */
 export function addHistory(program: Command, act: Act): void {
@@ -183,7 +183,8 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const facts = { address: running.address, port: running.port, database: database.kind, connect, pid: process.pid };
   const store = database.kind === 'sqlite' ? `SQLite in ${database.directory}` : 'PostgreSQL';
   const message = `History started at ${running.address} with ${store}, connected to ${connect}`;
-  return serve(context, { facts, message, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+  const probe = { health: () => running.findProblem().then(toHealth), metrics: running.readMetrics };
+  return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
 }
 
 function toBytes(mebibytes: number | undefined): number | undefined {
@@ -224,7 +225,7 @@ function readCertificate({ certFile, keyFile, host, plain }: RawHistory) {
     return followTlsFiles({ cert: certFile, key: keyFile }, (field, file) => readPem(`--${field}-file`, file));
   }
   if (certFile !== undefined || keyFile !== undefined) throw usageError('TLS requires both --cert-file and --key-file');
-  if (LOOPBACK.test(host) || plain === true) return undefined;
+  if (isLoopback(host) || plain === true) return undefined;
   const advice = 'Pass --cert-file and --key-file, or pass --plain on a trusted network.';
   throw usageError(`Refusing to listen on ${host} without TLS: tokens and tasks would be sent unencrypted`, advice);
 }
@@ -233,6 +234,6 @@ async function chooseAdvertisedHost({ advertise, host }: RawHistory, connect: st
   if (advertise !== undefined && !/^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i.test(advertise)) {
     throw usageError('--advertise takes a host name or address without a port', 'Example: history-1.example.com.');
   }
-  if (advertise !== undefined || !ALL_INTERFACES.includes(host)) return advertise ?? host;
+  if (advertise !== undefined || !isWildcard(host)) return advertise ?? host;
   return (await import('@reeve/agent/local-address')).localAddress(connect);
 }

@@ -119,7 +119,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   };
   optimizeEarly();
   limitInlining();
-  return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX });
+  return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX, probe: served?.probe });
 }
 
 async function loadMetrics(logger: Logger) {

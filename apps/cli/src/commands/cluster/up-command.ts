@@ -17,6 +17,7 @@ import type { Colors } from '../../output/colors.ts';
 import { count } from '../../output/format.ts';
 import { LocalCluster, type LocalClusterOptions } from '../../processes/local-cluster.ts';
 import type { SupervisorEvent } from '../../processes/supervised-process.ts';
+import { DATA_DIR } from '../../serve/data-layout.ts';
 import { DEFAULT_CONNECT, withIdentity, withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -74,7 +75,7 @@ export function addUp(program: Command, act: Act): void {
       'Run handlers only; otherwise any client that reaches the port can run commands on this machine',
     )
     .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
-    .option('--data-dir <directory>', 'Directory for the transaction log, snapshots and task history', './reeve-data')
+    .option('--data-dir <directory>', 'Directory for the transaction log, snapshots and task history', DATA_DIR)
     .option('--port <port>', 'Coordinator port; 0 picks a free one', port, 2181)
     .option('--host <address>', 'Address to listen on', '127.0.0.1')
     .option('--console-port <port>', 'Web console port (default: 7338, or a free one)', port)
@@ -157,7 +158,8 @@ function formatEvent(event: SupervisorEvent): string {
   if (event.kind === 'not_started') return `${event.name} failed to start: ${event.reason}`;
   if (event.kind === 'restarted') return `${event.name} restarted (pid ${event.pid})`;
   const how = event.exit.signal ?? `exit code ${event.exit.code}`;
-  return `${event.name} exited (${how}); restarting in ${formatDuration(event.restartInMs)}`;
+  const line = `${event.name} exited (${how}); restarting in ${formatDuration(event.restartInMs)}`;
+  return event.failure === undefined ? line : `${event.failure.message}\n${line}`;
 }
 
 function formatBanner({ connect, consoleLink }: LocalCluster, raw: RawUp, colors: Colors): string {

@@ -192,6 +192,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   return serve(context, {
     facts,
     message,
+    probe: served?.probe,
     stop: async () => {
       await running.drain().finally(() => Promise.all([served?.stop(), taskLogs?.stop()]));
       watch?.stop();

@@ -8,6 +8,7 @@ import { port } from '../../input/numbers.ts';
 import { createLogger } from '../../logger.ts';
 import { interruptible } from '../../processes/interruptible.ts';
 import { optimizeEarly } from '../../processes/optimize-early.ts';
+import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
@@ -73,7 +74,7 @@ export function addCoordinator(program: Command, act: Act): void {
 }
 
 async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<ExitCode> {
-  const where = toServerOptions(raw);
+  const where = instructions?.zooCfg ?? toServerOptions(raw);
   const { runCoordinator } = await import('@reeve/coordinator');
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
   const coordinator = await interruptible(runCoordinator({ ...where, logger }), context.stop);
@@ -87,7 +88,8 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
   optimizeEarly();
-  return serve(context, { facts, message, failed, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
+  const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
+  return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }
 
 function toServerOptions({ config, jaas: jaasFile, ...place }: RawCoordinator) {

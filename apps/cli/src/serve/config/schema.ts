@@ -33,7 +33,9 @@ export function createSchema(surroundings: Surroundings) {
     auth: f.credentials.describe('Credentials of components without their own, such as `sasl:USER:PASSWORD`'),
     logLevel: z.enum(LOG_LEVELS).describe('Log level. Default: `info`.'),
     tls: tls(f).describe('TLS for clients, between members, for history and for HTTP. Changed files are reloaded.'),
-    roles: roles(f).describe('Identities by role. Applied at start-up if the cluster enforces no roles yet.'),
+    roles: roles(f).describe(
+      'Identities by [role](../operations/access-control.md), to grant and enforce at start-up. None is revoked.',
+    ),
     namespaces: namespaces(f).describe('Namespaces to create at start-up, by name. Listed quotas are set.'),
     http: http(f).describe('The port of the console, the HTTP API, `/healthz` and `/metrics`.'),
     metrics: metrics(f).describe('Access to `/metrics`.'),
@@ -83,6 +85,7 @@ function namespaces(f: Fields) {
     tasks: f.integer({ min: 1, max: 1_000_000_000 }).describe('Maximum number of waiting and running tasks'),
     bytes: f.size(1).describe('Maximum size of stored data'),
     workers: f.integer({ min: 1, max: 1_000_000 }).describe('Maximum number of workers'),
+    roles: roles(f).meta({ title: 'map' }).describe('Further identities by role, as in `roles`'),
   });
   return z.record(z.string(), quotas.nullable());
 }

@@ -1,0 +1,46 @@
+import type { Command } from 'commander';
+import { withEnvFile } from '../../input/env-file.ts';
+import { port } from '../../input/numbers.ts';
+import { publicUrl } from '../../input/origin.ts';
+import type { RawServe } from '../../serve/config/load-config.ts';
+import { DATA_DIR } from '../../serve/data-layout.ts';
+import { withOutputOptions } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+/** `reeve serve`: everything that a server runs, as one service. */
+export function addServe(program: Command, act: Act): void {
+  const command = program
+    .command('serve')
+    .summary('Run a server as one service')
+    .description(
+      'Run a coordinator, a master, task history and the web console as one service, with one log, /healthz and ' +
+        '/metrics. One machine needs no configuration file. Options override the file.',
+    )
+    .option('--config <file>', 'Configuration file in YAML or JSON (default: $REEVE_CONFIG)')
+    .option('--check', 'Validate the configuration and exit')
+    .option('--data-dir <directory>', `Directory for all data (default: ${DATA_DIR})`)
+    .option('--host <address>', 'Address to listen on; "*" for all interfaces (default: 127.0.0.1)')
+    .option('--port <port>', 'Coordinator port; 0 picks a free one (default: 2181)', port)
+    .option('--http-host <address>', 'Address for HTTP only (default: $REEVE_HTTP_HOST or --host)')
+    .option('--http-port <port>', 'Port of the console, the HTTP API, /healthz and /metrics (default: 7338)', port)
+    .option('--public-url <url>', 'External URL of the HTTP port, such as https://reeve.example.com', publicUrl)
+    .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted')
+    .option('--handlers <files...>', 'Also run the handlers of these JavaScript or TypeScript modules')
+    .option('--commands', 'Also run command tasks; anyone who can submit tasks can then run any program here')
+    .option('--agent', 'Also run an agent, for the workers of fleets');
+  withOutputOptions(withEnvFile(command))
+    .addHelpText(
+      'after',
+      examples(
+        'reeve serve',
+        'reeve serve --data-dir /var/lib/reeve --handlers ./handlers.ts',
+        'reeve serve --config /etc/reeve/reeve.yaml --check',
+      ),
+    )
+    .action((_raw, self: Command) =>
+      act(self, async (context) => {
+        const { runServe } = await import('../../serve/run-serve.ts');
+        return runServe(context, self.optsWithGlobals<RawServe>());
+      }),
+    );
+}

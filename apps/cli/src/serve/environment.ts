@@ -1,0 +1,40 @@
+import type { RunnerUser } from '@reeve/worker';
+import { INSTRUCTIONS_VARIABLE } from '../processes/parent.ts';
+import { identityEnvironment } from '../settings.ts';
+import type { LoadedConfig } from './config/load-config.ts';
+import { findClientTls } from './endpoints.ts';
+import type { ComponentPlan } from './plan-components.ts';
+
+/** Settings of the server, which a component gets only through its plan. */
+const OWN = /^REEVE_(CONFIG|HISTORY_(DATABASE|BLOBS)|HTTP_(HOST|PLAIN))$/;
+/** All that a component with its own user inherits. */
+const HARMLESS = /^(PATH|LANG|LANGUAGE|LC_\w+|TZ|NODE_(ENV|EXTRA_CA_CERTS)|REEVE_RELEASE)$/;
+
+interface EnvironmentOptions extends Pick<LoadedConfig, 'config' | 'variables'> {
+  readonly connect: string | undefined;
+  readonly user: RunnerUser | undefined;
+  readonly inherited: NodeJS.ProcessEnv;
+}
+
+/** The changes to the inherited environment for a component. It gets no secret of another. */
+export function buildEnvironment(
+  plan: ComponentPlan,
+  { config, variables, connect, user, inherited }: EnvironmentOptions,
+): Readonly<Record<string, string | undefined>> {
+  const isIsolated = plan.user !== undefined && plan.user !== config.user;
+  const hidden = Object.keys(inherited).filter((name) =>
+    isIsolated ? !HARMLESS.test(name) : OWN.test(name) || variables.has(name),
+  );
+  return {
+    ...Object.fromEntries(hidden.map((name) => [name, undefined])),
+    ...(user && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
+    ...identityEnvironment({ auth: [], tls: findClientTls(config) }),
+    REEVE_AUTH: plan.stage === 'coordinator' ? undefined : (plan.auth ?? config.auth),
+    REEVE_CONNECT: connect,
+    REEVE_ROOT: config.root,
+    REEVE_NAMESPACE: plan.namespace,
+    REEVE_LOG_LEVEL: config.logLevel,
+    [INSTRUCTIONS_VARIABLE]: JSON.stringify(plan.instructions ?? {}),
+    ...plan.env,
+  };
+}

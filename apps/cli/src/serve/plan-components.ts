@@ -1,0 +1,139 @@
+import { memoryLimitBytes } from '@reeve/base/platform';
+import type { Gateway } from '@reeve/console';
+import { parseDuration } from '../input/duration.ts';
+import type { Instructions } from '../processes/parent.ts';
+import type { Section, ServeConfig } from './config/schema.ts';
+import { locateData } from './data-layout.ts';
+import { findOwnMember, LOOPBACK_HOST, locateHistory } from './endpoints.ts';
+import { generateZooCfg } from './zoo-cfg.ts';
+
+/** In shutdown order: a component stops before those that it needs. */
+export const STAGES = ['tasks', 'clients', 'servers', 'coordinator'] as const;
+
+/** A child process of `reeve serve`. */
+export interface ComponentPlan {
+  readonly name: string;
+  /** A long-running `reeve` command. Secrets go in `env`, because every user can read a command line. */
+  readonly args: readonly string[];
+  readonly stage: (typeof STAGES)[number];
+  /** Time for a graceful shutdown. */
+  readonly graceMs: number;
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  /** Default: the top-level `auth`. */
+  readonly auth?: string | undefined;
+  /** Default: the top-level `user`. */
+  readonly user?: string | undefined;
+  readonly namespace?: string | undefined;
+  /** Directories that are created for its user. */
+  readonly directories?: readonly string[];
+  readonly instructions?: Instructions;
+  /** `low` yields the CPU to the coordinator and the master. */
+  readonly priority?: 'low';
+}
+
+const DRAIN = '30s';
+const FINISH_ONCE = '1h';
+/** Time for a worker's or an agent's last writes. */
+const LAST_WRITES_MS = 20_000;
+/** A member waits for a quorum, however long that takes. */
+const NO_START_TIMEOUT = ['--start-timeout=0'];
+
+/** Lists the components that connect to a coordinator. */
+export function planClients(config: ServeConfig, gateway: Gateway): readonly ComponentPlan[] {
+  const { master = {}, history = {}, console: web = {}, agent = false, handlers = false } = config;
+  return [
+    master && planMaster(master),
+    history && planHistory(history, config),
+    web && planConsole(web, config, gateway),
+    agent && planAgent(agent, config),
+    handlers && planHandlers(handlers),
+  ].filter((plan) => plan !== false);
+}
+
+export function planCoordinator(config: ServeConfig): ComponentPlan {
+  const { config: file, logDir } = config.coordinator || {};
+  return {
+    name: 'coordinator',
+    args: ['coordinator', ...toFlags({ config: file })],
+    instructions: file === undefined ? { zooCfg: generateZooCfg(config, memoryLimitBytes()) } : {},
+    directories: logDir === undefined ? [] : [logDir],
+    stage: 'coordinator',
+    graceMs: 12_000,
+  };
+}
+
+function planMaster({ auth, ...flags }: Section<'master'>): ComponentPlan {
+  const args = ['master', ...toFlags(flags), ...NO_START_TIMEOUT];
+  return { name: 'master', args, auth, stage: 'servers', graceMs: 6_000 };
+}
+
+function planHistory({ auth, env, database, blobs, ...flags }: Section<'history'>, config: ServeConfig): ComponentPlan {
+  const { host, port, certificate } = locateHistory(config);
+  const dataDir = database === undefined ? locateData(config).historyDir : undefined;
+  const security = certificate ? { certFile: certificate.cert, keyFile: certificate.key } : { plain: true };
+  const advertise = flags.advertise ?? (host === '*' ? findOwnMember(config)?.host : undefined);
+  return {
+    name: 'history',
+    args: ['history', ...toFlags({ ...flags, dataDir, host, port, advertise, ...security }), ...NO_START_TIMEOUT],
+    auth,
+    env: { ...env, REEVE_HISTORY_DATABASE: database, REEVE_HISTORY_BLOBS: blobs },
+    directories: dataDir === undefined ? [] : [dataDir],
+    priority: 'low',
+    stage: 'servers',
+    graceMs: 11_000,
+  };
+}
+
+function planConsole(section: Section<'console'>, config: ServeConfig, gateway: Gateway): ComponentPlan {
+  const { auth, namespace, sharedKey = config.members !== undefined && !section.keyFile, ...flags } = section;
+  const key = sharedKey ? { sharedKey } : { keyFile: locateData(config).consoleKey };
+  return {
+    name: 'console',
+    args: ['console', ...toFlags({ ...flags, ...key, host: LOOPBACK_HOST, port: 0 }), ...NO_START_TIMEOUT],
+    auth,
+    namespace,
+    instructions: { gateway },
+    priority: 'low',
+    stage: 'clients',
+    graceMs: 14_000,
+  };
+}
+
+function planAgent(section: Section<'agent'>, config: ServeConfig): ComponentPlan {
+  const { auth, env, user, namespace, labels, resources, keepWorkers, ...flags } = section;
+  const { stopWorkers = DRAIN, finishOnce = FINISH_ONCE } = flags;
+  const { agentDir: dataDir } = locateData(config);
+  const own = { dataDir, label: labels, resource: resources, ...(!keepWorkers && { stopWorkers, finishOnce }) };
+  const workersMs = keepWorkers ? 0 : Math.max(parseDuration(stopWorkers), parseDuration(finishOnce));
+  return {
+    ...{ name: 'agent', auth, env, user, namespace },
+    args: ['agent', ...toFlags({ ...flags, ...own }), ...NO_START_TIMEOUT],
+    directories: [dataDir],
+    stage: 'tasks',
+    graceMs: workersMs + LAST_WRITES_MS,
+  };
+}
+
+function planHandlers(section: Section<'handlers'>): ComponentPlan {
+  const { auth, env, user, namespace, files, labels, resources, drain = DRAIN, ...flags } = section;
+  const own = { handlers: files, label: labels, resource: resources, drain, nice: flags.nice ?? 5 };
+  return {
+    ...{ name: 'handlers', auth, env, user, namespace },
+    args: ['worker', ...toFlags({ ...flags, ...own }), ...NO_START_TIMEOUT],
+    stage: 'tasks',
+    graceMs: flags.finishOnce ? Number.POSITIVE_INFINITY : parseDuration(drain) + LAST_WRITES_MS,
+  };
+}
+
+type FlagValue = string | number | boolean | readonly string[] | Readonly<Record<string, unknown>> | undefined;
+
+/** Turns `{ retainMax: 5, label: { a: 1 } }` into `--retain-max=5 --label=a=1`. A list repeats its flag. */
+export function toFlags(values: Readonly<Record<string, FlagValue>>): readonly string[] {
+  return Object.entries(values).flatMap(([key, value]) => {
+    const flag = `--${key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    if (value === undefined || typeof value === 'boolean') return value ? [flag] : [];
+    if (typeof value !== 'object') return [`${flag}=${value}`];
+    const items = Array.isArray(value) ? value : Object.entries(value).map(([name, item]) => `${name}=${item}`);
+    return items.map((item) => `${flag}=${item}`);
+  });
+}

@@ -1,0 +1,82 @@
+import { AccessStore, openAt, ROLES } from '@reeve/access';
+import { type Backoff, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
+import { connect as connectClient } from '@reeve/client';
+import { ensurePath } from '@reeve/recipes';
+import { connect as connectReeve } from '@reeve/sdk/reeve';
+import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { parseMemory } from '../input/memory.ts';
+import { clientTls } from '../input/tls-files.ts';
+import type { Settings } from '../settings.ts';
+import type { Section, ServeConfig } from './config/schema.ts';
+
+const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
+/** The first attempts may run before the first master has initialised the cluster. */
+const QUIET_FAILURES = 2;
+/** Enough znodes to notice that an earlier start was interrupted while it applied the roles. */
+const SAMPLED_ZNODES = 1_000;
+const MEBIBYTE = 1024 * 1024;
+
+interface SetupOptions extends Pick<Settings, 'connect' | 'root' | 'auth' | 'tls'> {
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/** Grants the configured roles and creates the namespaces. It only adds, so all members can run it at every start. */
+export function setUpCluster(
+  { roles, namespaces = {} }: Pick<ServeConfig, 'roles' | 'namespaces'>,
+  options: SetupOptions,
+): Promise<void> {
+  const { root, logger, signal } = options;
+  const onError = (error: unknown, { failures }: { readonly failures: number }) => {
+    if (failures <= QUIET_FAILURES) return;
+    logger.warn(
+      { event: 'setup_retrying', reason: messageOf(error) },
+      'cannot apply the roles and namespaces; retrying',
+    );
+  };
+  const setUp = async () => {
+    // A new namespace copies the operators and masters of the default one.
+    if (roles !== undefined) await grantRoles(roles, options);
+    await createNamespaces(namespaces, options);
+    for (const [namespace, settings] of Object.entries(namespaces)) {
+      if (settings?.roles) await grantRoles(settings.roles, { ...options, root: namespaceRoot({ root, namespace }) });
+    }
+  };
+  return retry(setUp, { backoff: BACKOFF, signal, onError });
+}
+
+async function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
+  const { connect: servers, root, auth, tls, logger, signal } = options;
+  const client = await openAt(root, (aclOf) => connectClient({ servers, auth, ...clientTls(tls), aclOf }));
+  try {
+    if ((await client.exists(root)) === undefined) await ensurePath(client, root);
+    const store = new AccessStore(client, root);
+    const record = await store.read({ signal });
+    const lacking = ROLES.filter((role) => roles[role]?.some((identity) => !record.roles[role]?.includes(identity)));
+    for (const role of lacking) await store.grant(role, roles[role] ?? [], { signal });
+    const isApplied = lacking.length === 0 && record.state === 'in effect';
+    if (isApplied && (await store.openness(SAMPLED_ZNODES, { signal })).open === 0) return;
+    await store.apply({ signal });
+    logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
+  } finally {
+    await client.close();
+  }
+}
+
+async function createNamespaces(namespaces: Section<'namespaces'>, options: SetupOptions): Promise<void> {
+  if (Object.keys(namespaces).length === 0) return;
+  const { connect, root, auth, tls, signal } = options;
+  const reeve = await connectReeve({ connect, root, namespace: 'default', auth, ...clientTls(tls) });
+  try {
+    for (const [name, settings] of Object.entries(namespaces)) {
+      await reeve.namespaces.create(name, { signal });
+      const { tasks, bytes, workers } = settings ?? {};
+      if ((tasks ?? bytes ?? workers) === undefined) continue;
+      const quotas = { tasks, workers, bytes: bytes === undefined ? undefined : parseMemory(bytes) * MEBIBYTE };
+      await reeve.namespaces.limit(name, quotas, { signal });
+    }
+  } finally {
+    await reeve.close();
+  }
+}

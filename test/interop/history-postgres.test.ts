@@ -10,6 +10,7 @@ import { backUp } from '../../apps/history/test/backup.ts';
 import { checkBlobTables } from '../../apps/history/test/blob-contract.ts';
 import { finish, startCoordinator } from '../../apps/history/test/cluster.ts';
 import { testDatabaseContract } from '../../apps/history/test/database-contract.ts';
+import { checkRestore } from '../../apps/history/test/restore-contract.ts';
 import { idOf, makeRun, range } from '../../apps/history/test/runs.ts';
 import { describeWith } from './foreign-cases.ts';
 import { PGBOUNCER, POSTGRES, startPgBouncer, startPostgres } from './postgres.ts';
@@ -38,6 +39,11 @@ describeWith('postgresql', POSTGRES)('history on PostgreSQL', () => {
 
   describe('the database contract', () => {
     testDatabaseContract(async () => ({ kind: 'postgres', url: toUrl(port, 'postgres') }));
+  });
+
+  test('a restore fills the database so that an export returns the same runs', async () => {
+    await (await openSession('postgres')).query('CREATE DATABASE restored');
+    await checkRestore({ kind: 'postgres', url: toUrl(port, 'restored') });
   });
 
   test('blobs are stored in chunks, and follow their runs', async () => {

@@ -1,8 +1,7 @@
 import { hostname } from 'node:os';
-import { sleep } from '@reeve/base/timers';
 import type { Context } from '../../context.ts';
 import { BackupError } from '../backup-error.ts';
-import { findLock, LOCK_EXPIRY_MS, RepositoryLock } from '../repository/locks.ts';
+import { withBackupLock } from '../repository/locks.ts';
 import { createBackupId, listManifests, type Manifest } from '../repository/manifest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { ObjectWriter } from '../repository/stored-files.ts';
@@ -11,8 +10,6 @@ import { ClusterCopy, type CopyOptions } from './cluster-copy.ts';
 import { readClusterId } from './cluster-id.ts';
 
 const SNAPSHOTS_MAX = 3;
-const PRUNE_POLL_MS = 1_000;
-const PRUNE_WAIT_MS_MAX = 4 * LOCK_EXPIRY_MS;
 
 export interface BackupOptions {
   readonly repository: Repository;
@@ -31,8 +28,7 @@ export interface TakenBackup {
 export function takeBackup(context: Context, options: BackupOptions): Promise<TakenBackup> {
   const { repository, progress } = options;
   const startedAt = Date.now();
-  return RepositoryLock.hold(repository, { kind: 'backup' }, async (lock) => {
-    await waitForPrune(repository, progress, context.signal);
+  return withBackupLock(repository, { progress, signal: context.signal }, async (lock) => {
     const earlier = listManifests(await repository.listBackups());
     const objects = await ObjectWriter.open(repository);
     const intact = earlier
@@ -92,19 +88,4 @@ export function requireSuccessor(
     { code: 'backup_conflict', advice: `${advice} Otherwise, back up to another directory or prefix.` },
     `${destination} ${message}`,
   );
-}
-
-/** A prune that began before this backup's lock may be deleting objects that the backup would reuse. */
-async function waitForPrune(repository: Repository, progress: StageProgress, signal: AbortSignal): Promise<void> {
-  for (let waitedMs = 0; ; waitedMs += PRUNE_POLL_MS) {
-    const prune = await findLock(repository, 'prune', Date.now() - LOCK_EXPIRY_MS);
-    if (prune === undefined) return;
-    if (waitedMs >= PRUNE_WAIT_MS_MAX) {
-      const advice = 'Check that process and the clock of its host. If it has ended, delete its file in locks/.';
-      throw new BackupError({ code: 'backup_conflict', advice }, `${prune.host} is still pruning ${repository.name}`);
-    }
-    if (waitedMs === 0) progress.begin('seconds waited for a prune');
-    await sleep(PRUNE_POLL_MS, { signal });
-    progress.advance(PRUNE_POLL_MS / 1_000);
-  }
 }

@@ -1,15 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { type Clock, tryParseJson } from '@reeve/base';
-import { setInterval } from '@reeve/base/timers';
+import { setInterval, sleep } from '@reeve/base/timers';
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
+import type { StageProgress } from '../stage-progress.ts';
 import type { Repository } from './repository.ts';
 
 const RENEW_MS = 30_000;
 /** A holder gives up long before others ignore its lock. The difference is the allowance for their clocks. */
 const HELD_MS_MAX = 5 * 60_000;
 export const LOCK_EXPIRY_MS = 15 * 60_000;
+const PRUNE_WAIT_MS_MAX = 4 * LOCK_EXPIRY_MS;
 
 const lockSchema = z.object({ kind: z.enum(['backup', 'prune']), host: z.string(), renewedAt: z.number() });
 
@@ -76,6 +78,33 @@ export class RepositoryLock {
     this.check();
     this.#renewedAt = record.renewedAt;
   }
+}
+
+interface WaitOptions {
+  readonly progress: StageProgress;
+  readonly signal: AbortSignal;
+  readonly pollMs?: number;
+}
+
+/** Runs `work` while no object is deleted. It first waits for the prunes that have not seen its lock. */
+export function withBackupLock<T>(
+  repository: Repository,
+  { progress, signal, pollMs = 1_000 }: WaitOptions,
+  work: (lock: RepositoryLock) => Promise<T>,
+): Promise<T> {
+  return RepositoryLock.hold(repository, { kind: 'backup' }, async (lock) => {
+    for (let waitedMs = 0; ; waitedMs += pollMs) {
+      const prune = await findLock(repository, 'prune', Date.now() - LOCK_EXPIRY_MS);
+      if (prune === undefined) return work(lock);
+      if (waitedMs >= PRUNE_WAIT_MS_MAX) {
+        const advice = 'Check that process and the clock of its host. If it has ended, delete its file in locks/.';
+        throw new BackupError({ code: 'backup_conflict', advice }, `${prune.host} is still pruning ${repository.name}`);
+      }
+      if (waitedMs === 0) progress.begin('seconds waited for a prune');
+      await sleep(pollMs, { signal });
+      progress.advance(pollMs / 1_000);
+    }
+  });
 }
 
 /** Returns the locks by file name, including the expired ones. */

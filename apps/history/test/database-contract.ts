@@ -246,6 +246,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     await writes.insert('a', [makeRun(1, { status: { finishedAt: START + 9_000 } })]);
     await reads.runs({ taskId: idOf(1) });
     await reads.summarize();
+    await reads.export({ after: { taskId: idOf(1), run: 0 } });
     const filter = { state: ['succeeded'], queue: ['default'], handler: ['echo'], tag: { plan: ['free'] } } as const;
     for (const one of [{}, filter, { finishedSince: START }]) await reads.list({ filter: one, limit: 50 });
     await writes.eraseTasks('a', range(100).map(idOf));

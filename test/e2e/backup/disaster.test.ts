@@ -30,7 +30,7 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   const waiting = await app.submit('measure', payload, { delay: '1h' });
   const once = await app.submit('measure', largePayload(), { delay: '1h', once: true });
   const elsewhere = await eventually(() => shop.submit('measure', payload), { what: 'history serves the namespace' });
-  await old.succeed('schedules', 'put', 'tick', '--every', '2s', '--handler', 'echo');
+  await old.succeed('schedules', 'put', 'tick', '--every', '2s', 'echo');
 
   const load = startLoad(app);
   await load.reach(20);

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
 import { updateBackupRecord } from '@reeve/task-store';
 import { type BackupRecord, listCurrentFailures } from '@reeve/tasks';
@@ -18,6 +19,7 @@ const JITTER_MS_MAX = 30_000;
 const RETRY_MS_MIN = 60_000;
 /** A backup whose lock is older has probably crashed. Starting another one beside it is safe. */
 const RUNNING_MS_MAX = 120_000;
+const REACH_BACKOFF: Backoff = { baseMs: 500, factor: 2, ceilingMs: 10_000, jitter: 0.2 };
 const STOP_GRACE_MS = 5_000;
 
 export interface ScheduleOptions {
@@ -45,12 +47,18 @@ export class BackupSchedule {
   readonly #running: Promise<void>;
   #child: Child | undefined;
   #failures = 0;
+  #problem: string | undefined;
 
   /** @param context of the default namespace */
   constructor(context: Context, options: ScheduleOptions) {
     this.#context = { ...context, stop: this.#stopping.signal, signal: this.#stopping.signal };
     this.#options = options;
     this.#running = this.#run();
+  }
+
+  /** Why the cluster cannot report on this schedule. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   async stop(): Promise<void> {
@@ -68,11 +76,31 @@ export class BackupSchedule {
     }
   }
 
+  /** Waits until the cluster runs and has recorded the schedule. Until then, it cannot report a failure either. */
+  #reachCluster(): Promise<string> {
+    const reach = async () => {
+      const cluster = await withClient(this.#context, (client) => readClusterId(client, this.#context.settings.root));
+      await this.#record(() => ({}));
+      this.#problem = undefined;
+      return cluster;
+    };
+    return retry(reach, {
+      backoff: REACH_BACKOFF,
+      signal: this.#stopping.signal,
+      onError: (error, { waitMs }) => {
+        this.#problem = 'cannot record the schedule in the cluster';
+        this.#options.logger.warn(
+          { event: 'backup_waiting', reason: messageOf(error), waitMs },
+          'cannot record the backup schedule in the cluster; retrying',
+        );
+      },
+    });
+  }
+
   /** Returns the time until the next check. */
   async #backUpIfDue(): Promise<number> {
     const { repository, everyMs } = this.#options;
-    const cluster = await withClient(this.#context, (client) => readClusterId(client, this.#context.settings.root));
-    await this.#record(() => ({}));
+    const cluster = await this.#reachCluster();
     const findNewest = async () =>
       listManifests(await repository.listBackups()).find((one) => one.cluster === cluster && one.problems.length === 0);
     // The lock first, because a backup releases it after it has written its manifest.

@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path';
 import { memoryLimitBytes } from '@reeve/base/platform';
 import type { Gateway } from '@reeve/console';
 import { parseDuration } from '../input/duration.ts';
@@ -40,11 +41,12 @@ const NO_START_TIMEOUT = ['--start-timeout=0'];
 
 /** Lists the components that connect to a coordinator. */
 export function planClients(config: ServeConfig, gateway: Gateway): readonly ComponentPlan[] {
-  const { master = {}, history = {}, console: web = {}, agent = false, handlers = false } = config;
+  const { master = {}, history = {}, console: web = {}, backup = false, agent = false, handlers = false } = config;
   return [
     master && planMaster(master),
     history && planHistory(history, config),
     web && planConsole(web, config, gateway),
+    backup && planBackup(backup, config),
     agent && planAgent(agent, config),
     handlers && planHandlers(handlers),
   ].filter((plan) => plan !== false);
@@ -96,6 +98,20 @@ function planConsole(section: Section<'console'>, config: ServeConfig, gateway: 
     priority: 'low',
     stage: 'clients',
     graceMs: 14_000,
+  };
+}
+
+function planBackup({ auth, env, history, ...flags }: Section<'backup'>, config: ServeConfig): ComponentPlan {
+  const { to = '', every = '1h' } = flags;
+  return {
+    name: 'backup',
+    args: ['backup', ...toFlags({ ...flags, every, noHistory: history === false })],
+    auth: auth ?? (config.console || undefined)?.auth,
+    env,
+    directories: isAbsolute(to) ? [to] : [],
+    priority: 'low',
+    stage: 'clients',
+    graceMs: 11_000,
   };
 }
 

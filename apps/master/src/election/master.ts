@@ -1,8 +1,9 @@
 import { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { createClient } from '@reeve/client';
-import { NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { type Client, createClient } from '@reeve/client';
+import { readBackupRecord } from '@reeve/task-store';
+import { type BackupRecord, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { completeOptions, type MasterOptions, type MasterSettings } from '../master-options.ts';
 import type { TermSurvey } from '../scheduling/scheduler.ts';
 import type { MasterReport, MasterRole, MasterSession } from './master-session.ts';
@@ -23,6 +24,8 @@ export interface RunningMaster {
   namespaces(): ReadonlyMap<string, MasterReport>;
   /** Returns detailed statistics for each namespace in which it is primary. Scans every ready task. */
   surveys(): ReadonlyMap<string, TermSurvey>;
+  /** Reads what the cluster knows about its backups. Resolves to undefined if no coordinator answers within a second. */
+  readBackups(): Promise<BackupRecord | undefined>;
   /** The name of the root namespace. */
   readonly namespace: string;
   /** Calls `listener` on every role change. Returns a function that unsubscribes. */
@@ -53,6 +56,7 @@ class Master implements RunningMaster {
   readonly #listeners = new Set<(role: MasterRole) => void>();
   readonly #stopping = new AbortController();
   #session: NamespacesFollower | undefined;
+  #client: Client | undefined;
   #role: MasterRole = 'away';
   #hasWarned = false;
   #running: Promise<void> = Promise.resolve();
@@ -90,6 +94,11 @@ class Master implements RunningMaster {
       if (survey !== undefined) surveys.set(name, survey);
     }
     return surveys;
+  }
+
+  async readBackups(): Promise<BackupRecord | undefined> {
+    if (this.#client?.state !== 'connected') return undefined;
+    return readBackupRecord(this.#client, this.#settings.root, { timeoutMs: 1_000 }).catch(() => undefined);
   }
 
   onRole(listener: (role: MasterRole) => void): () => void {
@@ -137,6 +146,7 @@ class Master implements RunningMaster {
     const session = new NamespacesFollower({ client, access, settings: this.#settings, onRole });
     // Set first, so that stop() can interrupt the start.
     this.#session = session;
+    this.#client = client;
     try {
       await session.start();
     } catch (error) {

@@ -1,14 +1,15 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { type BackupRecord, decodeBackupRecord, encodeBackupRecord, toBackupsPath } from '@reeve/tasks';
+import { type BackupRecord, decodeBackupRecord, encodeBackupRecord, namespaceAt, toBackupsPath } from '@reeve/tasks';
 
-/** The record is empty for a caller that may not read it. @param root the cluster root */
+/** The record is empty for a caller that may not read it. @param root the root of any namespace */
 export async function readBackupRecord(
   client: Coordination,
   root: string,
   options?: RequestOptions,
 ): Promise<BackupRecord> {
-  const znode = await client.getData(toBackupsPath(root), options).catch(ignoreCodes('no_node', 'no_auth'));
+  const path = toBackupsPath(namespaceAt(root)?.root ?? root);
+  const znode = await client.getData(path, options).catch(ignoreCodes('no_node', 'no_auth'));
   return decodeBackupRecord(znode?.data);
 }
 

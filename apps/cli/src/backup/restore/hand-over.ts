@@ -1,33 +1,32 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { lchown, lstat, opendir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ignoreCodes } from '@reeve/base';
+import type { RunnerUser } from '@reeve/worker';
 
-interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
+type Owner = Pick<RunnerUser, 'uid' | 'gid'>;
 
 /**
- * Lets root restore for a service that runs as another user. Call it before the restore, and its result afterwards.
+ * Creates a directory for a service, which may run as another user than the restore. Returns a function that gives the
+ * restored files to that user.
  *
  * @param isRestored selects the entries of the directory that the restore writes
  * @param user default: the owner of the directory, or of the nearest one above it that exists
  */
-export function planHandOver(
+export function prepareDirectory(
   directory: string,
   isRestored: (name: string) => boolean,
   user: Owner | undefined,
 ): () => Promise<void> {
-  const missing: string[] = [];
   let existing = resolve(directory);
-  for (; !existsSync(existing); existing = dirname(existing)) missing.push(existing);
-  const owner = user ?? statSync(existing);
+  while (!existsSync(existing)) existing = dirname(existing);
+  const owner = process.getuid?.() === 0 ? (user ?? statSync(existing)) : undefined;
+  mkdirSync(dirname(directory), { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
   return async () => {
-    if (process.getuid?.() !== 0 || owner.uid === 0) return;
-    for (const path of new Set([directory, ...missing])) await give(path, owner);
-    for await (const { name } of (await opendir(directory).catch(ignoreCodes('ENOENT'))) ?? [])
-      if (isRestored(name)) await giveAll(join(directory, name), owner);
+    if (owner === undefined || owner.uid === 0) return;
+    await give(directory, owner);
+    for await (const { name } of await opendir(directory)) if (isRestored(name)) await giveAll(join(directory, name), owner);
   };
 }
 

@@ -136,8 +136,6 @@ async function moveDatabase(directory: string, aside: string): Promise<string> {
 /** Other agents fetch the releases from this one. */
 async function restoreReleases(agentDirectory: string, source: RestoreSource): Promise<number> {
   const { releases } = source.manifest;
-  if (releases.length === 0) return 0;
-  await mkdir(agentDirectory, { recursive: true, mode: 0o750 });
   const store = new ReleaseStore(join(agentDirectory, 'releases'));
   const bytes = releases.reduce((sum, { archive }) => sum + archive.bytes, 0);
   source.progress.begin('bytes of releases', bytes);

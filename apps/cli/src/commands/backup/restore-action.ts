@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isCoordinatorFile } from '@reeve/storage';
 import { BackupError } from '../../backup/backup-error.ts';
 import type { Manifest } from '../../backup/repository/manifest.ts';
 import { openRepository, type Repository } from '../../backup/repository/repository.ts';
 import { findBackup } from '../../backup/repository/verify.ts';
-import { planHandOver } from '../../backup/restore/hand-over.ts';
+import { prepareDirectory } from '../../backup/restore/hand-over.ts';
 import { type HostTarget, type RestoredHost, restoreFile, restoreHost } from '../../backup/restore/restore-host.ts';
 import { StageProgress } from '../../backup/stage-progress.ts';
 import { refusal, usageError } from '../../cli-error.ts';
@@ -42,7 +41,7 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
         `${raw.from} has only the data of the coordinators`,
         'Pass --config or --data-dir of a coordinator.',
       );
-    const restored = await asOwner(places, () => restoreFile(target, raw.from));
+    const restored = await asOwner({ ...places, history: undefined, releases: undefined }, () => restoreFile(target, raw.from));
     await output.show({ file: raw.from, ...restored }, () => `Restored ${raw.from}\n${describe(restored, context)}`);
     output.warn('This file has only the data of the coordinators: no large values, releases or history.');
   } else {
@@ -86,13 +85,13 @@ async function asOwner(places: RestorePlaces, work: () => Promise<RestoredHost>)
   );
   const directories = coordinator === undefined ? [] : [coordinator.dataDirectory, coordinator.logDirectory];
   const isHistoryFile = (name: string) => name === 'blobs' || name.startsWith('history.db');
-  const handOvers = [
-    ...directories.map((directory) => planHandOver(directory, isCoordinatorFile, user)),
-    ...(history?.database.kind === 'sqlite' ? [planHandOver(history.database.directory, isHistoryFile, user)] : []),
-    ...(releases === undefined ? [] : [planHandOver(releases, (name) => name === 'releases', agentUser)]),
-  ];
+  const handOvers: (() => Promise<void>)[] = [];
+  const prepare = (...call: Parameters<typeof prepareDirectory>) => handOvers.push(prepareDirectory(...call));
   try {
-    for (const directory of directories) await mkdir(directory, { recursive: true, mode: 0o700 });
+    if (places.dataDir !== undefined) prepare(places.dataDir, () => false, user);
+    for (const directory of directories) prepare(directory, isCoordinatorFile, user);
+    if (history?.database.kind === 'sqlite') prepare(history.database.directory, isHistoryFile, user);
+    if (releases !== undefined) prepare(releases, (name) => name === 'releases', agentUser);
     return await work();
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;

@@ -8,6 +8,8 @@ import { locateData } from '../../serve/data-layout.ts';
 import type { RawRestore } from './options.ts';
 
 const PLACE_OPTIONS = ['dataDir', 'logDir', 'historyDir', 'database', 'blobs', 'agentDir'] as const;
+/** A directory that was named takes precedence over the environment. */
+const SQLITE = { REEVE_HISTORY_DATABASE: '' };
 
 /** Where one machine keeps each part, and the users that its configuration runs them as. */
 export interface RestorePlaces {
@@ -16,6 +18,8 @@ export interface RestorePlaces {
   readonly releases?: string | undefined;
   /** True if the member's id must be in a `myid` file. */
   readonly needsId?: boolean;
+  /** The directory of `reeve serve`, which may contain the others. */
+  readonly dataDir?: string;
   readonly user?: string | undefined;
   readonly agentUser?: string | undefined;
   /** The variables that the configuration gives to backups, such as the keys of their bucket. */
@@ -58,9 +62,10 @@ async function fromConfig(config: ServeConfig): Promise<RestorePlaces> {
   const own = coordinator && { dataDirectory: dataDir, logDirectory: coordinator.logDir ?? dataDir };
   return {
     coordinator: zooCfg ?? (own || undefined),
-    history: history === false ? undefined : toHistoryTarget({ ...history, directory: historyDir }, history.env),
+    history: history === false ? undefined : toHistoryTarget({ ...history, directory: historyDir }, { ...history.env, ...(history.dataDir && SQLITE) }),
     releases: agent ? agentDir : undefined,
     needsId: zooCfg?.isMember === true,
+    dataDir,
     user,
     agentUser: (agent || undefined)?.user ?? user,
     backupEnv: (config.backup || undefined)?.env,
@@ -75,7 +80,7 @@ async function fromOptions(raw: RawRestore, zooCfgFile: string | undefined): Pro
   const layout = dataDir === undefined ? undefined : locateData({ dataDir });
   const zooCfg = zooCfgFile === undefined ? undefined : await readConfiguredFiles(zooCfgFile);
   const directory = historyDir === undefined ? layout?.historyDir : resolve(historyDir);
-  const env = historyDir === undefined ? {} : { REEVE_HISTORY_DATABASE: '' };
+  const env = historyDir === undefined ? {} : SQLITE;
   const history = toHistoryTarget({ directory, database, blobs }, env);
   if (history === undefined && blobs !== undefined) throw usageError('--blobs requires --history-dir or --database');
   return {

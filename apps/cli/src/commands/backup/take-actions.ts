@@ -13,7 +13,8 @@ import { formatDuration } from '../../input/duration.ts';
 import { createLogger } from '../../logger.ts';
 import { count, formatBytes } from '../../output/format.ts';
 import { barStream } from '../../output/progress.ts';
-import { sendToParent } from '../../processes/parent.ts';
+import { interruptible } from '../../processes/interruptible.ts';
+import { sendToParent, toHealth, waitForTurn } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { toReport } from '../../report-error.ts';
 import { describeContent, describePrune, summarize } from './describe-backup.ts';
@@ -74,10 +75,12 @@ async function runSchedule(
   const { BackupSchedule } = await import('../../backup/backup-schedule.ts');
   const logger = await createLogger({ name: 'backup', level: context.settings.logLevel });
   const args = ['backup', `--to=${to}`, `--keep=${keep}`, '--json', ...(history ? [] : ['--no-history'])];
+  await interruptible(waitForTurn(), context.stop);
   const schedule = new BackupSchedule(context, { repository, everyMs, args, logger });
   return serve(context, {
     facts: { destination: repository.name, everyMs, keep, pid: process.pid },
     message: `Backing up to ${repository.name} every ${formatDuration(everyMs)}, and keeping ${count(keep, 'backup')}`,
+    probe: { health: () => toHealth(schedule.problem) },
     stop: () => schedule.stop(),
     stopMsMax: STOP_MS_MAX,
   });

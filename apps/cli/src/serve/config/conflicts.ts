@@ -1,8 +1,9 @@
-import { relative } from 'node:path';
+import { isAbsolute, relative } from 'node:path';
 import { CodedError } from '@reeve/base';
 import { memoryLimitBytes } from '@reeve/base/platform';
 import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { quote } from '../../cli-error.ts';
+import { parseDuration } from '../../input/duration.ts';
 import { isLoopback } from '../../input/listen-host.ts';
 import { locateData } from '../data-layout.ts';
 import { findOwnMember, locateCoordinator, locateHistory, locateHttp } from '../endpoints.ts';
@@ -17,7 +18,7 @@ const CLIENTS = ['master', 'history', 'console', 'agent', 'handlers'] as const;
 
 /** Finds the settings that are valid alone, but not together. */
 export function findConflicts(config: ServeConfig): readonly Problem[] {
-  const groups = [checkMembers, checkCoordinator, checkTls, checkPorts, checkAccess, checkServers, checkTaskRunners];
+  const groups = [checkMembers, checkCoordinator, checkTls, checkPorts, checkAccess, checkServers, checkBackup, checkTaskRunners];
   return groups
     .flatMap((check) => check(config))
     .filter(([isBroken]) => isBroken)
@@ -195,6 +196,22 @@ function checkServers({ history, console: web }: ServeConfig): readonly Rule[] {
     [blobs && !/^s3:\/\//i.test(blobs), 'history.blobs', 'history.blobs must be a URL such as s3://BUCKET/PREFIX.'],
     [keyFile && sharedKey, 'console.sharedKey', 'console.sharedKey cannot be used with console.keyFile. Remove one.'],
     [userHeader && !behindProxy, 'console.userHeader', 'console.userHeader requires console.behindProxy.'],
+  ];
+}
+
+function checkBackup({ backup, console: web, auth, roles, coordinator, tls }: ServeConfig): readonly Rule[] {
+  if (!backup) return [];
+  const { to, every } = backup;
+  const needsLogin = (coordinator || undefined)?.jaas ?? (roles && !tls?.clientCertificates);
+  return [
+    [to === undefined, 'backup', 'Set backup.to to a directory, or to a URL such as s3://BUCKET/PREFIX.'],
+    [to && !isAbsolute(to) && !/^s3:/i.test(to), 'backup.to', 'backup.to must be a directory or an s3:// URL.'],
+    [every && parseDuration(every) < 1_000, 'backup.every', 'backup.every must be at least 1s. Example: 1h.'],
+    [
+      needsLogin && !(backup.auth ?? (web || undefined)?.auth ?? auth),
+      'backup',
+      'The cluster would reject backups. Set backup.auth to credentials with the operator role.',
+    ],
   ];
 }
 

@@ -54,7 +54,7 @@ const THIRD_PARTY = [
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
 const DETAILS = Object.entries({
-  'e2e/backup': ['disaster'],
+  'e2e/backup': ['disaster', 'scheduled'],
   'e2e/chaos': ['chaos'],
   'e2e/cli': ['live-settings', 'secrets', 'shell-completion', 'slow-start', 'windows'],
   'e2e/console': [

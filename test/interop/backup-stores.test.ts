@@ -34,13 +34,13 @@ describeWith(
     const payload = largePayload();
     const waiting = await app.submit('measure', payload, { delay: '1h' });
     const load = startLoad(app);
-    await load.reach(20);
+    await load.advance(20);
     await old.succeed('backup', '--to', backups);
     const backup = await old.succeed('backup', '--to', backups, '--keep', '1');
     await load.stop();
     await waiting.start();
     await waiting.result();
-    await waiting.delete();
+    await old.succeed('tasks', 'delete', waiting.taskId);
     const later = await app.submit('echo', payload);
     await later.result();
     await old.archived((await old.succeed('status')).tasks.succeeded);

@@ -33,9 +33,9 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   await old.succeed('schedules', 'put', 'tick', '--every', '2s', 'echo');
 
   const load = startLoad(app);
-  await load.reach(20);
+  await load.advance(20);
   const first = await old.succeed('backup', '--to', backups);
-  await load.reach(load.finished + 20);
+  await load.advance(20);
   const second = await old.succeed('backup', '--to', backups, '--keep', '1');
   expect([first, second]).toMatchObject([{ state: 'complete' }, { state: 'complete', releases: 1 }]);
   expect((await run(['backup', 'list', '--from', backups])).json).toMatchObject([{ id: second.id }]);

@@ -1,26 +1,37 @@
 import type { Reeve } from '@reeve/sdk';
-import { eventually } from '@reeve/testkit';
+import { eventuallyPasses } from '@reeve/testkit';
 import { largePayload } from './site.ts';
 
-/** Runs tasks with large payloads, and deletes every other one, so that blobs come and go during a backup. */
+/** Runs tasks with large payloads, and deletes those of one loop, so that blobs come and go during a backup. */
 export function startLoad(app: Reeve) {
   const stopping = new AbortController();
   const { signal } = stopping;
   let finished = 0;
-  const loop = async () => {
+  let failure: unknown;
+  const loop = async (fate: 'kept' | 'deleted') => {
     while (!signal.aborted) {
-      const task = await app.submit('measure', largePayload(), { signal });
+      const task = await app.submit('measure', largePayload(), { signal, tags: { fate } });
       await task.result({ signal });
-      if (++finished % 2 === 0) await task.delete({ signal });
+      if (fate === 'deleted') await app.tasks.delete({ tags: { fate } }, { signal });
+      finished += 1;
     }
   };
-  const loops = Promise.allSettled([loop(), loop(), loop()]);
+  const loops = Promise.all(
+    (['kept', 'deleted', 'deleted'] as const).map((fate) =>
+      loop(fate).catch((error: unknown) => {
+        failure ??= error;
+      }),
+    ),
+  );
   return {
-    get finished() {
-      return finished;
+    /** Waits for this many more tasks. */
+    advance(count: number): Promise<void> {
+      const goal = finished + count;
+      return eventuallyPasses(() => {
+        if (failure !== undefined || finished < goal)
+          throw failure ?? new Error(`${finished} of ${goal} tasks have finished`);
+      });
     },
-    reach: (count: number) =>
-      eventually(() => finished >= count, { what: `${count} tasks finish`, deadlineMs: 60_000 }),
     async stop() {
       stopping.abort();
       await loops;

@@ -33,7 +33,9 @@ test('BlobCopier downloads only new blobs, and tells a deleted blob from a lost 
   const lines: string[] = [];
   for await (const page of readBlobIndex(repository, makeManifest(1, { blobs: await copier.finish() })))
     lines.push(...page.map(({ id, absent }) => `${id}: ${absent ?? 'copied'}`));
-  expect(lines.join()).toBe('stored: copied,new: copied,deleted: deleted,lost: missing,outage: missing,untried: missing');
+  expect(lines.join()).toBe(
+    'stored: copied,new: copied,deleted: deleted,lost: missing,outage: missing,untried: missing',
+  );
 });
 
 test('listSnapshotBlobs() finds the references of a task whose records it cannot decode', async () => {
@@ -44,7 +46,8 @@ test('listSnapshotBlobs() finds the references of a task whose records it cannot
     [layout.task(taskId), Buffer.from(JSON.stringify({ v: 99, work: { payloadBlob: blob } }))],
   ]);
   const snapshot = toSnapshotClient({
-    read: (path) => (znodes.has(path) ? { data: znodes.get(path) ?? null, stat: { dataLength: 1 } as never } : undefined),
+    read: (path) =>
+      znodes.has(path) ? { data: znodes.get(path) ?? null, stat: { dataLength: 1 } as never } : undefined,
     listChildren: (path) => (layout.task(taskId) === `${path}/${taskId}` ? [taskId] : undefined),
   });
   const found: unknown[] = [];

@@ -33,7 +33,13 @@ export function createRepository(beforeCall: () => Promise<void> = async () => {
 export function makeManifest(n: number, changes: Partial<Manifest> = {}): Manifest {
   const empty = { bytes: 0, parts: [] };
   const facts = { id: `2030010${n}-000000-0000`, cluster: 'a', zxid: n, at: n, tookMs: 1, host: 'h', problems: [] };
-  return { ...facts, coordinator: empty, blobs: { count: 0, bytes: 0, deleted: 0, index: empty }, releases: [], ...changes };
+  return {
+    ...facts,
+    coordinator: empty,
+    blobs: { count: 0, bytes: 0, deleted: 0, index: empty },
+    releases: [],
+    ...changes,
+  };
 }
 
 /** Writes a backup that has these blobs. */

@@ -12,7 +12,8 @@ import { StageProgress } from '../../src/backup/stage-progress.ts';
 import { addBackup, createRepository, makeManifest } from './memory-repository.ts';
 
 const options = { signal: new AbortController().signal, progress: new StageProgress() };
-const toListed = (n: number, changes = {}) => decodeManifest(makeManifest(n).id, encodeManifest(makeManifest(n, changes)));
+const toListed = (n: number, changes = {}) =>
+  decodeManifest(makeManifest(n).id, encodeManifest(makeManifest(n, changes)));
 const verify = async (repository: Repository, id?: string) =>
   (await verifyBackup(repository, await findBackup(repository, id), options)).damage;
 
@@ -21,10 +22,15 @@ test('decodeManifest() never takes a changed, truncated, renamed or newer manife
   const text = encodeManifest(manifest).toString();
   const decode = (changed: string, id = manifest.id) => decodeManifest(id, Buffer.from(changed));
   expect(decode(text)).toEqual({ id: manifest.id, state: 'incomplete', manifest });
-  expect(decode(text.replace('"It lacks a release"', ''))).toMatchObject({ reason: expect.stringContaining('checksum') });
-  expect(decode(text.replace('"format":1', '"format":2'))).toMatchObject({ reason: expect.stringContaining('later version') });
+  expect(decode(text.replace('"It lacks a release"', ''))).toMatchObject({
+    reason: expect.stringContaining('checksum'),
+  });
+  expect(decode(text.replace('"format":1', '"format":2'))).toMatchObject({
+    reason: expect.stringContaining('later version'),
+  });
   expect(decode(text, 'other').state).toBe('damaged');
-  for (let length = 0; length < text.length - 1; length += 1) expect(decode(text.slice(0, length)).state).toBe('damaged');
+  for (let length = 0; length < text.length - 1; length += 1)
+    expect(decode(text.slice(0, length)).state).toBe('damaged');
 });
 
 test('sortBackups() follows the zxids when a clock was wrong, and places a damaged backup by its id', () => {
@@ -84,13 +90,16 @@ test('pruneBackups() deletes only the objects that no kept backup uses', async (
   expect(await verify(repository)).toEqual([]);
 });
 
-test.each(['manifest', 'index'])('pruneBackups() deletes no object if the %s of a kept backup is damaged', async (part) => {
-  const { repository, files } = createRepository();
-  const { id, blobs } = await addBackup(repository, 1, ['a']);
-  files.set(part === 'index' ? `objects/${blobs.index.parts[0]}` : `backups/${id}.json`, Buffer.from('?'));
-  await expect(pruneBackups(repository, { keep: 1, ...options })).rejects.toMatchObject({ code: 'backup_damaged' });
-  expect(files.has(`objects/${hashBlob('a')}`)).toBe(true);
-});
+test.each(['manifest', 'index'])(
+  'pruneBackups() deletes no object if the %s of a kept backup is damaged',
+  async (part) => {
+    const { repository, files } = createRepository();
+    const { id, blobs } = await addBackup(repository, 1, ['a']);
+    files.set(part === 'index' ? `objects/${blobs.index.parts[0]}` : `backups/${id}.json`, Buffer.from('?'));
+    await expect(pruneBackups(repository, { keep: 1, ...options })).rejects.toMatchObject({ code: 'backup_damaged' });
+    expect(files.has(`objects/${hashBlob('a')}`)).toBe(true);
+  },
+);
 
 test('a prune never breaks a backup that runs beside it, in any order of their requests', async () => {
   const outcomes = new Set<string>();
@@ -104,7 +113,9 @@ test('a prune never breaks a backup that runs beside it, in any order of their r
     await addBackup(repository, 2, []);
     const [pruned, taken] = await Promise.all([
       pruneBackups(repository, { keep: 1, ...options }),
-      pause(60).then(() => withBackupLock(repository, { ...options, pollMs: 1 }, () => addBackup(repository, 3, ['reused']))),
+      pause(60).then(() =>
+        withBackupLock(repository, { ...options, pollMs: 1 }, () => addBackup(repository, 3, ['reused'])),
+      ),
     ]);
     expect({ seed, damage: await verify(repository, taken.id) }).toEqual({ seed, damage: [] });
     outcomes.add(pruned.postponedBy === undefined ? 'pruned' : 'postponed');

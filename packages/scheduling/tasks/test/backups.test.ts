@@ -17,5 +17,7 @@ test.each<[string, BackupRecord, string[]]>([
   ['the failure of a host that has left', { schedule, lastSuccess: success(0), failing: [failure(2_001)] }, []],
   ['a failed manual backup', { schedule, lastSuccess: success(500), lastFailure: failure(0) }, []],
 ])('listBackupProblems() for %s', (_, record, codes) => {
-  expect(listBackupProblems(decodeBackupRecord(encodeBackupRecord(record)), NOW).map(({ code }) => code)).toEqual(codes);
+  expect(listBackupProblems(decodeBackupRecord(encodeBackupRecord(record)), NOW).map(({ code }) => code)).toEqual(
+    codes,
+  );
 });

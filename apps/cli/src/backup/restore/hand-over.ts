@@ -26,7 +26,8 @@ export function prepareDirectory(
   return async () => {
     if (owner === undefined || owner.uid === 0) return;
     await give(directory, owner);
-    for await (const { name } of await opendir(directory)) if (isRestored(name)) await giveAll(join(directory, name), owner);
+    for await (const { name } of await opendir(directory))
+      if (isRestored(name)) await giveAll(join(directory, name), owner);
   };
 }
 

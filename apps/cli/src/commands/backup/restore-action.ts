@@ -41,7 +41,9 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
         `${raw.from} has only the data of the coordinators`,
         'Pass --config or --data-dir of a coordinator.',
       );
-    const restored = await asOwner({ ...places, history: undefined, releases: undefined }, () => restoreFile(target, raw.from));
+    const restored = await asOwner({ ...places, history: undefined, releases: undefined }, () =>
+      restoreFile(target, raw.from),
+    );
     await output.show({ file: raw.from, ...restored }, () => `Restored ${raw.from}\n${describe(restored, context)}`);
     output.warn('This file has only the data of the coordinators: no large values, releases or history.');
   } else {

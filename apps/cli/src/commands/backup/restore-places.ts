@@ -62,7 +62,10 @@ async function fromConfig(config: ServeConfig): Promise<RestorePlaces> {
   const own = coordinator && { dataDirectory: dataDir, logDirectory: coordinator.logDir ?? dataDir };
   return {
     coordinator: zooCfg ?? (own || undefined),
-    history: history === false ? undefined : toHistoryTarget({ ...history, directory: historyDir }, { ...history.env, ...(history.dataDir && SQLITE) }),
+    history:
+      history === false
+        ? undefined
+        : toHistoryTarget({ ...history, directory: historyDir }, { ...history.env, ...(history.dataDir && SQLITE) }),
     releases: agent ? agentDir : undefined,
     needsId: zooCfg?.isMember === true,
     dataDir,

@@ -18,7 +18,16 @@ const CLIENTS = ['master', 'history', 'console', 'agent', 'handlers'] as const;
 
 /** Finds the settings that are valid alone, but not together. */
 export function findConflicts(config: ServeConfig): readonly Problem[] {
-  const groups = [checkMembers, checkCoordinator, checkTls, checkPorts, checkAccess, checkServers, checkBackup, checkTaskRunners];
+  const groups = [
+    checkMembers,
+    checkCoordinator,
+    checkTls,
+    checkPorts,
+    checkAccess,
+    checkServers,
+    checkBackup,
+    checkTaskRunners,
+  ];
   return groups
     .flatMap((check) => check(config))
     .filter(([isBroken]) => isBroken)

@@ -43,6 +43,8 @@ coordinator:
   storage: { size: 10Gi, className: "" }
   # Additional zoo.cfg settings.
   config: {}
+  # Without limits.memory, a coordinator takes its request (at least 512Mi) as its memory limit.
+  # It refuses new work at half of what remains after 160Mi: at 432Mi of data with 1Gi.
   resources:
     requests: { cpu: 250m, memory: 1Gi }
 

@@ -43,3 +43,26 @@ replaces only an earlier one with the same name or mount path.
 {{- end -}}
 {{- $tag -}}
 {{- end }}
+
+{{/* A Kubernetes quantity of memory, such as 1.5Gi, 2G or 1e9, in whole MiB. */}}
+{{- define "reeve.mebibytes" -}}
+{{- $text := include "reeve.text" . | trim -}}
+{{- $unit := regexFind "[kKMGTP]i?$|m$" $text -}}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
+{{- $number := trimSuffix $unit $text -}}
+{{- if not (and (hasKey $factors $unit) (regexMatch "^[+]?[0-9.]+([eE][+]?[0-9]+)?$" $number)) -}}
+{{- fail (printf "Invalid amount of memory %q. Example: 2Gi." $text) -}}
+{{- end -}}
+{{- divf (mulf $number (get $factors $unit)) 1048576 | floor | int64 -}}
+{{- end }}
+
+{{/*
+The coordinators' memory limit in MiB, unless the values set one. It is their request, above which the kubelet may evict
+them. It is not the container's limit, so that a coordinator with more data refuses new work instead of being killed.
+*/}}
+{{- define "reeve.defaultMemoryLimit" -}}
+{{- $resources := (include "reeve.merge" (list .Values.pod .Values.coordinator) | fromJson).resources -}}
+{{- if not (or (($resources).limits).memory (hasKey (.Values.coordinator.config | default dict) "memoryLimitInMb")) -}}
+{{- include "reeve.mebibytes" ((($resources).requests).memory | default "1Gi") | max 512 -}}
+{{- end -}}
+{{- end }}

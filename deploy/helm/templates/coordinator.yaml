@@ -23,6 +23,9 @@ ssl.quorum.keyStore.location=/etc/reeve/tls/tls-combined.pem
 ssl.quorum.trustStore.location=/etc/reeve/tls/ca.crt
 {{- end }}
 {{- end }}
+{{- with include "reeve.defaultMemoryLimit" . }}
+memoryLimitInMb={{ . }}
+{{- end }}
 {{- range $key, $value := .Values.coordinator.config }}
 {{ $key }}={{ include "reeve.text" $value }}
 {{- end }}

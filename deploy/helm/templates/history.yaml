@@ -18,6 +18,7 @@
 {{- end }}
 {{- with $values.databaseSecretName }}
 {{- $env = append $env (dict "name" "REEVE_HISTORY_DATABASE" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "url"))) }}
+{{- $env = append $env (dict "name" "REEVE_HISTORY_PROCESSES" "value" (max 1 (int $values.replicas) | toString)) }}
 {{- else }}
 {{- $args = concat $args (list "--data-dir" "/data/history") }}
 {{- $mounts = append $mounts (dict "name" "data" "mountPath" "/data") }}

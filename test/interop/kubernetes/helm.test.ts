@@ -99,6 +99,23 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     expect([budgets.length, strict.map(({ metadata }) => metadata.name)]).toEqual([5, ['reeve-coordinator']]);
   });
 
+  test.each([
+    [{}, ['1024']],
+    [{ resources: { requests: { memory: '1.5Gi' } } }, ['1536']],
+    [{ resources: { requests: { memory: '4G' } } }, ['3814']],
+    [{ resources: { requests: { memory: 2 ** 31 } } }, ['2048']],
+    [{ resources: { requests: { memory: '128Mi' } } }, ['512']],
+    [{ resources: null }, ['1024']],
+    [{ resources: { limits: { memory: '8Gi' } } }, []],
+    [{ config: { memoryLimitInMb: 3000 } }, ['3000']],
+  ])('gives coordinators with %j the memory limit %j, which kills none', (coordinator, expected) => {
+    const manifests = render({ coordinator });
+    const zooCfg = JSON.stringify(find(manifests, 'ConfigMap', 'reeve-coordinator'));
+    expect(Array.from(zooCfg.matchAll(/memoryLimitInMb=(\d+)/g), ([, limit]) => limit)).toEqual(expected);
+    const hasHardLimit = JSON.stringify(find(manifests, 'StatefulSet', 'reeve-coordinator')).includes('"limits"');
+    expect(hasHardLimit).toBe(expected.length === 0);
+  });
+
   test('replaces the coordinators with an existing ZooKeeper', () => {
     const manifests = render({ zookeeper: 'zk:2181' });
     expect(manifests.filter(({ metadata }) => metadata.name.includes('coordinator'))).toEqual([]);
@@ -113,6 +130,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     const valueFrom = { secretKeyRef: { name: 'database', key: 'url' } };
     expect(replicas).toBe(2);
     expect(template?.spec.containers[0].env).toContainEqual({ name: 'REEVE_HISTORY_DATABASE', valueFrom });
+    expect(template?.spec.containers[0].env).toContainEqual({ name: 'REEVE_HISTORY_PROCESSES', value: '2' });
     expect(template?.spec.containers[0].args.join(' ')).toContain(
       '--advertise reeve-history.shop.svc.cluster.local --cert',
     );

@@ -62,7 +62,7 @@ const DETAILS = Object.entries({
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
   ],
   'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
-  'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'process-metrics', 'three-machines'],
+  'e2e/deployment': ['alerts', 'compose', 'metrics-files', 'monitoring', 'process-metrics', 'three-machines'],
   'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
   'e2e/history': ['archived-tasks', 'history-process'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],

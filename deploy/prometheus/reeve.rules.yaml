@@ -1,5 +1,5 @@
 # Alert rules for Reeve. Add to prometheus.yml: rule_files: [reeve.rules.yaml]
-# They require metrics from all masters, workers, consoles, coordinators and history processes.
+# They require metrics from all coordinators, masters, history processes and consoles, but not from workers.
 # Adjust the thresholds to your service levels.
 groups:
   - name: reeve
@@ -33,42 +33,36 @@ groups:
           summary: Latency of queue {{ $labels.queue }} is {{ $value | humanizeDuration }}
           description: Add workers or slots, or look for slow tasks.
 
+      # The primary decides, by the handler's --max-failure-rate. The range bridges a failover.
       - alert: ReeveHandlerFails
-        expr: >-
-          sum by (reeve_namespace, handler) (rate(reeve_tasks_finished_total{outcome="failed"}[10m]))
-          > 0.1 * sum by (reeve_namespace, handler) (rate(reeve_tasks_finished_total[10m]))
+        expr: max by (reeve_namespace, handler) (max_over_time(reeve_handler_failing[1m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: More than 10% of {{ $labels.handler }} tasks are failing
-          description: See the Failures page of the console, or run "reeve tasks list --state failed".
+          summary: Handler {{ $labels.handler }} is failing
+          description: Run "reeve status". If it fails by design, run "reeve handlers set" with --max-failure-rate.
 
-      # increase() misses a series that first appears with the value 1, so the second clause catches new series.
       - alert: ReeveTaskLost
-        expr: >-
-          sum by (reeve_namespace, handler) (increase(reeve_tasks_finished_total{outcome="lost"}[10m])) > 0
-          or sum by (reeve_namespace, handler) (reeve_tasks_finished_total{outcome="lost"} unless reeve_tasks_finished_total{outcome="lost"} offset 10m) > 0
+        expr: time() - max by (reeve_namespace, handler) (max_over_time(reeve_task_lost_timestamp_seconds[10m])) < 600
         labels: { severity: warning }
         annotations:
-          summary: An at-most-once {{ $labels.handler }} task was lost with its worker
+          summary: A {{ $labels.handler }} task was lost with its worker
           description: Its outcome is unknown. Check its side effects before you run "reeve tasks retry".
 
-      # Raise the 15 minutes if your tasks run longer. Tasks of paused or rate-limited queues and handlers are excluded.
+      # Raise the 900 seconds if your tasks run longer. Tasks of paused or rate-limited queues and handlers are excluded.
       - alert: ReeveNothingFinishes
         expr: >-
           sum by (reeve_namespace) (reeve_tasks{state="ready"})
           - (sum by (reeve_namespace) (reeve_tasks_blocked{reason=~"queue_paused|handler_paused|queue_rate_limited|handler_rate_limited"}) or 0 * sum by (reeve_namespace) (reeve_tasks{state="ready"})) > 0
-          unless sum by (reeve_namespace) (rate(reeve_tasks_finished_total[15m])) > 0
+          and min by (reeve_namespace) (reeve_progress_age_seconds) > 900
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} tasks are ready, but none has finished for 15 minutes"
+          summary: "{{ $value }} tasks are ready, but none has finished for 30 minutes"
           description: Look for stuck tasks with "reeve tasks list --state running".
 
       - alert: ReeveTicksSkipped
-        expr: >-
-          sum by (reeve_namespace, result) (increase(reeve_schedule_ticks_total{result=~"overlap|too_late"}[1h])) > 0
-          or sum by (reeve_namespace, result) (reeve_schedule_ticks_total{result=~"overlap|too_late"} unless reeve_schedule_ticks_total{result=~"overlap|too_late"} offset 1h) > 0
+        expr: time() - max by (reeve_namespace, result) (max_over_time(reeve_tick_skipped_timestamp_seconds[1h])) < 3600
         labels: { severity: warning }
         annotations:
           summary: "Scheduled runs were skipped: {{ $labels.result }}"
@@ -82,9 +76,17 @@ groups:
           summary: No host has capacity for {{ $value }} workers of fleet {{ $labels.fleet }}
           description: Add a host with "reeve agent", or lower the worker count of the fleet.
 
-      # A history process that is down reports nothing. Watch its `up` series, as for any other target.
+      # A history process that is down reports nothing, so the primary does.
+      - alert: ReeveHistoryMissing
+        expr: max by (reeve_namespace) (max_over_time(reeve_missing_history_processes[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} history processes are missing in namespace {{ $labels.reeve_namespace }}"
+          description: Start them. "reeve history status" says what to do if you have removed one on purpose.
+
       - alert: ReeveHistoryFailing
-        expr: reeve_history_stalled == 1 or reeve_history_database_up == 0
+        expr: max by (reeve_namespace) (reeve_history_stalled) == 1 or reeve_history_database_up == 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -132,8 +134,9 @@ groups:
           summary: Coordinator {{ $labels.instance }} is full
           description: It refuses new work, from the largest namespace first. Drain or delete a backlog, or add memory or disk space.
 
+      # Only the leader reports this. Without its labels, a change of leader does not restart the two minutes.
       - alert: ReeveCoordinatorMissing
-        expr: quorum_size - 1 - synced_followers > 0
+        expr: max by (job) (quorum_size - 1 - synced_followers) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -168,6 +171,26 @@ groups:
         annotations:
           summary: Coordinator {{ $labels.instance }} is not accepting writes
           description: It has no quorum, or its disk is full or failing. Check "reeve coordinator status".
+
+      - alert: ReeveCertificateExpiring
+        expr: >-
+          reeve_coordinator_certificate_expiry_seconds{state="expiring"}
+          or reeve_history_certificate_expiry_seconds{state="expiring"}
+          or reeve_console_certificate_expiry_seconds{state="expiring"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate in {{ $labels.source }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: Renew it, or remove it from the trust store. "reeve status --check" names it.
+
+      # The target of "reeve serve" stays up while one of its components is down.
+      - alert: ReeveComponentDown
+        expr: min_over_time(reeve_component_up[1m]) == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.reeve_component }} of {{ $labels.instance }} is down or keeps restarting
+          description: Its /healthz and its log give the reason.
 
       # Coordinators that are down report nothing, so neither rule above can fire.
       - alert: ReeveCoordinatorsDown

@@ -19,6 +19,7 @@ const UPGRADE_MEMBER = "The members' versions are incompatible. Upgrade the olde
 /** What an operator should do about each warning and error. A test requires exactly one entry per event. */
 export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   admin_server_unavailable: 'Choose another port with `admin.serverPort` or `--admin-port`, and restart.',
+  certificate_unreported: 'Renew the certificate of `--watch-certificate`.',
   own_name_unresolved:
     'Normal while a container starts. If the coordinator then exits, correct its `server.N` line or the DNS record.',
   agent_not_registered: 'See `reason`. `name_taken` means that another agent has the same `--host`.',

@@ -134,3 +134,27 @@ describe('a member that cannot join', () => {
     expect(ensembleView([leader, stranger]).status).toBe('degraded');
   });
 });
+
+describe('ensembleView() with an address that does not answer', () => {
+  const hosts = ['1=a:2888:3888:participant', '3=c:2888:3888:participant', '4=d:2888:3888:participant'];
+  const ports = ['1=h:1:2:participant;2181', '3=h:3:4:participant;2183', '4=h:5:6:participant;0.0.0.0:2184'];
+  const ipv6 = ['1=[::1]:1:2:participant', '3=[::3]:1:2:participant', '4=[::4]:1:2:participant'];
+
+  test.each([
+    ['a replaced member', hosts, ['a:2181', 'c:2181'], 'b:2181', 'whole'],
+    ['a member', hosts, ['a:2181', 'c:2181'], 'D:2181', 'degraded'],
+    ['a replaced member on the same host', ports, ['h:2181', 'h:2183'], 'h:2182', 'whole'],
+    ['a member on the same host', ports, ['h:2181', 'h:2183'], 'h:2184', 'degraded'],
+    ['a replaced member with IPv6', ipv6, ['[::1]:2181', '[::3]:2181'], '[::2]:2181', 'whole'],
+    ['a member with IPv6', ipv6, ['[::1]:2181', '[::3]:2181'], '[::4]:2181', 'degraded'],
+    ['what may be another name of a member', hosts, ['x:2181', 'y:2181'], 'z:2181', 'degraded'],
+    ['another name, when all members answer', hosts, ['x:2181', 'y:2181', 'w:2181'], 'z:2181', 'whole'],
+  ])('%s', (_, lines, serving, silent, status) => {
+    const views = serving.map((address, own) => {
+      const members = lines.map((line, at) => (at === own ? `*${line}` : line)).join(' ');
+      return memberView(address, `${srvr('follower', '0x1')}Members: ${members}\n`, undefined);
+    });
+    const view = ensembleView([...views, memberView(silent, undefined, undefined)]);
+    expect([view.status, view.nonMembers]).toEqual([status, status === 'whole' ? [silent] : undefined]);
+  });
+});

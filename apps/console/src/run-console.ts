@@ -1,5 +1,6 @@
 import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
 import type { WorkerSettings } from '@reeve/execution';
 import { AttemptMetrics, BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
@@ -24,6 +25,7 @@ import { CachedValue } from './cache/cached-value.ts';
 import { ClusterCaches } from './cache/cluster-caches.ts';
 import { SharedReads } from './cache/shared-reads.ts';
 import { TaskWatcher } from './cache/task-watcher.ts';
+import { reportCertificates } from './certificate-reporter.ts';
 import { type ConsoleState, describeLoading, describeSearchRange, isConnected } from './console-state.ts';
 import { createServer } from './http/api-server.ts';
 import { EventBroadcaster } from './http/event-broadcaster.ts';
@@ -51,6 +53,8 @@ export interface ConsoleOptions
   readonly secret: Buffer;
   /** The external URL, when the console is behind a proxy or a port mapping. */
   readonly publicUrl?: URL | undefined;
+  /** Returns the certificates that serve this console, such as that of its proxy. */
+  readonly readCertificates?: (() => readonly CertificateExpiry[]) | undefined;
   /** Private hosts or networks that webhooks may call. */
   readonly notifyTo?: readonly string[] | undefined;
   /** Origins whose pages may call the API with their own API key (CORS). */
@@ -82,7 +86,7 @@ export interface RunningConsole {
  * @throws HttpError if it cannot listen
  */
 export async function runConsole(options: ConsoleOptions): Promise<RunningConsole> {
-  const { secret, notifyTo = [], tasksMax, logger, gateway } = options;
+  const { secret, notifyTo = [], tasksMax, logger, gateway, readCertificates } = options;
   const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
   const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
   const reeve = await connect({ ...connection, logger });
@@ -125,7 +129,9 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const following = watcher.run();
   const workerPoll = setInterval(() => caches.membership.latest(), WORKER_POLL_MS);
   const notifier = startNotifier({ state, connection, notifyTo, logger });
+  const stopReporting = readCertificates && reportCertificates({ reeve, readCertificates, registry, logger });
   const stop = async () => {
+    stopReporting?.();
     clearInterval(workerPoll);
     links.stop();
     live.stop();

@@ -1,3 +1,4 @@
+import { type CertificateExpiry, toExpirySample } from '@reeve/base/certificates';
 import { HistoryStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks';
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
@@ -33,15 +34,29 @@ export class HistoryMetrics {
   readonly #lostTasks = new Gauge(
     define('reeve_history_lost_blob_tasks', 'Tasks whose large values the blob store has lost', 'reeve_namespace'),
   );
+  readonly #certificate = new Gauge(
+    define(
+      'reeve_history_certificate_expiry_seconds',
+      'Seconds until --cert-file expires. `state` is valid or expiring',
+      'source',
+      'state',
+    ),
+  );
 
   constructor() {
     const gauges = [this.#isArchiver, this.#isUp, this.#bytes, this.#pending, this.#lag, this.#stalled, this.#gapRuns];
-    for (const gauge of [...gauges, this.#isStoreUp, this.#lostTasks]) this.registry.registerMetric(gauge);
+    for (const gauge of [...gauges, this.#isStoreUp, this.#lostTasks, this.#certificate])
+      this.registry.registerMetric(gauge);
     collectDefaultMetrics({ register: this.registry });
   }
 
   countArchived(namespace: string, count: number): void {
     this.#archived.inc({ reeve_namespace: namespace }, count);
+  }
+
+  showCertificate(expiry: CertificateExpiry | undefined): void {
+    this.#certificate.reset();
+    if (expiry !== undefined) this.#certificate.set(...toExpirySample(expiry, Date.now()));
   }
 
   /** @param bytes the size of the database, or undefined if it does not answer */

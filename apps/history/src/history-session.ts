@@ -24,13 +24,13 @@ import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
 import { HistoryError } from './history-error.ts';
-import { Registrar, type Registration } from './registrar.ts';
+import { Registrar, type RegistrarOptions, type Registration } from './registrar.ts';
 
 /** Finds changes that no watch reports, such as new roles or a failing blob store. */
 const RECONCILE_INTERVAL_MS = 5_000;
 const TOKEN_MS_MAX = 2_000;
 
-export interface SessionOptions {
+export interface SessionOptions extends Pick<RegistrarOptions, 'readCertificate'> {
   readonly connection: Omit<ClientOptions, 'aclOf'>;
   readonly root: string;
   readonly record: HistoryServerRecord;

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { AccessRules } from '@reeve/access';
 import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { Coordination, Watch } from '@reeve/client';
-import { NamespaceStore, readAll } from '@reeve/task-store';
+import { countRunning, HistoryStore, NamespaceStore, readAll } from '@reeve/task-store';
 import {
   type BlobStoreProblem,
   encodeHistoryRecord,
@@ -24,6 +25,8 @@ export interface RegistrarOptions {
   readonly access: AccessRules;
   readonly root: string;
   readonly record: HistoryServerRecord;
+  /** Returns the certificate that this process serves. */
+  readonly readCertificate?: (() => CertificateExpiry | undefined) | undefined;
   readonly logger: Logger;
   /** Called when the record of a namespace changes: it has inherited its roles, or is being deleted. */
   readonly onChanged: () => void;
@@ -82,7 +85,8 @@ export class Registrar {
 
   async #register(name: string): Promise<void> {
     const { client, access } = this.#options;
-    const record = encodeHistoryRecord({ ...this.#options.record, blobProblem: this.blobProblem });
+    const certificate = this.#options.readCertificate?.();
+    const record = encodeHistoryRecord({ ...this.#options.record, blobProblem: this.blobProblem, certificate });
     const root = namespaceRoot({ root: this.#options.root, namespace: name });
     const paths = new HistoryLayout(root);
     const own = `${paths.servers}/${client.sessionId}`;
@@ -105,6 +109,7 @@ export class Registrar {
       // Readers take `servers` as the sign that the others exist.
       for (const path of [...folders, paths.servers]) await create(path);
       await client.create(own, record, { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
+      await this.#rememberStandby(root);
       results = await read();
     }
     const znodes = results.map((result) => ('data' in result ? result : undefined));
@@ -119,5 +124,14 @@ export class Registrar {
     if (!token?.data || cursor === undefined) return void this.registrations.delete(name);
     const origin = cursor.stat.czxid;
     if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });
+  }
+
+  /** The second process to register finds the first. A configured number needs no memory, and is right during a rolling update. */
+  async #rememberStandby(root: string): Promise<void> {
+    const { client, record } = this.#options;
+    if (record.database === 'sqlite' || record.expectedProcesses !== undefined) return;
+    const state = await new HistoryStore(client, root).read();
+    if (state === undefined || state.hadStandby || countRunning(state) < 2) return;
+    await client.create(new HistoryLayout(root).standby, null).catch(ignoreCodes('node_exists'));
   }
 }

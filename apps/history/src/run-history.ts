@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { hostname } from 'node:os';
 import { type Backoff, bracketIpv6, type Logger, messageOf, silent } from '@reeve/base';
 import { retry, TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
 import type { ClientOptions } from '@reeve/client';
 import type { HistoryStatus } from '@reeve/task-index';
 import { BlobApi } from './api/blob-api.ts';
@@ -50,6 +51,10 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   readonly retainBytes?: number | undefined;
   /** The limits that apply at once, even if they delete most of the archive. */
   readonly confirmed?: RetentionSettings['confirmed'];
+  /** The number of history processes that should run. Default: two, once two have run together. */
+  readonly expectedProcesses?: number | undefined;
+  /** The name of the file of `certificate`, for reports of its expiry. */
+  readonly certificateFile?: string | undefined;
   /** The cluster that may read tasks which were archived under other roles. */
   readonly confirmedCluster?: string | undefined;
   readonly sessionTimeoutMs?: number | undefined;
@@ -157,7 +162,9 @@ class History {
         database: driver.kind,
         databaseId,
         blobs: backend.kind,
+        expectedProcesses: this.#options.expectedProcesses,
       },
+      readCertificate: () => this.#readCertificate(),
       blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES, place: toStorePlace(this.#options) },
       isFirst: true,
       root: this.#root,
@@ -188,6 +195,11 @@ class History {
       await this.#database.driver.close();
     })();
     return this.#stopped;
+  }
+
+  #readCertificate(): CertificateExpiry | undefined {
+    const { certificate, certificateFile = 'certificate' } = this.#options;
+    return certificate && findExpiry(certificateFile, certificate.cert ?? '');
   }
 
   async #keepRunning(options: SessionOptions): Promise<void> {
@@ -230,6 +242,7 @@ class History {
 
   async #readMetrics(): Promise<string> {
     const bytes = await this.#measureDatabase();
+    this.#metrics.showCertificate(this.#readCertificate());
     await this.#metrics.refresh(this.#session, this.#root, bytes);
     return this.#metrics.registry.metrics();
   }

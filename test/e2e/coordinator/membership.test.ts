@@ -151,6 +151,15 @@ test('reeve coordinator members replaces a failed member, and refuses unsafe cha
   const members = [{ id: 1 }, { id: 2 }, { id: 4 }];
   expect(await run(['replace', '3', ...joining])).toMatchObject({ exitCode: 0, result: 'changed', members });
   expect(await run(['add', ...joining])).toMatchObject({ exitCode: 0, result: 'unchanged', members });
+
+  const status = async () => {
+    const command = new TestProcess(
+      reeve('coordinator', 'status', '--wait', '10s', '--connect', ensemble.connect, '--json'),
+      {},
+    );
+    return { exitCode: (await command.exited).code, ...JSON.parse(command.stdout) };
+  };
+  expect(await status()).toMatchObject({ exitCode: 0, status: 'whole', nonMembers: [three.member.address] });
 }, 120_000);
 
 describe('a rolling restart', () => {

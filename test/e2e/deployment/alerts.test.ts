@@ -26,6 +26,12 @@ const RULES = fileURLToPath(new URL('../../../deploy/prometheus/reeve.rules.yaml
 const DASHBOARD = fileURLToPath(new URL('../../../deploy/grafana/reeve.json', import.meta.url));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
+/** monitoring.test.ts causes the first two. The others need damaged memory or frames. */
+const NOT_CAUSED_HERE = [
+  ...['ReeveCertificateExpiring', 'ReeveComponentDown'],
+  ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],
+];
+
 interface Rules {
   readonly groups: readonly { readonly rules: readonly { readonly alert: string }[] }[];
 }
@@ -78,7 +84,8 @@ async function scrape(): Promise<readonly (readonly [series: string, value: numb
 /** Replays the current metrics. Returns promtool's report if the expectation fails, otherwise an empty string. */
 async function replay({ alerts, redPanels = [], isStalled = false }: Expectation): Promise<string> {
   const series = (await scrape()).map(([name, value]) => {
-    const isAge = /^reeve_(queue_oldest_ready|history_lag)_seconds/.test(name) && value > 0;
+    const isWaiting = /^reeve_(queue_oldest_ready|history_lag)_seconds/.test(name) && value > 0;
+    const isAge = isWaiting || (isStalled && name.startsWith('reeve_progress_age_seconds'));
     const growth = isAge ? 60 : name.includes('_total{') && !isStalled ? value : 0;
     return { series: name, values: `${value}+${growth}x70` };
   });
@@ -159,7 +166,10 @@ async function expectEventually(expectation: Expectation): Promise<void> {
     rmSync(join(directory, 'blobs/default'), { recursive: true });
     await expectEventually({ alerts: ['ReeveBlobsLost'] });
     await task.cancel();
+    await expectEventually({ alerts: [] });
     await history.stop(20_000);
+    await expectEventually({ alerts: ['ReeveHistoryMissing'] });
+    await new TestProcess(command('history', 'disable', '--connect', ensemble.connect), {}).exited;
   });
 
   test('a queue without a worker fires the worker, latency and progress alerts', async () => {
@@ -182,7 +192,7 @@ async function expectEventually(expectation: Expectation): Promise<void> {
     await eventually(() => existsSync(marker), { what: 'the task is running', deadlineMs: 30_000 });
     doomed.kill('SIGKILL');
     expect(await lost.finished({ timeoutMs: 30_000 })).toMatchObject({ outcome: 'lost' });
-    await reeve.submitCommand(['false']);
+    for (let failures = 0; failures < 5; failures += 1) await reeve.submitCommand(['false']);
     await reeve.schedules.put('overlapping', { everyMs: 1_000, overlap: 'skip', task: { argv: ['sleep', '3'] } });
     const fleet = join(temporaryDirectory(), 'fleet.yaml');
     writeFileSync(fleet, JSON.stringify({ fleet: 'unplaced', commands: true, count: 2 }));
@@ -216,8 +226,11 @@ async function expectEventually(expectation: Expectation): Promise<void> {
     });
   });
 
-  test('every alert was caused by a test', () => {
+  test('every alert was caused by a test, and has a case for promtool', () => {
     const { groups } = parse(readFileSync(RULES, 'utf8')) as Rules;
-    expect(causedAlerts).toEqual(new Set(groups.flatMap(({ rules }) => rules.map(({ alert }) => alert))));
+    const alerts = groups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
+    expect(new Set([...causedAlerts, ...NOT_CAUSED_HERE])).toEqual(new Set(alerts));
+    const cases = readFileSync(new URL('../fixtures/rules-test.yaml', import.meta.url), 'utf8');
+    expect(alerts.filter((alert) => !cases.includes(`alertname="${alert}"`))).toEqual([]);
   });
 });

@@ -45,8 +45,14 @@ const shown = [
   }),
 ];
 
-/** Every query of both files, with its alert or panel name. */
-const queries = [...alerts.map(({ alert, expr }) => [alert, expr] as const), ...shown];
+/** Their series exist only after a fault, with TLS or in `reeve serve`. alerts.test.ts and monitoring.test.ts fire them. */
+const CONDITIONAL_ALERTS = ['ReeveTaskLost', 'ReeveTicksSkipped', 'ReeveCertificateExpiring', 'ReeveComponentDown'];
+
+/** Every other query of both files, with its alert or panel name. */
+const queries = [
+  ...alerts.filter(({ alert }) => !CONDITIONAL_ALERTS.includes(alert)).map(({ alert, expr }) => [alert, expr] as const),
+  ...shown,
+];
 
 let ensemble: Ensemble;
 let urls: readonly string[];

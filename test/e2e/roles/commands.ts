@@ -77,6 +77,7 @@ const HISTORY: readonly CommandRow[] = [
   ['history verify', ALL, '--log-level warn'],
   ['history', 'mo', '--data-dir {files}/history-{role} --port 0', { until: /History started/ }],
   ['history accept-loss', 'mo'],
+  ['history forget-standby', 'o'],
   ['history disable', 'o', '--forget'],
 ];
 

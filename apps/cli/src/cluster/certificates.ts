@@ -53,7 +53,7 @@ async function createCertificate({ name, extensions, authority }: CertificateReq
   certificate.serialNumber = `01${randomBytes(16).toString('hex')}`;
   const { notBefore, notAfter } = certificate.validity;
   notBefore.setTime(Date.now() - CLOCK_SKEW_MS);
-  notAfter.setFullYear(notBefore.getFullYear() + YEARS);
+  notAfter.setFullYear(notAfter.getFullYear() + YEARS);
   certificate.setSubject([{ name: 'commonName', value: name }]);
   const issuer = authority === undefined ? certificate : pki.certificateFromPem(authority.certificate);
   certificate.setIssuer(issuer.subject.attributes);

@@ -71,6 +71,7 @@ export class MasterMetrics implements ProcessMetrics {
     this.#watchStandby(master);
     this.#watchTerm(master);
     this.#watchQueues(master);
+    this.#watchHistory(master);
     new Gauge({
       name: 'reeve_fleet_missing_workers',
       help: 'Desired fleet workers that no host has capacity for',
@@ -88,6 +89,20 @@ export class MasterMetrics implements ProcessMetrics {
     const role = this.#master?.report().role;
     if (role === undefined) return { status: 'unavailable', reason: 'starting' };
     return role === 'away' ? { status: 'unavailable', reason: 'not connected to a coordinator' } : { status: 'ok' };
+  }
+
+  #watchHistory(master: RunningMaster): void {
+    new Gauge({
+      name: 'reeve_missing_history_processes',
+      help: 'History processes that are expected, but not running',
+      labelNames: ['namespace'],
+      registers: [this.registry],
+      collect() {
+        this.reset();
+        for (const [namespace, report] of [[master.namespace, master.report()] as const, ...master.namespaces()])
+          if (report.missingHistory !== undefined) this.set({ namespace }, report.missingHistory);
+      },
+    });
   }
 
   #watchStandby(master: RunningMaster): void {

@@ -2,6 +2,7 @@ import { type BoundedLabels, finishedCounter } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermSurvey } from '@reeve/master';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { TenantMetrics } from './tenant-metrics.ts';
+import { TermHealthMetrics } from './term-health-metrics.ts';
 
 type QueueSurvey = TermSurvey['queues'][number];
 type FleetSurvey = TermSurvey['fleets'][number];
@@ -21,6 +22,7 @@ export class TermMetrics {
   readonly #resources: Gauge<'namespace' | 'fleet' | 'resource' | 'state'>;
   readonly #pinned: Gauge<'namespace' | 'release'>;
   readonly #tenants: TenantMetrics;
+  readonly #health: TermHealthMetrics;
 
   constructor(registry: Registry, labels: BoundedLabels) {
     const registers = [registry];
@@ -29,6 +31,7 @@ export class TermMetrics {
     };
     this.#labels = labels;
     this.#tenants = new TenantMetrics(registry, labels);
+    this.#health = new TermHealthMetrics(registry);
     this.#finished = finishedCounter(registry);
     this.#submitted = new Counter(named('reeve_tasks_submitted_total', 'Tasks submitted', 'queue'));
     this.#overdue = new Counter(
@@ -65,6 +68,7 @@ export class TermMetrics {
   /** Counts an action of the primary. */
   count(count: MasterCount): void {
     const { namespace } = count;
+    this.#health.count(count);
     if (count.kind === 'ticks') return this.#ticks.inc({ namespace, result: count.result }, count.count);
     const queue = this.#labels.of('queue', count.queue);
     if (count.kind === 'submitted') return this.#submitted.inc({ namespace, queue }, count.count);
@@ -79,7 +83,10 @@ export class TermMetrics {
       gauge.reset();
     this.#pinned.reset();
     this.#tenants.reset();
-    for (const [namespace, { queues, tenants, fleets, releases, now }] of master.surveys()) {
+    this.#health.reset();
+    for (const [namespace, survey] of master.surveys()) {
+      const { queues, tenants, fleets, releases, now } = survey;
+      this.#health.show(namespace, survey);
       for (const queue of queues) this.#showQueue(namespace, queue);
       this.#tenants.show(namespace, tenants);
       this.#showAges(namespace, queues, now);

@@ -3,6 +3,7 @@ import {
   getSession,
   MembershipReader,
   type PausesAndLimits,
+  readFailingHandlers,
   readKeyLimits,
   readPausesAndLimits,
   readQueueLateness,
@@ -11,8 +12,11 @@ import {
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
 import { type HistoryState, HistoryStore } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
+import type { FailingHandler } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
+import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
+import type { HeldCertificate } from '../ensemble/expiring-certificates.ts';
 import { parseAddresses, queryMember } from '../ensemble/query-member.ts';
 import { CachedValue } from './cached-value.ts';
 import { summarizeLimitedKeys } from './limited-keys.ts';
@@ -28,6 +32,9 @@ export interface ClusterMembership extends PausesAndLimits {
   readonly throttles: Throttles;
   /** Absent if the namespace has no history. */
   readonly history?: HistoryState | undefined;
+  readonly failingHandlers?: readonly FailingHandler[];
+  /** The expiring certificates of the consoles. */
+  readonly certificates?: readonly HeldCertificate[];
 }
 
 export interface Fleets {
@@ -73,8 +80,22 @@ export class ClusterCaches {
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
-          const throttles = await Throttles.read(client, layout, { primary, request });
-          return { workers, masters, primary, ...pausesAndLimits, lateness, throttles, history };
+          const [throttles, failingHandlers, certificates] = await Promise.all([
+            Throttles.read(client, layout, { primary, request }),
+            readFailingHandlers(client, layout, request),
+            readConsoleCertificates(client, layout.root, request),
+          ]);
+          return {
+            workers,
+            masters,
+            primary,
+            ...pausesAndLimits,
+            lateness,
+            throttles,
+            history,
+            failingHandlers,
+            certificates,
+          };
         }, deadline),
     });
     this.schedules = new CachedValue({

@@ -1,7 +1,7 @@
-import type { LearnerView, MemberView, Shortage } from './member-view.ts';
+import type { LearnerView, MemberPlace, MemberView, Shortage } from './member-view.ts';
 
 /** A member with its replication status. */
-export interface MemberStatus extends MemberView {
+export interface MemberStatus extends Omit<MemberView, 'membership'> {
   /** Transactions by which it lags the leader, if known. */
   readonly behind: number | undefined;
   /** Description of its problem, or an empty string. */
@@ -21,6 +21,8 @@ export interface EnsembleView {
   /** Total and working voting members, if the leader reports them. */
   readonly participants: { readonly all: number; readonly working: number } | undefined;
   readonly members: readonly MemberStatus[];
+  /** The queried addresses that do not serve and are not members, such as that of a replaced member. Absent if there are none. */
+  readonly nonMembers?: readonly string[];
 }
 
 /** A caught-up member counts as unhealthy beyond this lag or this silence. */
@@ -43,7 +45,9 @@ export function hasStoppedOverData({ obstacle }: Pick<MemberView, 'obstacle'>): 
 }
 
 /** Combines the members' own reports. */
-export function ensembleView(members: readonly MemberView[]): EnsembleView {
+export function ensembleView(queried: readonly MemberView[]): EnsembleView {
+  const nonMembers = findNonMembers(queried);
+  const members = queried.filter(({ address }) => !nonMembers.includes(address));
   const leader = findLeader(members);
   const standings = members.map((member) => assessMember(member, leader));
   const leading = leader?.leading;
@@ -61,7 +65,31 @@ export function ensembleView(members: readonly MemberView[]): EnsembleView {
     epoch: serving?.epoch,
     participants,
     members: standings,
+    ...(nonMembers.length > 0 && { nonMembers }),
   };
+}
+
+/**
+ * Finds the addresses that cannot belong to any member that has not answered. Clients may know the members under other
+ * names than the `server.N` lines, so names are compared only if they match for all that have answered.
+ */
+function findNonMembers(queried: readonly MemberView[]): readonly string[] {
+  const serving = queried.filter(({ state, role }) => state === 'serving' && role !== 'read-only');
+  const { membership } = findLeader(serving) ?? serving.toSorted((a, b) => (b.zxid ?? 0) - (a.zxid ?? 0))[0] ?? {};
+  if (membership === undefined) return [];
+  const answered = serving.map(({ address, membership: own }) => ({ address, place: own?.find(({ isOwn }) => isOwn) }));
+  const silent = membership.filter(({ id }) => answered.every(({ place }) => place?.id !== id));
+  const areNamesAlike = answered.every(({ address, place }) => place === undefined || isAt(place, address));
+  return queried
+    .filter((member) => member.state !== 'serving' && member.obstacle === undefined)
+    .filter(({ address }) => (areNamesAlike ? !silent.some((place) => isAt(place, address)) : silent.length === 0))
+    .map(({ address }) => address);
+}
+
+function isAt({ hosts, clientPort }: MemberPlace, address: string): boolean {
+  const colon = address.lastIndexOf(':');
+  const port = Number(address.slice(colon + 1));
+  return hosts.includes(address.slice(0, colon).toLowerCase()) && port === (clientPort ?? port);
 }
 
 /** Returns the ids of the leader and of the coordinators in sync with it, or undefined if it does not report them. */
@@ -79,8 +107,9 @@ function findLeader(members: readonly MemberView[]): MemberView | undefined {
 
 function assessMember(member: MemberView, leader: MemberView | undefined): MemberStatus {
   const learner = leader?.leading?.learners.find(({ id }) => id === member.id);
+  const { membership: _, ...report } = member;
   return {
-    ...member,
+    ...report,
     behind: computeLag(member, { leader, learner }),
     problem: describeProblem(member, { leader, learner }),
   };

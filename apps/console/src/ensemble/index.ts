@@ -1,5 +1,6 @@
 /** Coordinator health, from four-letter words. */
 
+export { readConsoleCertificates } from './console-certificates.ts';
 export {
   type EnsembleView,
   ensembleView,
@@ -7,5 +8,6 @@ export {
   listActiveMembers,
   type MemberStatus,
 } from './ensemble-view.ts';
+export { type HeldCertificate, listCertificateProblems } from './expiring-certificates.ts';
 export { type MemberView, memberView } from './member-view.ts';
 export { parseAddresses, queryEnsemble, queryMember } from './query-member.ts';

@@ -1,3 +1,6 @@
+import { tryParseJson } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
+
 /** A follower or observer, as reported by its leader. */
 export interface LearnerView {
   readonly id: number;
@@ -21,6 +24,16 @@ export interface Shortage {
   readonly resource: string;
   readonly level: 'warning' | 'critical';
   readonly detail: string;
+}
+
+/** A `server.N` line. */
+export interface MemberPlace {
+  readonly id: number;
+  /** The host of its peer address and, if that differs, of its client address. In lower case. */
+  readonly hosts: readonly string[];
+  readonly clientPort: number | undefined;
+  /** Whether it is the member that has answered. */
+  readonly isOwn: boolean;
 }
 
 /** A member's report on itself. */
@@ -51,6 +64,10 @@ export interface MemberView {
   readonly leading: LeaderView | undefined;
   /** Its worst shortage, if any. */
   readonly pressure?: Shortage;
+  /** The certificates that expire soon, if any. */
+  readonly certificates?: readonly CertificateExpiry[];
+  /** The members of its ensemble. Present for a Reeve member that serves, unless it is of an earlier release. */
+  readonly membership?: readonly MemberPlace[];
 }
 
 const EPOCH_SIZE = 2 ** 32;
@@ -75,6 +92,8 @@ export function memberView(address: string, srvr: string | undefined, mntr: stri
     leading: role === 'leader' ? parseLeader(figures) : undefined,
     ...parsePressure(srvr ?? ''),
     ...parseMismatch(srvr ?? ''),
+    ...parseCertificates(srvr ?? ''),
+    ...parseMembership(srvr ?? ''),
     ...(/^Comparisons: /m.test(srvr ?? '') && { canCompare: true }),
     ...(/^Synchronizing: /m.test(srvr ?? '') && { isSynchronizing: true }),
   };
@@ -88,6 +107,28 @@ function parsePressure(srvr: string): Pick<MemberView, 'pressure'> {
 function parseMismatch(srvr: string): Pick<MemberView, 'mismatch'> {
   const mismatch = /^Mismatch: (.+)$/m.exec(srvr)?.[1];
   return mismatch === undefined ? {} : { mismatch };
+}
+
+function parseCertificates(srvr: string): Pick<MemberView, 'certificates'> {
+  const certificates = [...srvr.matchAll(/^Certificate: (\{.*\})$/gm)].flatMap(
+    ([, json = '']) => (tryParseJson(Buffer.from(json)) as CertificateExpiry | undefined) ?? [],
+  );
+  return certificates.length === 0 ? {} : { certificates };
+}
+
+function parseMembership(srvr: string): Pick<MemberView, 'membership'> {
+  const line = /^Members: (.+)$/m.exec(srvr)?.[1]?.toLowerCase();
+  if (line === undefined) return {};
+  const places = line.matchAll(/(\*?)(\d+)=(\[[^\]]+\]|[^: ]+)[^; ]*(?:;(?:(\S+):)?(\d+))?/g);
+  const membership = Array.from(places, ([, own, id, host = '', clientHost = host, port]) => {
+    return {
+      id: Number(id),
+      hosts: [...new Set([host, clientHost])],
+      clientPort: parseNumber(port),
+      isOwn: own === '*',
+    };
+  });
+  return { membership };
 }
 
 function toState(srvr: string | undefined, role: string | undefined): MemberView['state'] {

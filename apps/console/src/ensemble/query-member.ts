@@ -1,6 +1,7 @@
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { bracketIpv6 } from '@reeve/base';
+import { type CertificateExpiry, isExpiring, parseExpiry } from '@reeve/base/certificates';
 import { setTimeout } from '@reeve/base/timers';
 import { type ClientTls, getSecureContext } from '@reeve/client/tls';
 import { type EnsembleView, ensembleView } from './ensemble-view.ts';
@@ -32,16 +33,44 @@ export async function queryEnsemble(connectString: string, tls: ClientTls | unde
 /** Queries a member with the four-letter words `srvr` and, where it is allowed, `mntr`. */
 export async function queryMember(target: ClientAddress, tls: ClientTls | undefined): Promise<MemberView> {
   const address = `${bracketIpv6(target.host)}:${target.port}`;
-  const ask = (word: string) => sendWord(word, target, tls);
-  const [srvr, mntr] = await Promise.all([ask('srvr'), ask('mntr')]);
-  return memberView(address, srvr, mntr);
+  const [{ answer: srvr, chain }, mntr] = await Promise.all([
+    exchange('srvr', target, tls),
+    sendWord('mntr', target, tls),
+  ]);
+  const view = memberView(address, srvr, mntr);
+  const { certificates: reported = [] } = view;
+  // The chain also has the CA that this client trusts, and covers servers that report no certificates.
+  const others = chain.filter(
+    (expiry) =>
+      isExpiring(expiry, Date.now()) &&
+      !reported.some(({ subject, expiresAt }) => subject === expiry.subject && expiresAt === expiry.expiresAt),
+  );
+  return others.length === 0 ? view : { ...view, certificates: [...reported, ...others] };
 }
 
 /** Sends a four-letter word. Resolves to `undefined` if there is no response. */
-export function sendWord(word: string, target: ClientAddress, tls: ClientTls | undefined): Promise<string | undefined> {
+export async function sendWord(
+  word: string,
+  target: ClientAddress,
+  tls: ClientTls | undefined,
+): Promise<string | undefined> {
+  return (await exchange(word, target, tls)).answer;
+}
+
+interface Exchange {
+  readonly answer: string | undefined;
+  /** The server's certificate and its issuers. */
+  readonly chain: readonly CertificateExpiry[];
+}
+
+function exchange(word: string, target: ClientAddress, tls: ClientTls | undefined): Promise<Exchange> {
   return new Promise((resolve) => {
     const socket = tls === undefined ? connect(target) : connectSecurely(target, tls);
     let answer = '';
+    let chain: Exchange['chain'] = [];
+    socket.once('secureConnect', () => {
+      chain = listChain((socket as TLSSocket).getPeerCertificate(true));
+    });
     const timer = setTimeout(() => socket.destroy(), TIMEOUT_MS);
     socket.setEncoding('utf8');
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => socket.write(word));
@@ -52,9 +81,17 @@ export function sendWord(word: string, target: ClientAddress, tls: ClientTls | u
     socket.on('error', () => {});
     socket.once('close', () => {
       clearTimeout(timer);
-      resolve(answer === '' ? undefined : answer);
+      resolve({ answer: answer === '' ? undefined : answer, chain });
     });
   });
+}
+
+function listChain(leaf: DetailedPeerCertificate): readonly CertificateExpiry[] {
+  const chain = new Set<DetailedPeerCertificate>();
+  for (let next = leaf; next?.raw !== undefined && !chain.has(next); next = next.issuerCertificate) chain.add(next);
+  return [...chain].flatMap(
+    (one) => parseExpiry(one === leaf ? 'client port' : 'CA of the client port', one.raw) ?? [],
+  );
 }
 
 function connectSecurely({ host, port }: ClientAddress, tls: ClientTls): Socket {

@@ -62,7 +62,7 @@ function problemKey({ code, filter, message }: Problem): string {
 /** Strips the wording from a stored key, so that consoles of different releases agree on which problems are new. */
 function identify(key: string): string {
   const [code = '', firstWord = ''] = key.split(' ');
-  if (firstWord.startsWith('{') || code === 'paused') return key;
+  if (firstWord.startsWith('{') || code === 'paused' || code === 'certificate_expiring') return key;
   if (code === 'skipping') return key.split(': ')[0] ?? key;
   return code === 'coordinator_missing' ? `${code} ${key.match(/(?<!\S)\S+:#/g)}` : code;
 }

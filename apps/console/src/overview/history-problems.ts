@@ -1,4 +1,4 @@
-import { type HistoryState, listBlobProblems } from '@reeve/task-store';
+import { findMissingStandby, type HistoryState, listBlobProblems } from '@reeve/task-store';
 import type { Problem } from '../api/schemas/responses.ts';
 
 /** A gap counts as a problem for a day after it last grew. */
@@ -24,6 +24,8 @@ export function findHistoryProblems(history: HistoryState | undefined, now: numb
     const message = `Finished tasks are not being archived: ${history.problem}`;
     problems.push({ code: 'history_failing', severity: 'warning', message, advice });
   }
+  const standby = findMissingStandby(history);
+  if (standby !== undefined) problems.push({ code: 'history_standby_missing', severity: 'warning', ...standby });
   const gaps = history.gaps.filter(({ at }) => now - at < GAP_MS);
   if (gaps.length === 0) return problems;
   const runs = gaps.reduce((sum, { count }) => sum + count, 0);

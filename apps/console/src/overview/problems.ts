@@ -3,6 +3,7 @@ import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
+import { listCertificateProblems } from '../ensemble/expiring-certificates.ts';
 import { findHistoryProblems } from './history-problems.ts';
 import { findChangeProblems, findReleaseProblems } from './release-problems.ts';
 import type { WaitingKind } from './waiting.ts';
@@ -57,8 +58,10 @@ export function findProblems(sources: Sources): Problem[] {
     ...strandedTasks(sources),
     ...handedBackTasks(sources),
     ...unstartableTasks(sources),
+    ...failingHandlers(sources),
     ...failing(sources),
     ...highLatency(sources),
+    ...expiringCertificates(sources),
     ...findHistoryProblems(cluster.value.history, sources.now),
     ...scheduleProblems(sources),
     ...longPauses(sources),
@@ -184,6 +187,39 @@ function summarizeTail<P extends Problem>(
 
 function earliestSince(problems: readonly { readonly since: number }[]): number {
   return problems.reduce((first, { since }) => Math.min(first, since), Number.POSITIVE_INFINITY);
+}
+
+function failingHandlers({ cluster }: Sources): readonly Problem[] {
+  const all = (cluster.value.failingHandlers ?? []).map(({ handler, error }): Problem => {
+    return {
+      code: 'handler_failing',
+      severity: 'error',
+      // Without the counts, which change all the time.
+      message: `Handler ${handler} is failing (last error: ${error})`,
+      advice: 'If it fails by design, run "reeve handlers set" with --max-failure-rate.',
+      ...(handler === '(command)'
+        ? { page: '/failures' }
+        : { filter: { handler }, page: toDetailPath('handlers', handler) }),
+    };
+  });
+  return summarizeTail(all, ({ length }) => {
+    return {
+      code: 'handler_failing',
+      severity: 'error',
+      message: `${length} more handlers are failing`,
+      page: '/failures',
+    };
+  });
+}
+
+function expiringCertificates({ coordinators: ensemble, cluster, now }: Sources): readonly Problem[] {
+  const { history, certificates: others } = cluster.value;
+  return listCertificateProblems({ ensemble, history, others }, now).map(({ message, hasExpired }) => ({
+    code: 'certificate_expiring',
+    severity: hasExpired ? 'error' : 'warning',
+    message,
+    advice: 'Renew it, or remove it from the trust store. Connections fail once it has expired.',
+  }));
 }
 
 function failing({ index, now }: Sources): readonly Problem[] {

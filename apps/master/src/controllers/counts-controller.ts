@@ -98,7 +98,9 @@ export class CountsController implements Controller {
     }
     const pins = state.census.endRound(round);
     const missingChanges = state.census.listMissingChanges();
-    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, queues: round.tallies, pins, missingChanges });
+    const failures = state.outcomes.list(clock.now());
+    const counts = { queues: round.tallies, pins, missingChanges, ...(failures.length > 0 && { failures }) };
+    const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, ...counts });
     await this.#publish(data);
     this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS, round.tallies.size / QUEUES_PER_MS);
     this.#isBusy = false;
@@ -145,7 +147,9 @@ export class CountsController implements Controller {
     const keepUntil = clock.now() + retainGraceMs;
     for (const task of tasks) {
       const records = { spec: specs.get(task), retry: retries.get(task), status: statuses.get(task) };
-      if (state.census.learn(round, task, records)) state.expiringTasks.learn(task.view, records, keepUntil);
+      if (!state.census.learn(round, task, records)) continue;
+      state.expiringTasks.learn(task.view, records, keepUntil);
+      if (records.status?.kind === 'found') state.outcomes.learnStatus(task.view, records.status.value, round.now);
     }
   }
 }

@@ -16,6 +16,7 @@ import {
   initialise,
   PrimaryStore,
   readBatches,
+  readHandlerFailures,
   SpecCache,
 } from '@reeve/task-store';
 import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
@@ -32,13 +33,14 @@ import {
 import { BacklogController } from '../controllers/backlog-controller.ts';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import { CancellationController } from '../controllers/cancellation-controller.ts';
-import type { Controller, EventType } from '../controllers/controller.ts';
-import { CountsController } from '../controllers/counts-controller.ts';
+import type { BeforeDelete, Controller, EventType } from '../controllers/controller.ts';
+import { CountsController, type CountsControllerOptions } from '../controllers/counts-controller.ts';
 import { DeletionController } from '../controllers/deletion-controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { ExpiryController } from '../controllers/expiry-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { ForwardController } from '../controllers/forward-controller.ts';
+import { HistoryFollower } from '../controllers/history-follower.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
@@ -76,6 +78,8 @@ export interface MasterReport {
   readonly role: MasterRole;
   /** Present while it is primary. */
   readonly term?: TermReport & FleetReport;
+  /** On a primary, the number of expected history processes that are not running. */
+  readonly missingHistory?: number;
   /** On a standby, the number of waiting tasks that it can schedule without reading them. */
   readonly preloaded?: number;
 }
@@ -125,6 +129,7 @@ export class MasterSession {
   #term: Scheduler | undefined;
   #preloader: Preloader | undefined;
   #fleets: FleetController | undefined;
+  #history: HistoryFollower | undefined;
   #role: MasterRole = 'away';
   readonly #reconciliation = new SingleFlight(async () => {
     if (this.#isStopped) return;
@@ -201,7 +206,11 @@ export class MasterSession {
     const term = this.#term?.report();
     return term === undefined
       ? { role, ...(this.#preloader && { preloaded: this.#preloader.count }) }
-      : { role, term: { ...term, missingWorkers: this.#fleets?.missing ?? new Map() } };
+      : {
+          role,
+          term: { ...term, missingWorkers: this.#fleets?.missing ?? new Map() },
+          missingHistory: this.#history?.missing ?? 0,
+        };
   }
 
   /** Returns detailed statistics on a primary. Scans every ready task. */
@@ -338,7 +347,10 @@ export class MasterSession {
     const store = await PrimaryStore.takeOver(this.#client, takeOver);
     const takenOverAt = this.#settings.clock.now();
     const batches = await readBatches(this.#client, this.#layout);
-    const drained = await readDrainedHosts(this.#client, this.#layout.root);
+    const [drained, failures] = await Promise.all([
+      readDrainedHosts(this.#client, this.#layout.root),
+      readHandlerFailures(this.#client, this.#layout),
+    ]);
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;
@@ -350,6 +362,7 @@ export class MasterSession {
     // Restart their age, because the coordinator that created them may have had a different clock.
     for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });
     const state = new SchedulerState(this.#cluster, clock.now(), this.#stopPreloading());
+    state.outcomes.restore(failures);
     applyLimits(state, this.#limits.limits);
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
     const drains = new DrainController({ ...parts, state, logger }, drained);
@@ -359,13 +372,7 @@ export class MasterSession {
     const schedules = new ScheduleController({ ...parts, state, logger, isUnfinished: isOpen, onCount: this.#onCount });
     const beforeDelete = (ids: readonly TaskId[]) => Promise.all([notices.flush(ids), schedules.flush(ids)]);
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
-    const accounting = [
-      new CountsController({ ...parts, state, logger, retainGraceMs: this.#settings.retainGraceMs }),
-      new ExpiryController({ ...parts, state, beforeDelete }),
-      new BacklogController({ ...parts, state, logger, getMaxBacklogs: () => this.#limits.maxBacklogs }),
-      // The default namespace has no quota.
-      ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })]),
-    ];
+    const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
     const masters = new MastersFollower(this.#client, this.#layout);
     const audit = new SignalAuditController({ ...parts, logger });
     const holds = new HoldController({ ...parts, gate: state.rates });
@@ -395,6 +402,18 @@ export class MasterSession {
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
     this.#become('primary');
     this.#rebalancer.check();
+  }
+
+  #createAccounting(parts: Omit<CountsControllerOptions, 'retainGraceMs'>, beforeDelete: BeforeDelete): Controller[] {
+    this.#history = new HistoryFollower(this.#client, this.#layout.root);
+    return [
+      new CountsController({ ...parts, retainGraceMs: this.#settings.retainGraceMs }),
+      new ExpiryController({ ...parts, beforeDelete }),
+      new BacklogController({ ...parts, getMaxBacklogs: () => this.#limits.maxBacklogs }),
+      // The default namespace has no quota.
+      ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController(parts)]),
+      this.#history,
+    ];
   }
 
   async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits> & { readonly retainFamilyBytes: number }> {

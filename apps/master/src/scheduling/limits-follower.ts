@@ -8,6 +8,8 @@ import {
   BACKLOGS,
   type Backlogs,
   configPath,
+  FAILURE_RATES,
+  type FailureRates,
   type FamilyLimit,
   familySettings,
   findIgnoredSettings,
@@ -17,6 +19,7 @@ import {
   LENIENT_SETTINGS,
   NO_RATE_LIMITS,
   parseBacklogs,
+  parseFailureRates,
   parseHandlerPauses,
   parseRateLimits,
   parseWeights,
@@ -61,7 +64,7 @@ export interface Limits {
 
 /**
  * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>`,
- * `limits/<family>/atOnce`, `weights/<fairness key>`, `backlogs/<queue>` and `rates`.
+ * `limits/<family>/atOnce`, `weights/<fairness key>`, `backlogs/<queue>`, `failure-rates/<handler>` and `rates`.
  */
 export class LimitsFollower {
   readonly #options: LimitsFollowerOptions;
@@ -74,6 +77,7 @@ export class LimitsFollower {
     rates: NO_RATE_LIMITS,
   };
   #maxBacklogs: Backlogs = new Map();
+  #failureRates: FailureRates = new Map();
   #queues: QueueLimits = new Map();
   #paused: readonly string[] = [];
 
@@ -96,6 +100,10 @@ export class LimitsFollower {
     return this.#maxBacklogs;
   }
 
+  get failureRates(): FailureRates {
+    return this.#failureRates;
+  }
+
   /** Resolves once the limits are known. An unusable setting is logged and imposes no limit. */
   async start(): Promise<void> {
     this.#follow('queues', queueSettings, (queues) => this.#applyQueues(queues));
@@ -105,6 +113,9 @@ export class LimitsFollower {
     this.#follow(WEIGHTS, weightSettings, (weights) => this.#applyWeights(weights));
     this.#follow(RATES, anySettings, (rates) => this.#applyRates(parseRateLimits(rates)));
     this.#follow(BACKLOGS, anySettings, (backlogs) => this.#applyBacklogs(parseBacklogs(backlogs)));
+    this.#follow(FAILURE_RATES, anySettings, (rates) => {
+      this.#failureRates = parseFailureRates(rates);
+    });
     for (const tree of LENIENT_SETTINGS) this.#follow(tree, anySettings, (found) => this.#warnIgnored(tree, found));
     this.#follower.events.subscribe((event) => {
       // A new follower is created for the next session.

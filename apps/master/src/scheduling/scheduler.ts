@@ -12,7 +12,14 @@ import type {
 } from '@reeve/scheduler';
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
-import { countSlots, type PathKind, type RecordResult, type UniqueRecord, type WorkerRecord } from '@reeve/tasks';
+import {
+  countSlots,
+  findFailingHandlers,
+  type PathKind,
+  type RecordResult,
+  type UniqueRecord,
+  type WorkerRecord,
+} from '@reeve/tasks';
 import { type BeforeDelete, type Controller, type EventType, isTaskState } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
@@ -56,6 +63,11 @@ export interface TermSurvey {
   readonly fleets: readonly FleetSurvey[];
   /** The number of pinned tasks by release. */
   readonly releases: ReadonlyMap<string, number>;
+  readonly failingHandlers: readonly string[];
+  /** When a task of each handler last ended as `lost`, if that was recent. */
+  readonly lostAt: ReadonlyMap<string, number>;
+  /** When a worker last finished or suspended a task, or else when the term began. */
+  readonly progressAt: number;
   /** The coordinators' time in milliseconds since the epoch. */
   readonly now: number;
 }
@@ -160,7 +172,19 @@ export class Scheduler {
     const fleets = surveyFleets(this.#state);
     const now = this.#clock.now();
     const releases = surveyReleases(this.#state, now);
-    return { queues: this.#state.survey(), tenants: surveyTenants(this.#state.shares), fleets, releases, now };
+    const { outcomes, shares } = this.#state;
+    const failures = outcomes.list(now);
+    const failing = findFailingHandlers(failures, this.#limitsFollower.failureRates, now);
+    return {
+      queues: this.#state.survey(),
+      tenants: surveyTenants(shares),
+      fleets,
+      releases,
+      failingHandlers: failing.map(({ handler }) => handler),
+      lostAt: new Map(failures.flatMap(({ handler, lostAt }) => (lostAt === undefined ? [] : [[handler, lostAt]]))),
+      progressAt: outcomes.progressAt,
+      now,
+    };
   }
 
   /** Handles a change below the root. */

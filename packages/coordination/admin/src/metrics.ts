@@ -1,3 +1,4 @@
+import { toExpirySample } from '@reeve/base/certificates';
 import type { CoordinatorReport, MonitorValue } from '@reeve/server';
 import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from 'prom-client';
 import { exportJavaNames } from './jvm-metrics.ts';
@@ -18,6 +19,16 @@ export class Metrics {
   constructor(report: () => CoordinatorReport, ofProcess: 'exported' | 'left_out') {
     this.#report = report;
     this.#info();
+    new Gauge({
+      name: 'reeve_coordinator_certificate_expiry_seconds',
+      help: 'Seconds until the first certificate of a key store or trust store in use expires. `state` is valid or expiring. Not in `mntr`',
+      labelNames: ['source', 'state'],
+      registers: [this.#registry],
+      collect() {
+        this.reset();
+        for (const expiry of report().certificates) this.set(...toExpirySample(expiry, Date.now()));
+      },
+    });
     if (ofProcess === 'exported') {
       collectDefaultMetrics({ register: this.#registry });
       exportJavaNames(this.#registry);

@@ -37,6 +37,7 @@ export async function openClientListeners({ config, logger, member }: ClientList
     const tls = config.tls && { config: config.tls, logger, throttledLog };
     secure = tls && (await openTlsAcceptor(tls, (socket, x509) => accept({ socket, x509 })));
     const listener = new Listener({ config, throttledLog, admission, acceptor: secure?.acceptor, accept });
+    member.acceptor = secure?.acceptor;
     member.ports = await listener.listen();
     return {
       close() {

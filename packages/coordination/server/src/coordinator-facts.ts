@@ -1,3 +1,4 @@
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { ConnectionStatus, ReplicaStatus } from '@reeve/replica';
 import type { CoordinatorConfig } from './config.ts';
 import type { ConnectionStats } from './connection-stats.ts';
@@ -43,5 +44,7 @@ export interface CoordinatorFacts {
   /** Log bytes not yet written to disk. */
   readonly backlogBytes: number;
   readonly pressure: PressureReport;
+  /** The first certificate to expire in each key store and trust store in use. */
+  readonly certificates: readonly CertificateExpiry[];
   readonly trace: TraceMask;
 }

@@ -1,4 +1,5 @@
 import { type Logger, messageOf } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setTimeout } from '@reeve/base/timers';
 import type { Outbox, ReplicaEvent } from '@reeve/replica';
 import { type LogFault, type Storage, writeEpochs } from '@reeve/storage';
@@ -88,6 +89,10 @@ export class EnsembleIo {
       this.#peers.remember(remembered);
     }
     await this.#peers.listen();
+  }
+
+  get certificates(): readonly CertificateExpiry[] {
+    return this.#peers.certificates;
   }
 
   get links(): readonly LinkFacts[] {

@@ -1,4 +1,5 @@
 import { formatZxid, unreachable } from '@reeve/base';
+import { isExpiring } from '@reeve/base/certificates';
 import { isDisputed } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { CoordinatorConfig } from './config.ts';
@@ -201,6 +202,8 @@ function server(report: CoordinatorReport, clients: readonly string[]): string {
       // Announces `cmpr`, which an earlier release takes for the length of a frame, and logs as an error.
       ...(mode === 'leader' ? [`Comparisons: ${report.comparison.rounds}`] : []),
     ]) +
+    formatMembers(report) +
+    formatCertificates(report) +
     formatShortages(report) +
     formatDispute(report)
   );
@@ -212,6 +215,18 @@ function formatShortages(report: CoordinatorReport): string {
     .shortages()
     .map(({ resource, level, detail }) => `Pressure: ${resource} ${level}: ${detail}\n`)
     .join('');
+}
+
+/** Lets a status check tell a member that is down from one that has been removed. */
+function formatMembers(report: CoordinatorReport): string {
+  const { serverId, ensemble } = report.configuration();
+  if (ensemble === undefined) return '';
+  return `Members: ${ensemble.members.map(({ id, place }) => `${id === serverId ? '*' : ''}${id}=${place}`).join(' ')}\n`;
+}
+
+function formatCertificates({ certificates }: CoordinatorReport): string {
+  const expiring = certificates.filter((expiry) => isExpiring(expiry, Date.now()));
+  return [...new Set(expiring.map((expiry) => `Certificate: ${JSON.stringify(expiry)}\n`))].join('');
 }
 
 function formatSynchronization(report: CoordinatorReport): string {

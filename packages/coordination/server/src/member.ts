@@ -15,6 +15,7 @@ import type { Machine } from './pressure/machine.ts';
 import { PressureMonitor } from './pressure/pressure-monitor.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
 import { CoordinatorReport } from './report.ts';
+import type { TlsAcceptor } from './security/tls-acceptor.ts';
 import type { StorageStatistics } from './storage-statistics.ts';
 import { Totals } from './traffic.ts';
 
@@ -66,6 +67,8 @@ export class Member implements LogListener, ConnectionHost {
   readonly totals = new Totals();
   /** The bound client ports. */
   ports: Ports = { port: undefined, securePort: undefined };
+  /** Present if clients use TLS. */
+  acceptor: Pick<TlsAcceptor, 'certificates'> | undefined;
   readonly #config: CoordinatorConfig;
   readonly #replica: Replica;
   readonly #connections = new Map<ConnectionId, ClientConnection>();
@@ -241,6 +244,7 @@ export class Member implements LogListener, ConnectionHost {
       invalidFrames: this.#ensembleIo?.invalidFrames ?? 0,
       backlogBytes: this.#storage?.backlogBytes ?? 0,
       pressure: this.#pressure.report(),
+      certificates: [...(this.acceptor?.certificates ?? []), ...(this.#ensembleIo?.certificates ?? [])],
       trace: this.#trace,
     });
   }

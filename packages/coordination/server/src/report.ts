@@ -1,3 +1,4 @@
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { ReplicaStatus } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { EnsembleMember, Obstacle, ZabStatus } from '@reeve/zab';
@@ -121,6 +122,10 @@ export class CoordinatorReport {
   /** The latest comparison of the replicas, while this member leads, and the number that it has begun. */
   get comparison(): CoordinatorFacts['status']['comparison'] {
     return this.#facts.status.comparison;
+  }
+
+  get certificates(): readonly CertificateExpiry[] {
+    return this.#facts.certificates;
   }
 
   /** Whether writes are rejected, because the disk has failed or there is no quorum. */

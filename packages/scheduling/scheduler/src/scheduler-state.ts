@@ -40,6 +40,7 @@ import { ExpiringTasks } from './retention/expiring-tasks.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
 import { PreloadedSpecs, type PreloadedTask } from './standby/preloaded-specs.ts';
 import { countStartable } from './statistics/count-startable.ts';
+import { HandlerOutcomes } from './statistics/handler-outcomes.ts';
 import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
@@ -81,6 +82,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   readonly expiringTasks = new ExpiringTasks((taskId) => this.#cluster.task(taskId));
   readonly census: TaskCensus;
+  readonly outcomes: HandlerOutcomes;
   readonly cancellations = new Cancellations({
     find: (taskId) => this.#cluster.task(taskId),
     isOverdue: (view) => this.#deadlines.findMissed(view, this.#now) === 'cancel_overdue',
@@ -113,6 +115,7 @@ export class SchedulerState implements ClusterStateListener {
 
   constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
     this.census = new TaskCensus(cluster.tasks());
+    this.outcomes = new HandlerOutcomes(now);
     this.#cluster = cluster;
     this.#preloaded = preloaded;
     this.#now = now;
@@ -337,6 +340,7 @@ export class SchedulerState implements ClusterStateListener {
       return 'set aside';
     }
     if (retry?.kind === 'found') this.#countRetried(task, retry.value);
+    if (retry?.kind === 'found') this.outcomes.learnRetry(task, retry.value, this.#now);
     if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
     const view = retry === undefined ? undefined : this.#cluster.task(task.taskId);
@@ -484,6 +488,7 @@ export class SchedulerState implements ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void {
     this.#preloaded.delete(view);
     this.census.taskChanged(view, before);
+    this.outcomes.taskChanged(view, before, this.#now);
     this.expiringTasks.taskChanged(view, before);
     this.#repairs.mark(view);
     this.#suspended.taskChanged(view);
@@ -495,6 +500,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   taskSucceeded(view: TaskView): void {
+    this.outcomes.learnStatus(view, SUCCESS, this.#now);
     if (!this.expiringTasks.needsStatus(view)) this.census.offerSuccess(view);
   }
 
@@ -676,6 +682,7 @@ export class SchedulerState implements ClusterStateListener {
 }
 
 const NONE: readonly never[] = [];
+const SUCCESS = { outcome: 'succeeded' } as const;
 
 function ensurePending(view: TaskView): PendingTask {
   view.pending ??= newPending(view);

@@ -6,6 +6,7 @@ export {
   pauseTasks,
   type QueueChange,
   resumeTasks,
+  setSetting,
   updateQueue,
 } from './admin/queue-changes.ts';
 export { childTime } from './children/child-id.ts';
@@ -16,9 +17,11 @@ export { type Incomplete, toIncomplete } from './history/history-client.ts';
 export { mergePages } from './history/merge-pages.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
 export { explainTasks } from './query/explain-tasks.ts';
+export { readFailingHandlers } from './query/failing-handlers.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
   type PausesAndLimits,
+  readFailureRates,
   readHandlerPauses,
   readKeyLimits,
   readMaxBacklogs,

@@ -22,6 +22,8 @@ const ERASURES_MAX = 1_000;
 export interface HistoryState {
   /** The running history processes. */
   readonly servers: readonly HistoryServerRecord[];
+  /** Set once two processes have run together, until an operator gives up the standby. */
+  readonly hadStandby?: true;
   /** Absent until a history process has registered. */
   readonly token: string | undefined;
   /** Why the archiver cannot write. */
@@ -52,16 +54,17 @@ export class HistoryStore {
 
   /** Returns undefined if the namespace has no history. With history but no `servers`, history is unreachable. */
   async read(options?: RequestOptions): Promise<HistoryState | undefined> {
-    const { servers, token, cursor, gaps } = this.#layout;
+    const { servers, token, cursor, gaps, standby } = this.#layout;
     const names = await this.#client.getChildren(servers, options).catch(ignoreCodes('no_node'));
     if (names === undefined) return undefined;
-    const paths = [token, cursor, gaps, this.#blobs, ...names.map((name) => `${servers}/${name}`)];
-    const results = await readAll(this.#client, paths, options);
+    const paths = [standby, token, cursor, gaps, this.#blobs, ...names.map((name) => `${servers}/${name}`)];
+    const [standbyResult, ...results] = await readAll(this.#client, paths, options);
     const [tokenData, cursorData = null, gapsData = null, blobsData = null, ...records] = results.map((result) =>
       'data' in result ? result.data : null,
     );
     return {
       servers: records.flatMap((data) => decodeHistoryRecord('server', data) ?? []),
+      ...(standbyResult?.ok === true && { hadStandby: true }),
       token: tokenData?.toString(),
       problem: decodeHistoryRecord('cursor', cursorData)?.problem,
       gaps: decodeHistoryRecord('gaps', gapsData)?.gaps ?? [],
@@ -111,7 +114,7 @@ export class HistoryStore {
    * erasures are still collected for it.
    */
   async disable(options?: RequestOptions): Promise<'disabled' | 'running'> {
-    const { servers, token, cursor, gaps, archivers } = this.#layout;
+    const { servers, token, cursor, gaps, archivers, standby } = this.#layout;
     const remove = (path: string) => this.#client.delete(path, options).catch(ignoreCodes('no_node'));
     try {
       await remove(servers);
@@ -119,8 +122,13 @@ export class HistoryStore {
       if (codeOf(error) === 'not_empty') return 'running';
       throw error;
     }
-    for (const path of [cursor, token, gaps, archivers]) await remove(path);
+    for (const path of [cursor, token, gaps, archivers, standby]) await remove(path);
     return 'disabled';
+  }
+
+  /** Stops expecting a standby, until two processes run together again. */
+  async forgetStandby(options?: RequestOptions): Promise<void> {
+    await this.#client.delete(this.#layout.standby, options).catch(ignoreCodes('no_node'));
   }
 
   /** Stops collecting erasures, for a database that will not be used again. Call it after `disable`. */

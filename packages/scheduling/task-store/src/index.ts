@@ -22,6 +22,8 @@ export { requireResumable } from './families/needed-tasks.ts';
 export { type PageWriter, readStoredRecord, writePages } from './families/record-pages.ts';
 export { type RequestProgress, RetryStore, toPrepareRequest } from './families/retry-store.ts';
 export { findBlocked, listRewinds, planRewind, type Rewind } from './families/rewind-plan.ts';
+export { readHandlerFailures } from './handler-failures.ts';
+export { countMissingProcesses, countRunning, findMissingStandby } from './history-standby.ts';
 export * from './history-store.ts';
 export { toHistoryTlsOptions } from './history-tls.ts';
 export * from './initialise.ts';

@@ -18,6 +18,7 @@ export * from './lifecycle/attempt-history.ts';
 export * from './lifecycle/coordinator-clock.ts';
 export * from './lifecycle/deadlines.ts';
 export * from './lifecycle/handler-defaults.ts';
+export * from './lifecycle/handler-failures.ts';
 export * from './lifecycle/resumptions.ts';
 export * from './lifecycle/retain.ts';
 export {

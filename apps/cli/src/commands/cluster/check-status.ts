@@ -1,6 +1,12 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
-import { type EnsembleView, hasStoppedOverData, queryEnsemble } from '@reeve/console/ensemble';
+import {
+  type EnsembleView,
+  type HeldCertificate,
+  hasStoppedOverData,
+  listCertificateProblems,
+  queryEnsemble,
+} from '@reeve/console/ensemble';
 import type { Overview, Reeve } from '@reeve/sdk';
 import type { BlobProblem, HistoryState } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
@@ -60,6 +66,9 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
 interface NamespaceState {
   readonly history?: Pick<HistoryState, 'servers' | 'problem'> | undefined;
   readonly blobProblems?: readonly BlobProblem[];
+  readonly missingStandby?: string | undefined;
+  /** The certificates of the consoles and of this command. */
+  readonly certificates?: readonly HeldCertificate[];
   /** Whether roles are in effect with the ACLs of an earlier release. */
   readonly hasOutdatedRights?: boolean;
 }
@@ -69,16 +78,32 @@ async function overviewOrFailure(
 ): Promise<(NamespaceState & { readonly overview: Overview }) | { readonly failure: unknown }> {
   const deadline = performance.now() + CHECK_MS_MAX;
   const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
-  const { findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
+  const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readOutdatedRights } = await import('./read-outdated-rights.ts');
+  const { readCertificates } = await import('./read-certificates.ts');
   const read = (reeve: Reeve) =>
     withinCheckTime(
-      Promise.all([reeve.status(ask), readHistoryState(reeve, ask), readOutdatedRights(reeve, ask)]),
+      Promise.all([
+        reeve.status(ask),
+        readHistoryState(reeve, ask),
+        readOutdatedRights(reeve, ask),
+        readCertificates(reeve, context.settings.tls, ask),
+      ]),
       deadline - performance.now(),
     );
   try {
-    const [overview, history, hasOutdatedRights] = await withReeve(context, read, { connectTimeoutMs: CONNECT_MS_MAX });
-    return { overview, history, blobProblems: findBlobProblems(history), hasOutdatedRights };
+    const [overview, history, hasOutdatedRights, certificates] = await withReeve(context, read, {
+      connectTimeoutMs: CONNECT_MS_MAX,
+    });
+    const missingStandby = describeMissingStandby(history);
+    return {
+      overview,
+      history,
+      blobProblems: findBlobProblems(history),
+      missingStandby,
+      certificates,
+      hasOutdatedRights,
+    };
   } catch (failure) {
     return { failure };
   }
@@ -112,13 +137,13 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
- * unhealthy, a worker is lost, history is down, the blob store has a problem, roles have to be applied again, or some
- * tasks have no suitable worker.
+ * unhealthy, a worker is lost, a handler fails, history or its standby is down, the blob store has a problem, a certificate
+ * expires soon, roles have to be applied again, or some tasks have no suitable worker.
  */
 export function checkOverview(
-  { primary, workers, reasons, lostWorkers = [] }: Overview,
+  { primary, workers, reasons, lostWorkers = [], failingHandlers = [] }: Overview,
   ensemble?: EnsembleView,
-  { history, blobProblems = [], hasOutdatedRights }: NamespaceState = {},
+  { history, blobProblems = [], missingStandby, certificates, hasOutdatedRights }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -131,8 +156,11 @@ export function checkOverview(
     ...(ensemble === undefined ? [] : listCoordinatorProblems(ensemble)),
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
+    ...failingHandlers.map(({ message }) => message),
     ...blobProblems.map(({ message }) => message),
     ...(history === undefined ? [] : listHistoryProblems(history)),
+    ...(missingStandby === undefined ? [] : [missingStandby]),
+    ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
     ...(hasOutdatedRights
       ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']
       : []),

@@ -1,4 +1,7 @@
+import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
+import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
+import { followTlsFiles } from '@reeve/client/tls';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace, withClient } from '../../context.ts';
@@ -8,7 +11,7 @@ import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port } from '../../input/numbers.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
 import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
-import { clientTls } from '../../input/tls-files.ts';
+import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { CONSOLE_PORT } from '../../processes/console-port.ts';
 import { instructions, toHealth } from '../../processes/parent.ts';
@@ -24,6 +27,7 @@ interface RawConsole extends RawStart {
   readonly keyFile?: string;
   readonly sharedKey?: true;
   readonly publicUrl?: URL;
+  readonly watchCertificate?: readonly string[];
   readonly plain?: true;
   readonly notifyTo?: readonly string[];
   readonly allowOrigin?: readonly string[];
@@ -52,6 +56,10 @@ export function addConsole(program: Command, act: Act): void {
     )
     .option('--shared-key', 'Derive that secret from the cluster instead of a file; requires the operator role')
     .option('--public-url <url>', 'External URL behind a reverse proxy, such as https://reeve.example.com', publicUrl)
+    .option(
+      '--watch-certificate <files...>',
+      'PEM certificates to report before they expire, such as that of the proxy',
+    )
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
     .option(
@@ -92,6 +100,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
     port: wanted,
     gateway: instructions?.gateway,
     publicUrl: url,
+    readCertificates: raw.watchCertificate && followCertificates(raw.watchCertificate),
     notifyTo,
     allowOrigins,
     proxy,
@@ -118,6 +127,16 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const health = async () => toHealth((await running.isConnected()) ? undefined : 'not connected to a coordinator');
   const probe = { health, metrics: running.readMetrics };
   return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+}
+
+function followCertificates(files: readonly string[]): () => readonly CertificateExpiry[] {
+  const readers = files.map((file) => {
+    const followed = followTlsFiles({ cert: file }, () => readPem('--watch-certificate', file));
+    const read = () => findExpiry(resolve(file), followed.cert ?? '');
+    if (read() === undefined) throw usageError(`--watch-certificate ${file} holds no certificate in PEM format`);
+    return read;
+  });
+  return () => readers.flatMap((read) => read() ?? []);
 }
 
 function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {

@@ -5,14 +5,14 @@ import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
 import type { Command } from 'commander';
 import { ensureChroot } from '../../chroot.ts';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { contentsSync } from '../../input/contents.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 import { isLoopback, isWildcard } from '../../input/listen-host.ts';
 import { archiveSize, memoryWithin } from '../../input/memory.ts';
-import { port } from '../../input/numbers.ts';
+import { port, wholeNumber } from '../../input/numbers.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { toHealth } from '../../processes/parent.ts';
@@ -38,17 +38,22 @@ interface RawHistory extends RawStart {
   readonly confirmCluster?: string;
   readonly confirmRetainSize?: number;
   readonly minFree?: number;
+  readonly expectProcesses?: number;
   readonly sessionTimeout?: number;
 }
 
 const PORT = 7181;
 const DATA_DIR = '.reeve/history';
 const VARIABLE = 'REEVE_HISTORY_DATABASE';
+const PROCESSES_VARIABLE = 'REEVE_HISTORY_PROCESSES';
+const PROCESSES_MAX = 100;
 const MEBIBYTE = 1024 * 1024;
 const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
 /** By default V8 lets the heap grow to four times its live size. */
 const HEAP_GROWTH = '--heap-growing-percent=30';
+
+const processCount = wholeNumber({ min: 1, max: PROCESSES_MAX });
 
 /** `reeve history`: the process, and the commands that manage it. */
 export function addHistory(program: Command, act: Act): void {
@@ -91,6 +96,11 @@ export function addHistory(program: Command, act: Act): void {
       '--min-free <amount>',
       'Free disk space below which SQLite stops archiving and storing blobs (default: 1G)',
       memoryWithin({ min: 0, max: SIZE_MAX }),
+    )
+    .option(
+      '--expect-processes <number>',
+      `Report a problem while fewer history processes run (env: ${PROCESSES_VARIABLE}; default: 2, once two have run together)`,
+      processCount,
     )
     .option(
       '--session-timeout <duration>',
@@ -137,6 +147,14 @@ function addSubcommands(command: Command, act: Act): void {
   );
   withSettings(
     command
+      .command('forget-standby')
+      .summary('Stop expecting a standby')
+      .description('Stop reporting a missing history standby in all namespaces, after you have removed it on purpose.'),
+  ).action((_: unknown, self: Command) =>
+    act(self, async (context) => (await import('./history-forget-standby.ts')).forgetStandby(context)),
+  );
+  withSettings(
+    command
       .command('disable')
       .summary('Stop using task history')
       .description(
@@ -167,6 +185,8 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     database,
     s3: blobs === undefined ? undefined : parseS3Location(blobs, process.env),
     certificate,
+    certificateFile: raw.certFile && resolve(raw.certFile),
+    expectedProcesses: chooseExpectedProcesses(raw, database),
     host: raw.host,
     port: raw.port,
     retainMs: raw.retain,
@@ -209,6 +229,20 @@ function chooseDatabase({ dataDir, database, databaseFile, minFree }: RawHistory
   }
   if (minFree !== undefined) throw usageError('--min-free applies only to SQLite', 'Remove the option.');
   return { kind: 'postgres', url };
+}
+
+function chooseExpectedProcesses({ expectProcesses }: RawHistory, { kind }: DatabaseOptions): number | undefined {
+  const inherited = process.env[PROCESSES_VARIABLE]?.trim() || undefined;
+  const expected = expectProcesses ?? (inherited === undefined ? undefined : Number(inherited));
+  if (expected === undefined) return undefined;
+  if (!Number.isInteger(expected) || expected < 1 || expected > PROCESSES_MAX)
+    throw usageError(
+      `Invalid ${PROCESSES_VARIABLE} ${quote(inherited ?? '')}`,
+      'Use a number of processes, such as 2.',
+    );
+  if (expected > 1 && kind === 'sqlite')
+    throw usageError(`Cannot expect ${expected} history processes with SQLite`, 'A standby requires --database.');
+  return expected;
 }
 
 function readUrlFile(file: string): string {

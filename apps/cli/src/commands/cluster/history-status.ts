@@ -5,7 +5,7 @@ import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { MembershipReader } from '@reeve/sdk/following';
 import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
-import { type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
+import { findMissingStandby, type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
 import { type HistoryGap, type HistoryServerRecord, Layout, listBlobWaits } from '@reeve/tasks';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
@@ -54,19 +54,23 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const blobProblems = listBlobProblems(state);
   const problem = archiving ?? blobProblems[0]?.message;
   const report = { namespace: settings.place.namespace, healthy: problem === undefined, problem, ...figures };
+  const standby = findMissingStandby(state);
   const now = Date.now();
-  await output.show({ ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost, awaitingBlob }, () =>
-    renderDetails(
-      [
-        ['Status', archiving ?? 'Archiving'],
-        ['Blob store', blobProblems.flatMap(({ message, advice }) => [message, advice]).join('\n') || undefined],
-        ['Waiting tasks', describeWaiting(awaitingBlob)],
-        ['Processes', servers.map(describeServer).join('\n') || 'none'],
-        ...('runs' in figures ? describeFigures(figures, now) : []),
-        ['Gaps', state.gaps.map((gap) => describeGap(gap, now)).join('\n') || 'none'],
-      ],
-      output,
-    ),
+  await output.show(
+    { ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost, awaitingBlob, missingStandby: standby },
+    () =>
+      renderDetails(
+        [
+          ['Status', archiving ?? 'Archiving'],
+          ['Blob store', blobProblems.flatMap(({ message, advice }) => [message, advice]).join('\n') || undefined],
+          ['Waiting tasks', describeWaiting(awaitingBlob)],
+          ['Processes', servers.map(describeServer).join('\n') || 'none'],
+          ['Standby', standby && `${standby.message}\n${standby.advice}`],
+          ...('runs' in figures ? describeFigures(figures, now) : []),
+          ['Gaps', state.gaps.map((gap) => describeGap(gap, now)).join('\n') || 'none'],
+        ],
+        output,
+      ),
   );
   return problem === undefined ? EXIT_CODES.ok : EXIT_CODES.failed;
 }

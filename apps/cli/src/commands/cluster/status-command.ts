@@ -23,6 +23,7 @@ interface RawStatus {
 
 interface Status extends Overview {
   readonly blobProblems?: readonly BlobProblem[];
+  readonly missingStandby?: string;
 }
 
 export function addStatus(program: Command, act: Act): void {
@@ -54,10 +55,11 @@ export function addStatus(program: Command, act: Act): void {
 }
 
 async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
-  const { findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
+  const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const [overview, history] = await Promise.all([reeve.status({ signal }), readHistoryState(reeve, { signal })]);
   const blobProblems = findBlobProblems(history);
-  return blobProblems.length === 0 ? overview : { ...overview, blobProblems };
+  const missingStandby = describeMissingStandby(history);
+  return { ...overview, ...(blobProblems.length > 0 && { blobProblems }), ...(missingStandby && { missingStandby }) };
 }
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {
@@ -95,6 +97,8 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
       ['problem', failing],
+      ['failing', truncateLines(overview.failingHandlers?.map(({ message }) => message) ?? [], 'handlers')],
+      ['history', overview.missingStandby],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],
       ['masters', String(masters)],

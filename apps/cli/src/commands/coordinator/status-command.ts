@@ -1,6 +1,6 @@
 import { formatZxid } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { type EnsembleView, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
+import { type EnsembleView, listCertificateProblems, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
 import type { Command } from 'commander';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -58,7 +58,14 @@ async function showStatus({ settings, output, signal }: Context, { wait = 0 }: R
 /** Formats a summary line, a table of members, and the advice of those that cannot join. */
 export function formatEnsemble(view: EnsembleView, output: Pick<Output, 'colors' | 'width'>): string {
   const advice = view.members.flatMap(({ address, obstacle }) => (obstacle ? `${address}: ${obstacle.message}.` : []));
-  return [formatSummary(view, output), renderTable(columnsFor(output), view.members, output), ...advice].join('\n\n');
+  const notes = [
+    ...advice,
+    ...(view.nonMembers ?? []).map(
+      (address) => `${address} is not a member of the ensemble. Remove it from --connect.`,
+    ),
+    ...listCertificateProblems({ ensemble: view }, Date.now()).map(({ message }) => `${message}.`),
+  ];
+  return [formatSummary(view, output), renderTable(columnsFor(output), view.members, output), ...notes].join('\n\n');
 }
 
 function formatSummary(

@@ -1,9 +1,23 @@
 import type { Command } from 'commander';
+import { quote, usageError } from '../../cli-error.ts';
 import { nameArgument } from '../../completion/name-kinds.ts';
+import { optionValue } from '../../input/option-value.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
 import { type RawRate, withRateOptions } from './rate-options.ts';
+
+export interface RawHandlerSettings extends RawRate {
+  readonly maxFailureRate?: number | 'none';
+}
+
+/** The percent sign is required, because a bare 1 could mean 1% or 100%. */
+const failurePercent = optionValue((text): number | 'none' => {
+  if (text.trim().toLowerCase() === 'none') return 'none';
+  const percent = Number(/^\s*(\d+(?:\.\d+)?)\s*%\s*$/.exec(text)?.[1]);
+  if (percent >= 1 && percent <= 100) return percent;
+  throw usageError(`Invalid failure rate ${quote(text)}`, 'Use 1% to 100%. With 100%, the handler is never reported.');
+});
 
 export function addHandlers(program: Command, act: Act): void {
   const handlers = program
@@ -44,11 +58,23 @@ export function addHandlers(program: Command, act: Act): void {
     );
   const set = handlers
     .command('set')
-    .description('Set the rate limit of handlers, across all queues and workers.')
+    .description('Set the rate limit or the maximum failure rate of handlers, across all queues and workers.')
     .addArgument(nameArgument('handler', '<handlers...>', 'Handler names'));
-  withSettings(withRateOptions(set))
-    .addHelpText('after', examples('reeve handlers set geocode --rate 5/s', 'reeve handlers set geocode --rate none'))
-    .action((names: readonly string[], raw: RawRate, self: Command) =>
+  withRateOptions(set).option(
+    '--max-failure-rate <percent>',
+    'Share of failed tasks above which the handler is reported as failing; 100% never reports it, and "none" restores 10%',
+    failurePercent,
+  );
+  withSettings(set)
+    .addHelpText(
+      'after',
+      examples(
+        'reeve handlers set geocode --rate 5/s',
+        'reeve handlers set geocode --rate none',
+        'reeve handlers set probe --max-failure-rate 80%',
+      ),
+    )
+    .action((names: readonly string[], raw: RawHandlerSettings, self: Command) =>
       act(self, async (context) => (await import('./handlers-actions.ts')).setHandlers(context, names, raw)),
     );
 }

@@ -202,6 +202,11 @@ export const coordinators = z
         problem: z.string().describe('Empty for a healthy member.'),
       }),
     ),
+    nonMembers: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe("Addresses in the console's --connect that are not members, such as that of a replaced member."),
   })
   .meta({ id: 'Coordinators' });
 export type Coordinators = z.infer<typeof coordinators>;

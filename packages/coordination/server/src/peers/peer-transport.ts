@@ -1,4 +1,5 @@
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 
 export interface PeerAddress {
   readonly host: string;
@@ -18,6 +19,8 @@ export interface EstablishedConnection {
 
 /** The transport between members: TCP or TLS. */
 export interface PeerTransport {
+  /** The certificates in use. */
+  readonly certificates: readonly CertificateExpiry[];
   /** Starts connecting. Calls `ready` once the connection is established. */
   connect(address: PeerAddress, ready: (arrival: EstablishedConnection) => void): Socket;
   /**
@@ -32,6 +35,7 @@ const UNVERIFIED = { binding: Buffer.alloc(0), isFor: () => true };
 
 /** The plaintext TCP transport. */
 export const plainTransport: PeerTransport = {
+  certificates: [],
   connect({ host, port, from }, ready) {
     const local = from === undefined ? {} : { localAddress: from, family: isIP(from) };
     const socket = connect({ host, port, ...local, noDelay: true, keepAlive: true });

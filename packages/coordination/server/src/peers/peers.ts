@@ -1,4 +1,5 @@
 import type { Logger } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import { type MemberId, type Membership, REVISIONS, ZAB_DEFAULTS, type ZabEvent, type ZabOutbox } from '@reeve/zab';
 import { RateLimitedLog } from '../rate-limited-log.ts';
 import { Dialler } from './dialler.ts';
@@ -99,6 +100,10 @@ export class Peers {
       throw error;
     }
     this.#updateSenders(context);
+  }
+
+  get certificates(): readonly CertificateExpiry[] {
+    return this.#context?.transport.certificates ?? [];
   }
 
   get links(): readonly LinkFacts[] {

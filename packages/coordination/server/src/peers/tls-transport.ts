@@ -9,8 +9,9 @@ import {
   type Server as TlsServer,
 } from 'node:tls';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
-import { credentialFiles, readCredentials } from '../security/credentials.ts';
+import { credentialFiles, listExpiries, readCredentials } from '../security/credentials.ts';
 import { watchFiles } from '../security/file-watch.ts';
 import type { PeerTlsConfig } from './ensemble-config.ts';
 import type { EstablishedConnection, PeerAddress, PeerTransport } from './peer-transport.ts';
@@ -35,6 +36,7 @@ export async function openTlsTransport(options: TlsTransportOptions): Promise<Pe
 
 /** Mutual TLS that reloads its credentials when their files change. */
 class TlsTransport implements PeerTransport {
+  certificates: readonly CertificateExpiry[];
   readonly #config: PeerTlsConfig;
   readonly #logger: Logger;
   readonly #throttledLog: RateLimitedLog;
@@ -47,6 +49,7 @@ class TlsTransport implements PeerTransport {
     this.#logger = logger;
     this.#throttledLog = throttledLog;
     this.#credentials = credentials;
+    this.certificates = listExpiries(config, credentials);
     this.#unwatch =
       config.reload === 'never' ? () => {} : watchFiles(credentialFiles(config), () => void this.#reload());
   }
@@ -119,6 +122,7 @@ class TlsTransport implements PeerTransport {
     try {
       this.#credentials = await readCredentials(this.#config, Date.now());
       for (const acceptor of this.#acceptors) acceptor.setSecureContext(this.#credentials);
+      this.certificates = listExpiries(this.#config, this.#credentials);
       const facts = { files: credentialFiles(this.#config) };
       this.#logger.info(
         { event: 'member_credentials_reloaded', ...facts },

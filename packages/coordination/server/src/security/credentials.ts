@@ -1,6 +1,7 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { messageOf } from '@reeve/base';
+import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
 import { readKeyPair, readTrusted } from './key-store.ts';
 import type { TlsConfig } from './security-config.ts';
 import { SecurityError } from './security-error.ts';
@@ -40,6 +41,12 @@ function versions({ versionMin, versionMax, ciphers }: TlsConfig): Pick<TlsOptio
     minVersion: isNewer.includes(false) ? versionMin : 'TLSv1.3',
     maxVersion: isNewer.includes(true) ? versionMax : 'TLSv1.2',
   };
+}
+
+/** Returns when the key store and the trust store of loaded credentials expire. */
+export function listExpiries({ keyStore, trustStore }: TlsConfig, { cert, ca }: TlsOptions): CertificateExpiry[] {
+  const trusted = trustStore && findExpiry(trustStore.location, [ca].flat().join('\n'));
+  return [findExpiry(keyStore.location, String(cert)), trusted].filter((expiry) => expiry !== undefined);
 }
 
 /** The files to watch for credential changes. */

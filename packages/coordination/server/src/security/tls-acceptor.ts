@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 import { codeOf, messageOf } from '@reeve/base';
+import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
+import { listExpiries } from './credentials.ts';
 import type { TlsConfig } from './security-config.ts';
 import { subjectName } from './subject-name.ts';
 
@@ -13,6 +15,8 @@ export interface TlsAcceptorOptions {
 
 /** Performs TLS handshakes with bounded concurrency, and verifies client certificates. */
 export class TlsAcceptor {
+  /** The certificates in use. */
+  certificates: readonly CertificateExpiry[];
   readonly #config: TlsConfig;
   readonly #throttledLog: RateLimitedLog;
   readonly #accept: (socket: Socket, subject: string | undefined) => void;
@@ -28,6 +32,7 @@ export class TlsAcceptor {
     this.#config = config;
     this.#throttledLog = throttledLog;
     this.#accept = accept;
+    this.certificates = listExpiries(config, credentials);
     const { clientAuth, handshakeMs } = config;
     const rules = { requestCert: clientAuth !== 'none', rejectUnauthorized: false, handshakeTimeout: handshakeMs };
     this.#server = createServer({ ...credentials, ...rules });
@@ -51,6 +56,7 @@ export class TlsAcceptor {
   /** Replaces the credentials for new connections. */
   renew(credentials: TlsOptions): void {
     this.#server.setSecureContext(credentials);
+    this.certificates = listExpiries(this.#config, credentials);
   }
 
   /** Aborts the handshakes in progress. */

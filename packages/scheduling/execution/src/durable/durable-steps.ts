@@ -203,7 +203,8 @@ export class DurableSteps {
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
-      if ((entry.wakeAt ?? 0) > journal.now()) await replay.waits.idle({ until: entry.wakeAt }, stop.signal);
+      if ((entry.wakeAt ?? 0) > journal.now())
+        await replay.waits.idle({ until: entry.wakeAt, retriesStep: true }, stop.signal);
       else if (!replay.isHandingOver) tried = await suspender.work(() => this.#advance(step, entry));
       else
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));

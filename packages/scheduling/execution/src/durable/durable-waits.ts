@@ -9,7 +9,7 @@ import type { JournalEntries } from './journal-entries.ts';
 import { LoserSearch } from './loser-search.ts';
 import type { OutcomeOrder, Turn } from './outcome-order.ts';
 import { type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
-import type { Suspender } from './suspender.ts';
+import type { Suspender, Wait } from './suspender.ts';
 import type { Interest } from './wait-promise.ts';
 
 export { isInterrupted } from '@reeve/tasks/journal';
@@ -110,10 +110,10 @@ export class DurableWaits {
   }
 
   /** Resolves when the time may have come, or when `stop` is aborted. */
-  async idle({ until }: { readonly until: number | undefined }, stop: AbortSignal): Promise<void> {
+  async idle(wait: Pick<Wait, 'until' | 'retriesStep'>, stop: AbortSignal): Promise<void> {
     const { journal, suspender } = this.#options;
-    const conditions = until === undefined ? {} : { until };
-    if (!stop.aborted) await suspender.wait(conditions, journal.wait(conditions, stop));
+    const conditions = wait.until === undefined ? {} : { until: wait.until };
+    if (!stop.aborted) await suspender.wait(wait, journal.wait(conditions, stop));
   }
 
   /** Closes the open waits that changed code has not reached. Their answers would wake the task again and again. */

@@ -15,6 +15,8 @@ export interface Wait {
   readonly until?: number | undefined;
   readonly signals?: readonly string[] | undefined;
   readonly taskId?: TaskId;
+  /** Set for the backoff of a failed step. */
+  readonly retriesStep?: true;
   /** Waits for tasks in the same group are of use only when all of them have ended. */
   readonly group?: object | undefined;
 }
@@ -164,7 +166,9 @@ function toWakeConditions(waits: Iterable<Wait>): WakeConditions | undefined {
   const signals = new Set<string>();
   const anyOf = new Set<TaskId>();
   const groups = new Map<object, TaskId[]>();
+  let retriesStep = false;
   for (const wait of waits) {
+    retriesStep ||= wait.retriesStep === true;
     until = Math.min(until, wait.until ?? until);
     for (const signal of wait.signals ?? []) signals.add(signal);
     if (wait.taskId === undefined) continue;
@@ -177,6 +181,7 @@ function toWakeConditions(waits: Iterable<Wait>): WakeConditions | undefined {
   if (anyOf.size > AWAITED_TASKS_MAX) return undefined;
   return {
     ...(Number.isFinite(until) && { until }),
+    ...(retriesStep && { retriesStep }),
     ...(signals.size > 0 && { signals: [...signals] }),
     ...(anyOf.size > 0 && { anyOf: [...anyOf] }),
     // Tasks tend to finish in order, so the last ones cause the fewest replays.

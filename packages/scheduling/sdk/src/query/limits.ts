@@ -5,12 +5,15 @@ import {
   BACKLOGS,
   type Backlogs,
   configPath,
+  FAILURE_RATES,
+  type FailureRates,
   familySettings,
   HANDLER_PAUSES,
   type KeyLimits,
   type Layout,
   lateSettings,
   parseBacklogs,
+  parseFailureRates,
   parseHandlerPauses,
   parseWeights,
   pauseSettings,
@@ -57,6 +60,14 @@ export async function readMaxBacklogs(
   request: RequestOptions,
 ): Promise<Backlogs> {
   return parseBacklogs(await read(client, { layout, tree: BACKLOGS, reader: anySettings, request }));
+}
+
+export async function readFailureRates(
+  client: Coordination,
+  layout: Layout,
+  request: RequestOptions,
+): Promise<FailureRates> {
+  return parseFailureRates(await read(client, { layout, tree: FAILURE_RATES, reader: anySettings, request }));
 }
 
 export async function readHandlerPauses(

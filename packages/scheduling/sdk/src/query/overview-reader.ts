@@ -3,6 +3,7 @@ import { countSlots, describeMissingChange, type Layout, type TaskId, taskIdTime
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
+import { readFailingHandlers } from './failing-handlers.ts';
 import { MembershipReader, type WorkerSummary } from './membership-reader.ts';
 import {
   byBacklog,
@@ -42,10 +43,11 @@ export class OverviewReader {
       countQueues(this.#client, this.#scan, primary),
       this.#readWaiting(sample, running),
     ]);
-    const [reasons, lost, namespaces] = await Promise.all([
+    const [reasons, lost, namespaces, failingHandlers] = await Promise.all([
       waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
+      readFailingHandlers(this.#client, this.#scan.layout, this.#scan.request),
     ]);
     return {
       ...(primary === undefined ? {} : { primary }),
@@ -59,6 +61,7 @@ export class OverviewReader {
       reasons: withExactStranded(reasons, counted, workers),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
+      ...(failingHandlers.length > 0 && { failingHandlers }),
     };
   }
 

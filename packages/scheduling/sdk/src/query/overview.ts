@@ -1,4 +1,4 @@
-import type { Outcome } from '@reeve/tasks';
+import type { FailingHandler, Outcome } from '@reeve/tasks';
 import type { PrimarySummary } from './membership-reader.ts';
 
 /** The number of tasks in each state. */
@@ -61,4 +61,6 @@ export interface Overview {
   readonly namespaces?: readonly NamespaceLead[];
   /** Disconnected workers whose tasks the primary has yet to reassign. Absent if there are none. */
   readonly lostWorkers?: readonly LostWorker[];
+  /** The handlers that exceed their maximum failure rate, worst first. Absent if there are none. */
+  readonly failingHandlers?: readonly FailingHandler[];
 }

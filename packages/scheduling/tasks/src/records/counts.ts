@@ -1,5 +1,6 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
+import type { HandlerFailures } from '../lifecycle/handler-failures.ts';
 import type { PinCount } from '../placement/pins.ts';
 import type { RetryRecord, TaskSpec } from './task.ts';
 
@@ -50,6 +51,8 @@ export interface CountsRecord {
   readonly pins?: readonly PinCount[] | undefined;
   /** The largest groups of tasks that were handed back. Beside `pins`, it is absent only if there are none. */
   readonly missingChanges?: readonly MissingChangeCount[] | undefined;
+  /** The handlers with recent failures. Unlike the counts, the next primary continues from them. */
+  readonly failures?: readonly HandlerFailures[] | undefined;
 }
 
 /** How a task is counted. With `until`, it becomes `ready` at that time. */
@@ -97,12 +100,19 @@ export function encodeCounts({ queues, pins, missingChanges: all = [], ...positi
 export function decodeCounts(data: Buffer | null): CountsRecord | undefined {
   const queues = z.array(z.tuple([z.string(), z.record(z.string(), z.int())])).transform((all) => new Map(all));
   const pin = z.object({ release: z.string(), queue: z.string(), handler: z.string().optional(), tasks: z.int() });
+  const number = z.number();
+  const failures = z.object({
+    ...{ handler: z.string(), error: z.string(), succeeded: number, failed: number, retried: number, tasks: number },
+    ...{ firstAt: number, lastAt: number, streak: number, streakSince: number },
+    ...{ retryAt: number.optional(), lostAt: number.optional() },
+  });
   const record = z.object({
     v: z.literal(1),
     epoch: z.int(),
     zxid: z.number(),
     queues: queues.optional(),
     pins: z.array(pin).optional(),
+    failures: z.array(failures).optional(),
     missingChanges: z.array(z.object({ queue: z.string(), change: z.string(), tasks: z.int() })).optional(),
   });
   return record.safeParse(tryParseJson(data)).data;

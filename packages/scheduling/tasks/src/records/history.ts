@@ -8,6 +8,8 @@ export class HistoryLayout {
   readonly folder: string;
   /** Holds an ephemeral `HistoryServerRecord` per history process. */
   readonly servers: string;
+  /** Exists once two history processes have run together. */
+  readonly standby: string;
   /** The bearer token for queries about this namespace, as text. */
   readonly token: string;
   /** A `HistoryCursor`. While it exists, the primary retains tasks that are not archived. */
@@ -24,6 +26,7 @@ export class HistoryLayout {
   constructor(root: string) {
     this.folder = `${root}/history`;
     this.servers = `${this.folder}/servers`;
+    this.standby = `${this.folder}/standby`;
     this.token = `${this.folder}/token`;
     this.cursor = `${this.folder}/cursor`;
     this.gaps = `${this.folder}/gaps`;
@@ -46,6 +49,12 @@ export interface HistoryServerRecord {
   /** Where it keeps blobs: `files`, `postgres` or `s3`. Processes of earlier releases serve none. */
   readonly blobs?: string | undefined;
   readonly blobProblem?: BlobStoreProblem | undefined;
+  /** The number of history processes that its configuration calls for. */
+  readonly expectedProcesses?: number | undefined;
+  /** The certificate that it serves. */
+  readonly certificate?:
+    | { readonly source: string; readonly subject: string; readonly expiresAt: number; readonly warnAt: number }
+    | undefined;
 }
 
 /** Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. `corrupt`: only some blobs are affected. */
@@ -184,6 +193,8 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
       blobs: text.optional(),
+      expectedProcesses: number.optional(),
+      certificate: z.object({ source: text, subject: text, expiresAt: number, warnAt: number }).optional(),
       blobProblem: z
         .object({ kind: z.enum(['wrong', 'failing', 'corrupt']).catch('failing'), message: text })
         .optional(),

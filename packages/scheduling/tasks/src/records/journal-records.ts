@@ -104,6 +104,8 @@ export interface WakeConditions {
   readonly allOf?: readonly TaskId[];
   /** The task waits only for `until`, because the code of its last worker lacked its branch of this `changed()` call. */
   readonly missingChange?: string;
+  /** Set if a step has failed, and waits for its retry. */
+  readonly retriesStep?: true;
 }
 
 /** The owner of a journal, stored in the znode `steps/<bucket>/<taskId>`. It has a stamp until other code loads the journal. */

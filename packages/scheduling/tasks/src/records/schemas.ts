@@ -236,6 +236,7 @@ const wakeConditions = z.object({
   anyOf: taskIds.exactOptional(),
   allOf: taskIds.exactOptional(),
   missingChange: z.string().exactOptional(),
+  retriesStep: z.literal(true).exactOptional(),
 });
 
 const retry = z.object({

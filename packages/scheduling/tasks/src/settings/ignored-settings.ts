@@ -1,3 +1,4 @@
+import { FAILURE_RATES, isFailurePercent } from '../lifecycle/handler-failures.ts';
 import { BACKLOGS, isBacklogMax } from '../limits/backlogs.ts';
 import { isWeight, WEIGHT_RULE, WEIGHTS } from '../limits/fairness.ts';
 import { HANDLER_PAUSES } from '../limits/handler-pauses.ts';
@@ -49,6 +50,11 @@ const checkBacklog: Check = (path, value) =>
     ? undefined
     : `To set a maximum backlog, run "reeve queues set ${path.split('/')[0]} --max-backlog 10000".`;
 
+const checkFailureRate: Check = (path, value) =>
+  !path.includes('/') && isFailurePercent(value)
+    ? undefined
+    : `To set a maximum failure rate, run "reeve handlers set ${path.split('/')[0]} --max-failure-rate 50%".`;
+
 const checkWeight: Check = (path, value) =>
   !path.includes('/') && isWeight(value) ? undefined : `Set weights/KEY to ${WEIGHT_RULE}.`;
 
@@ -65,6 +71,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map([
   [HANDLER_PAUSES, checkPause('handlers')],
   ['late', checkLate],
   [BACKLOGS, checkBacklog],
+  [FAILURE_RATES, checkFailureRate],
   [WEIGHTS, checkWeight],
   ['storage', checkStorage],
 ]);

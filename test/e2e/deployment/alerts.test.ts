@@ -26,7 +26,7 @@ const RULES = fileURLToPath(new URL('../../../deploy/prometheus/reeve.rules.yaml
 const DASHBOARD = fileURLToPath(new URL('../../../deploy/grafana/reeve.json', import.meta.url));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
-/** monitoring.test.ts causes the first two. The others need damaged memory or frames. */
+/** monitoring.test.ts causes the first. The others need `reeve serve`, or damaged memory or frames. */
 const NOT_CAUSED_HERE = [
   ...['ReeveCertificateExpiring', 'ReeveComponentDown'],
   ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],

@@ -45,7 +45,7 @@ const shown = [
   }),
 ];
 
-/** Their series exist only after a fault, with TLS or in `reeve serve`. alerts.test.ts and monitoring.test.ts fire them. */
+/** Their series exist only after a fault, with TLS or in `reeve serve`. alerts.test.ts and monitoring.test.ts cover them. */
 const CONDITIONAL_ALERTS = ['ReeveTaskLost', 'ReeveTicksSkipped', 'ReeveCertificateExpiring', 'ReeveComponentDown'];
 
 /** Every other query of both files, with its alert or panel name. */

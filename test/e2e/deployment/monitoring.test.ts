@@ -60,6 +60,24 @@ class Cluster {
     this.#console = { url: `http://127.0.0.1:${port}`, token };
   }
 
+  /** Starts `reeve serve` three times. The first has history. */
+  async serve(): Promise<void> {
+    const place = async (id: number) => {
+      const [port, peerPort, electionPort] = await Promise.all([freePort(), freePort(), freePort()]);
+      return { id, host: '127.0.0.1', port, peerPort, electionPort };
+    };
+    const members = await Promise.all([1, 2, 3].map(place));
+    const serveMember = async ({ id }: { readonly id: number }) => {
+      const [dataDir, http] = [temporaryDirectory(), { port: Number(await this.addTarget()) }];
+      const history = id === 1 && { dataDir: temporaryDirectory(), minFree: '0' };
+      const config = { id, members, dataDir, http, history, master: { sessionTimeout: '4s' } };
+      await this.start('serve', '--config', this.write(`${id}.yaml`, JSON.stringify(config)));
+    };
+    await Promise.all(members.map(serveMember));
+    this.env.REEVE_CONNECT = members.map(({ host, port }) => `${host}:${port}`).join();
+    this.#console = { url: `http://${this.targets[0]}`, token: '' };
+  }
+
   async run(...words: readonly string[]) {
     const running = new TestProcess(command(...words, '--json'), { env: this.env });
     const { code } = await running.exited;
@@ -84,7 +102,7 @@ class Cluster {
     const { url, token } = this.#console ?? {};
     const matches = async () => {
       const text = await (await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })).text();
-      const found = new RegExp(`^reeve_console_problems\\{code="${code}".* (\\d+)$`, 'm').exec(text)?.[1] ?? 0;
+      const found = new RegExp(`^reeve_console_problems\\{.*code="${code}".* (\\d+)$`, 'm').exec(text)?.[1] ?? 0;
       return text.includes('reeve_console_tasks{') && Number(found) === count;
     };
     await eventually(matches, { what: `the console has ${count} of ${code}`, deadlineMs: 30_000 });
@@ -108,9 +126,12 @@ async function inThePast<T>(issue: () => Promise<T>): Promise<T> {
 }
 
 (hasPrometheus ? describe : describe.skip)('status --check, the console and the alerts', () => {
-  test.each([['separate processes', startSeparately]])(
+  test.each([
+    ['separate processes', startSeparately],
+    ['reeve serve', (cluster: Cluster) => cluster.serve()],
+  ])(
     'of %s are quiet under load, and follow a bad release through a failover and its fix',
-    async (_, startServers) => {
+    async (kind, startServers) => {
       const cluster = new Cluster();
       await startServers(cluster);
       const deploy = (name: string, code: string) =>
@@ -144,6 +165,8 @@ async function inThePast<T>(issue: () => Promise<T>): Promise<T> {
       process.kill(primary?.pid ?? Number.NaN, 'SIGKILL');
       const hasSuccessor = async () => (await prometheus.query(`reeve_master_epoch > ${primary?.epoch}`)).length > 0;
       await eventually(hasSuccessor, { what: 'another master is primary', deadlineMs: 60_000 });
+      const components = await prometheus.query('reeve_component_up{reeve_component="master"}');
+      expect(components).toHaveLength(kind === 'reeve serve' ? 3 : 0);
       expect(await prometheus.query('reeve_handler_failing')).toMatchObject([{ handler: 'mail' }]);
       await Promise.all([prometheus.awaitFiring('ReeveHandlerFails'), cluster.awaitProblems(failing)]);
 

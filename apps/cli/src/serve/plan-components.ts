@@ -5,7 +5,7 @@ import { parseDuration } from '../input/duration.ts';
 import type { Instructions } from '../processes/parent.ts';
 import type { Section, ServeConfig } from './config/schema.ts';
 import { locateData } from './data-layout.ts';
-import { findOwnMember, LOOPBACK_HOST, locateHistory } from './endpoints.ts';
+import { findOwnMember, LOOPBACK_HOST, locateHistory, locateHttp } from './endpoints.ts';
 import { generateZooCfg } from './zoo-cfg.ts';
 
 /** In shutdown order: a component stops before those that it needs. */
@@ -89,9 +89,14 @@ function planHistory({ auth, env, database, blobs, ...flags }: Section<'history'
 function planConsole(section: Section<'console'>, config: ServeConfig, gateway: Gateway): ComponentPlan {
   const { auth, namespace, sharedKey = config.members !== undefined && !section.keyFile, ...flags } = section;
   const key = sharedKey ? { sharedKey } : { keyFile: locateData(config).consoleKey };
+  const watchCertificate = [locateHttp(config).certificate?.cert ?? [], flags.watchCertificate ?? []].flat();
   return {
     name: 'console',
-    args: ['console', ...toFlags({ ...flags, ...key, host: LOOPBACK_HOST, port: 0 }), ...NO_START_TIMEOUT],
+    args: [
+      'console',
+      ...toFlags({ ...flags, ...key, watchCertificate, host: LOOPBACK_HOST, port: 0 }),
+      ...NO_START_TIMEOUT,
+    ],
     auth,
     namespace,
     instructions: { gateway },

@@ -155,6 +155,11 @@ function history(f: Fields) {
     confirmRetain: f.duration.describe('Apply this `retain` at once, even if it deletes most tasks'),
     confirmRetainSize: size.describe('Apply this `retainSize` at once, even if it deletes most tasks'),
     confirmCluster: f.text.describe('Serve this cluster the tasks that were archived under the roles of a lost one'),
+    expectProcesses: z
+      .int()
+      .min(1)
+      .max(100)
+      .describe('Report a problem while fewer history processes run. Default: 2, once two have run together.'),
     minFree: f.size(0).describe('Free disk space below which SQLite stops archiving. Default: `1G`.'),
     sessionTimeout: f.sessionTimeout.describe('Heartbeat timeout before a standby takes over. Default: `10s`.'),
   });
@@ -170,6 +175,9 @@ function webConsole(f: Fields) {
     notifyTo: f.list(f.checked('text', notifyHost)).describe(NOTIFY_TO),
     allowOrigin: f.list(f.checked('text', allowedOrigin)).describe(ALLOW_ORIGIN),
     behindProxy: f.list(f.checked('text', proxyAddress)).describe('Addresses of an authenticating proxy'),
+    watchCertificate: z
+      .array(f.path)
+      .describe('Further PEM certificates to report before they expire, such as that of a proxy'),
     userHeader: f.checked('text', headerName).describe(`Header with the proxy's user. Default: \`${USER_HEADER}\`.`),
   });
 }

@@ -37,9 +37,7 @@ class Cluster {
 
   async start(...words: readonly string[]): Promise<TestProcess> {
     const options = { env: this.env, ready: /"pid":\d+/, readyDeadlineMs: 60_000 };
-    const started = await startProcess(command(...words, '--json'), options);
-    atTestEnd(() => started.kill('SIGKILL'));
-    return started;
+    return await startProcess(command(...words, '--json'), options);
   }
 
   async startCoordinator(...flags: readonly string[]): Promise<void> {
@@ -71,7 +69,9 @@ class Cluster {
       const [dataDir, http] = [temporaryDirectory(), { port: Number(await this.addTarget()) }];
       const history = id === 1 && { dataDir: temporaryDirectory(), minFree: '0' };
       const config = { id, members, dataDir, http, history, master: { sessionTimeout: '4s' } };
-      await this.start('serve', '--config', this.write(`${id}.yaml`, JSON.stringify(config)));
+      const server = await this.start('serve', '--config', this.write(`${id}.yaml`, JSON.stringify(config)));
+      // Its components would outlive a kill, and write to their directories.
+      atTestEnd(() => server.stop(60_000));
     };
     await Promise.all(members.map(serveMember));
     this.env.REEVE_CONNECT = members.map(({ host, port }) => `${host}:${port}`).join();

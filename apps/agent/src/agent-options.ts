@@ -34,6 +34,8 @@ export interface AgentOptions {
   readonly stopWorkersMs?: number;
   /** With `stopWorkersMs`, how long running at-most-once tasks may take. Defaults to one hour. */
   readonly finishOnceMs?: number;
+  /** Whether workers keep metrics, for `RunningAgent.metrics()`. */
+  readonly workerMetrics?: boolean;
   readonly sessionTimeoutMs?: number;
   readonly logger?: Logger;
 }
@@ -61,6 +63,7 @@ export function completeOptions({ resources, devices, ...options }: AgentOptions
     memoryMb: Math.floor((memoryLimitBytes() / 1024 / 1024) * WORKERS_SHARE),
     listenPort: 0,
     finishOnceMs: FINISH_ONCE_MS,
+    workerMetrics: false,
     sessionTimeoutMs: 10_000,
     logger: silent,
     ...options,

@@ -27,6 +27,7 @@ import { ReleaseChecks } from './release-checks.ts';
 import { ReleaseStore } from './release-store.ts';
 import { Supervisor } from './supervisor.ts';
 import { newToken } from './token-server.ts';
+import { scrapeWorkers } from './worker-metrics.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
 /** Polling interval for workers. Adopted workers are not child processes, so there is no exit event for them. */
@@ -46,6 +47,8 @@ export interface RunningAgent {
   readonly failed: AbortSignal;
   /** The reason why the agent is unhealthy, if it is. */
   findProblem(): string | undefined;
+  /** Returns the metrics of its workers, in the Prometheus text format. Requires `workerMetrics`. */
+  metrics(): Promise<string>;
   /** Stops the agent. With `stopWorkersMs`, first waits for the workers to exit. */
   stop(): Promise<void>;
 }
@@ -105,6 +108,7 @@ class Agent implements RunningAgent, SessionSubscriber {
       host,
       labels: settings.labels,
       devices: settings.devices,
+      workerMetrics: settings.workerMetrics,
       onDead: (status, cause) => this.#cleanUpAfter(status, cause),
       logger,
     });
@@ -124,6 +128,10 @@ class Agent implements RunningAgent, SessionSubscriber {
 
   findProblem(): string | undefined {
     return this.#presence?.state === 'present' ? undefined : 'not connected to a coordinator';
+  }
+
+  metrics(): Promise<string> {
+    return scrapeWorkers(this.#supervisor.listMetricsTargets());
   }
 
   /** A failed start leaves the workers running, so that the next attempt adopts them. */

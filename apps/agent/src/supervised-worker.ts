@@ -101,6 +101,10 @@ export class SupervisedWorker {
     return this.#state === 'stopped';
   }
 
+  get metricsPort(): number | undefined {
+    return this.#status?.metricsPort;
+  }
+
   get logFile(): string {
     return join(this.#options.directory, 'log');
   }

@@ -15,6 +15,7 @@ import { buildEnvironment } from './fleet-environment.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
 import { WorkerDevices } from './worker-devices.ts';
+import type { MetricsTarget } from './worker-metrics.ts';
 import { readWorkerState, removeWorkerState, type WorkerState } from './worker-state-file.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
@@ -31,6 +32,7 @@ export interface SupervisorOptions {
   readonly devices?: Devices | undefined;
   /** The host's labels, which its workers inherit. */
   readonly labels: Readonly<Record<string, string>>;
+  readonly workerMetrics: boolean;
   /** Returns the directory of the fleet's release. */
   readonly releaseDirectory: (spec: FleetSpec) => Promise<string>;
   readonly onDead: (status: WorkerStatus, cause: 'exited' | 'killed') => void;
@@ -104,6 +106,13 @@ export class Supervisor {
     return [...this.#workers.values()].map((worker) => worker.report()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  listMetricsTargets(): readonly MetricsTarget[] {
+    return [...this.#workers.values()].flatMap((worker) => {
+      const { fleet, name } = worker.report();
+      return worker.metricsPort === undefined ? [] : { fleet, name, port: worker.metricsPort };
+    });
+  }
+
   /** Stops all workers within the limits. */
   stopAll(limits: StopLimits): void {
     for (const worker of this.#workers.values()) worker.stop(limits);
@@ -145,6 +154,7 @@ export class Supervisor {
         ...this.#options.command,
         ...workerArgs({ worker, spec, statusFile, labels }),
         ...resourceArgs(spec, devices),
+        ...(this.#options.workerMetrics ? ['--metrics-port', '0'] : []),
       ],
       cwd,
       env,

@@ -9,6 +9,8 @@ export interface WorkerStatus {
   readonly handlers: readonly string[];
   /** Finished attempts since the worker started. */
   readonly attempts: AttemptSummary;
+  /** The loopback port of its metrics. */
+  readonly metricsPort?: number;
   /** The pids of its task runners. */
   readonly runners?: readonly number[];
   /** Set when an at-most-once task has been running for a while. */

@@ -10,17 +10,24 @@ const WRITE_INTERVAL_MS = 500;
 /** Polling interval for running at-most-once tasks. Shorter tasks do not matter to the agent. */
 const POLL_MS = 1_000;
 
+export interface StatusFileOptions {
+  readonly logger: Logger;
+  readonly metricsPort: number | undefined;
+}
+
 /** Maintains the worker's status file, which its agent and any successor agent read. */
 export class WorkerStatusFile {
   readonly #file: string;
   readonly #logger: Logger;
+  readonly #metricsPort: number | undefined;
   readonly #attempts = new AttemptTally(Date.now());
   #registration: Registration | undefined;
   #writing: NodeJS.Timeout | undefined;
   #once: 'running' | undefined;
   #runners: readonly number[] = [];
 
-  constructor(file: string, logger: Logger) {
+  constructor(file: string, { logger, metricsPort }: StatusFileOptions) {
+    this.#metricsPort = metricsPort;
     this.#file = file;
     this.#logger = logger;
   }
@@ -63,6 +70,7 @@ export class WorkerStatusFile {
       ...this.#registration,
       attempts: this.#attempts.summary,
       once: this.#once,
+      metricsPort: this.#metricsPort,
       runners: this.#runners,
     };
     try {

@@ -28,6 +28,7 @@ import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
 import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
+import type { StatusFileOptions } from '../../processes/worker-status-file.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -167,7 +168,8 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   }
   const taskLogs = raw.logs ? new TaskLogServer(context, raw, { logs: new TaskLogs(logger), logger }) : undefined;
   const served = await serveMetrics(raw, () => loadMetrics({ logger, namespace }), logger);
-  const status = raw.statusFile === undefined ? undefined : await statusFile(raw.statusFile, options.logger);
+  const status =
+    raw.statusFile === undefined ? undefined : await statusFile(raw.statusFile, { logger, metricsPort: served?.port });
   const onAttempt = (attempt: AttemptReport) => {
     served?.metrics.count(attempt);
     status?.count(attempt);
@@ -222,9 +224,9 @@ async function finishStart(
   }
 }
 
-async function statusFile(file: string, logger: Logger) {
+async function statusFile(file: string, options: StatusFileOptions) {
   const { WorkerStatusFile } = await import('../../processes/worker-status-file.ts');
-  return new WorkerStatusFile(file, logger);
+  return new WorkerStatusFile(file, options);
 }
 
 async function loadMetrics(options: { readonly logger: Logger; readonly namespace: string }) {

@@ -11,7 +11,7 @@ import { addPair, type Pairs } from '../../input/pairs.ts';
 import { type RawResources, withResources } from '../../input/resources.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
-import { toHealth } from '../../processes/parent.ts';
+import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { identityEnvironment, withSettings } from '../../settings.ts';
@@ -99,6 +99,7 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
     env: { ...identityEnvironment(settings), REEVE_LOG_LEVEL: settings.logLevel },
     directory: raw.dataDir,
     listenPort: raw.port,
+    workerMetrics: instructions !== undefined,
     ...(raw.stopWorkers !== undefined && { stopWorkersMs: raw.stopWorkers }),
     ...(raw.finishOnce !== undefined && { finishOnceMs: raw.finishOnce }),
     ...(raw.host !== undefined && { host: raw.host }),
@@ -119,7 +120,7 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
   return serve(context, {
     facts,
     message: `Agent ${host} started, connected to ${connect}`,
-    probe: { health: () => toHealth(running.findProblem()) },
+    probe: { health: () => toHealth(running.findProblem()), metrics: () => running.metrics() },
     failed: running.failed,
     stop: () => running.stop(),
     stopMsMax: workersMsMax + STOP_MS_MAX,

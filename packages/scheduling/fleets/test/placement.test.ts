@@ -31,3 +31,8 @@ test('workerLabels() adds a release label unless the fleet sets one', () => {
   });
   expect(workerLabels(fleetSpec({ release, labels: { release: 'v7' } }), hostIn('a'))).toMatchObject({ release: 'v7' });
 });
+
+test('workerOffers() selects a host by its name, without a label', () => {
+  const offers = workerOffers(fleetSpec({ hosts: { host: ['h-b'] } }), [hostIn('a'), hostIn('b')]);
+  expect(offers.flatMap(({ labels }) => labels?.zone ?? [])).toEqual(['b']);
+});

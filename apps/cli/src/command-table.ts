@@ -29,6 +29,7 @@ export const groups: readonly Group[] = [
       { names: ['worker'], load: async () => (await import('./commands/cluster/worker-command.ts')).addWorker },
       { names: ['agent'], load: async () => (await import('./commands/fleets/agent-command.ts')).addAgent },
       { names: ['init'], load: async () => (await import('./commands/coordinator/init-command.ts')).addInit },
+      { names: ['cluster'], load: async () => (await import('./commands/hosts/command.ts')).addCluster },
       { names: ['rotate'], load: async () => (await import('./commands/coordinator/rotate-command.ts')).addRotate },
       { names: ['console'], load: async () => (await import('./commands/cluster/console-command.ts')).addConsole },
       { names: ['history'], load: async () => (await import('./commands/cluster/history-command.ts')).addHistory },

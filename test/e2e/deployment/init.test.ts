@@ -12,12 +12,20 @@ async function init(directory: string, hosts: string) {
 
 test('reeve init writes one directory per machine, with secrets readable only by their owner', async () => {
   const directory = join(temporaryDirectory(), 'cluster');
-  expect(await init(directory, 'alpha.example, 10.0.0.2\n::1')).toEqual({ code: 0, stderr: '' });
+  expect(await init(directory, 'alpha.example, 10.0.0.2\n::1')).toEqual({
+    code: 0,
+    stderr: expect.stringMatching(/^Backups go to [^\n]*\n$/),
+  });
   expect(readdirSync(directory)).toEqual(expect.arrayContaining(['alpha.example', '10.0.0.2', '::1', 'operator.env']));
   expect(readFileSync(join(directory, '::1/zoo.cfg'), 'utf8')).toContain('server.3=[::1]:2888:3888');
-  const open = ['10.0.0.2/tls.pem', '10.0.0.2/jaas.conf', 'ca-key.pem', 'operator.env'].filter(
-    (file) => (statSync(join(directory, file)).mode & 0o077) !== 0,
-  );
+  const open = [
+    '10.0.0.2/tls.pem',
+    '10.0.0.2/jaas.conf',
+    'ca-key.pem',
+    'operator.env',
+    '::1/operator.auth',
+    'prometheus/metrics.token',
+  ].filter((file) => (statSync(join(directory, file)).mode & 0o077) !== 0);
   expect(open).toEqual([]);
 }, 60_000);
 

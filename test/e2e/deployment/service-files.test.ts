@@ -16,12 +16,13 @@ const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 if (!hasSystemd) process.stderr.write('SKIPPED: systemd is not installed, and does not check the service files\n');
 
 describe('the systemd units', () => {
-  test('cover the coordinator, master, agent and history, and ship in the package', () => {
+  test('cover reeve serve and the separate processes, and ship in the package', () => {
     expect(units).toEqual([
       'reeve-agent.service',
       'reeve-coordinator.service',
       'reeve-history.service',
       'reeve-master.service',
+      'reeve.service',
     ]);
     const { files } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { files: string[] };
     expect(files).toContain('deploy');
@@ -42,7 +43,7 @@ describe('the systemd units', () => {
     mkdirSync(join(root, 'etc'));
     spawnSync('systemd-sysusers', [`--root=${root}`, join(directory, 'users.conf')]);
     const made = readFileSync(join(root, 'etc/passwd'), 'utf8').match(/^[^:]+/gm);
-    const named = units.map((name) => /^User=(.+)$/m.exec(readFileSync(join(directory, name), 'utf8'))?.[1]);
+    const named = units.flatMap((name) => /^User=(.+)$/m.exec(readFileSync(join(directory, name), 'utf8'))?.[1] ?? []);
     expect(made?.toSorted()).toEqual([...new Set(named)].toSorted());
   });
 });

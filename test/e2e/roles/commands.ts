@@ -26,6 +26,12 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   'coordinator restore': 'writes files',
   'coordinator inspect': 'reads files',
   init: 'writes files',
+  ...Object.fromEntries(
+    ['apply', 'restart', 'add', 'remove', 'replace', 'restore', 'adopt'].map((name) => [
+      `cluster ${name}`,
+      'uses ssh and the credentials of its directory',
+    ]),
+  ),
   'rotate certificates': 'writes files',
   'rotate authority': 'writes files',
   'rotate passwords': 'writes files',

@@ -5,9 +5,11 @@ import { usageError } from '../cli-error.ts';
 import { type ClusterFiles, listHosts } from './cluster-files.ts';
 
 /** Files that other users on the host need to read. All other files are secret. */
-const PUBLIC = /(^|\/)(ca\.pem|zoo\.cfg|myid|roles\.json)$/;
+export const PUBLIC_FILE =
+  /(^|\/)(ca\.pem|zoo\.cfg|myid|roles\.json|reeve\.service|prometheus\.yml|reeve\.(rules|targets)\.\w+)$/;
 /** The files that `reeve init` generates. Others, such as the operator's notes, are left alone. */
-const GENERATED = /^(myid|zoo\.cfg|jaas\.conf|roles\.json|super\.auth|(ca|ca-key|tls)\.pem|[\w-]+\.env)$/;
+const GENERATED =
+  /^(myid|zoo\.cfg|jaas\.conf|roles\.json|(super|master|worker|operator)\.auth|(ca|ca-key|tls)\.pem|[\w-]+\.env|reeve\.(yaml|service|rules\.yaml|targets\.json)|prometheus\.yml|metrics\.token|database\.url)$/;
 const HOST_FILES = ['myid', 'zoo.cfg', 'jaas.conf', 'ca.pem', 'tls.pem'];
 
 /** Reads a directory that `reeve init` wrote. @throws CliError `usage` */
@@ -17,7 +19,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterFi
   const files = new Map<string, string>();
   for (const name of (await list('')).toSorted()) {
     const inner = await list(name);
-    const paths = inner.includes('myid') ? inner.map((file) => `${name}/${file}`) : [name];
+    const paths = inner.includes('myid') || name === 'prometheus' ? inner.map((file) => `${name}/${file}`) : [name];
     for (const path of paths.filter((one) => GENERATED.test(one.slice(one.indexOf('/') + 1)))) {
       const source = join(directory, path);
       files.set(path, decodeText(await readFile(source), { source }).replaceAll('\r\n', '\n'));
@@ -32,6 +34,20 @@ export async function readClusterDirectory(directory: string): Promise<ClusterFi
   throw usageError(`${join(directory, missing)} is missing`, 'Pass the directory that "reeve init" wrote.');
 }
 
+/** Reads the files that the operator has added to a host's directory, such as the certificate of a database. */
+export async function readAddedFiles(directory: string, host: string): Promise<ReadonlyMap<string, Buffer>> {
+  const files = new Map<string, Buffer>();
+  for (const name of await readdir(join(directory, host))) {
+    // Editors leave hidden files and backups.
+    if (GENERATED.test(name) || /^\.|~$/.test(name)) continue;
+    const content = await readFile(join(directory, host, name)).catch(ignoreCodes('EISDIR'));
+    if (content === undefined)
+      throw usageError(`${join(directory, host, name)} is a directory`, 'Keep only files there.');
+    files.set(name, content);
+  }
+  return files;
+}
+
 /** Writes the files that differ from `before`, and deletes those that are gone. Returns the written paths. */
 export async function writeClusterDirectory(
   directory: string,
@@ -44,7 +60,7 @@ export async function writeClusterDirectory(
     const draft = join(directory, `${path}.new`);
     await mkdir(dirname(draft), { recursive: true, mode: 0o700 });
     await rm(draft, { force: true });
-    await writeFile(draft, text, { mode: PUBLIC.test(path) ? 0o644 : 0o600, flag: 'wx' });
+    await writeFile(draft, text, { mode: PUBLIC_FILE.test(path) ? 0o644 : 0o600, flag: 'wx' });
   }
   for (const [path] of changed) await rename(join(directory, `${path}.new`), join(directory, path));
   for (const path of before.keys()) if (!files.has(path)) await rm(join(directory, path));

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { ROLES } from '@reeve/access';
 import { bracketIpv6 } from '@reeve/base';
+import { usageError } from '../cli-error.ts';
+import { parseEnvFile } from '../input/env-file.ts';
 import { type Certificate, createAuthority, issueCertificate } from './certificates.ts';
 
 /** The TLS client port of the coordinators. */
@@ -10,6 +12,12 @@ const HISTORY_TLS = '--cert-file /etc/reeve/tls.pem --key-file /etc/reeve/tls.pe
 
 /** The SASL users: one for each role, and the super user, who can change the members of the ensemble. */
 export const USERS = [...ROLES, 'super'] as const;
+
+/** Workers submit the children of their handlers and the steps of workflows. */
+export const DEFAULT_ROLES: Readonly<Record<string, readonly string[]>> = {
+  ...Object.fromEntries(ROLES.map((role) => [role, [`sasl:${role}`]])),
+  submitter: ['sasl:submitter', 'sasl:worker'],
+};
 
 /** The settings that `reeve coordinator members` needs. */
 export const MEMBERSHIP_SETTINGS = ['reconfigEnabled=true', 'superUser=super'];
@@ -28,15 +36,10 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
   const passwords = new Map(USERS.map((user) => [user, createPassword()]));
   const login = (user: (typeof USERS)[number]) => `REEVE_AUTH=sasl:${user}:${passwords.get(user)}\n`;
   const connect = hosts.map((host) => `${bracketIpv6(host)}:${CLIENT_PORT}`).join();
-  // Workers submit the children of their handlers and the steps of workflows.
-  const roles = {
-    ...Object.fromEntries(ROLES.map((role) => [role, [`sasl:${role}`]])),
-    submitter: ['sasl:submitter', 'sasl:worker'],
-  };
   const files = new Map<string, string>([
     ['ca.pem', authority.certificate],
     ['ca-key.pem', authority.key],
-    ['roles.json', `${JSON.stringify(roles, null, 2)}\n`],
+    ['roles.json', `${JSON.stringify(DEFAULT_ROLES, null, 2)}\n`],
     ['super.auth', `sasl:super:${passwords.get('super')}\n`],
   ]);
   for (const role of ['operator', 'submitter', 'viewer'] as const) {
@@ -71,6 +74,13 @@ export function editFiles(files: ClusterFiles, paths: RegExp, edit: (text: strin
   return new Map([...files].map(([path, text]) => [path, paths.test(path) ? edit(text) : text]));
 }
 
+/** Returns the credentials in an environment file. @throws CliError `usage` */
+export function findLogin(files: ClusterFiles, path: string): string {
+  const login = new Map(parseEnvFile(files.get(path) ?? '', path)).get('REEVE_AUTH');
+  if (login) return login;
+  throw usageError(`${path} has no REEVE_AUTH`, 'Add REEVE_AUTH=sasl:USER:PASSWORD, as in jaas.conf.');
+}
+
 export function createPassword(): string {
   return randomBytes(PASSWORD_BYTES).toString('hex');
 }
@@ -100,7 +110,8 @@ admin.enableServer=false
 `;
 }
 
-function settingLines(settings: Readonly<Record<string, string>>): string {
+/** Formats variables for both systemd and a shell. */
+export function settingLines(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
     .map(
       ([name, value]) =>

@@ -1,5 +1,9 @@
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { bracketIpv6 } from '@reeve/base';
 import { refusal, usageError } from '../cli-error.ts';
+import { readAddedFiles, writeClusterDirectory } from './cluster-directory.ts';
 import {
   type ClusterFiles,
   createKeyStore,
@@ -9,8 +13,14 @@ import {
   MEMBERSHIP_SETTINGS,
 } from './cluster-files.ts';
 import { readAuthority } from './rotate-secrets.ts';
+import { findHistoryKind, updateServeFiles, usesServe } from './serve-files.ts';
 
 const SERVER_LINES = /^server\.\d+ *=.*\n?/gm;
+
+export interface UpdateOptions {
+  /** The hosts will start from a backup, so all of them may be new. */
+  readonly restore?: true | undefined;
+}
 
 /**
  * Changes the hosts of a cluster's files, and adds what an earlier `reeve init` did not generate. Remaining hosts keep
@@ -18,22 +28,26 @@ const SERVER_LINES = /^server\.\d+ *=.*\n?/gm;
  *
  * @throws CliError
  */
-export async function updateCluster(before: ClusterFiles, hosts: readonly string[]): Promise<ClusterFiles> {
+export async function updateCluster(
+  before: ClusterFiles,
+  hosts: readonly string[],
+  { restore }: UpdateOptions = {},
+): Promise<ClusterFiles> {
   const known = listHosts(before);
-  const [model] = hosts.filter((host) => known.includes(host));
-  const added = hosts.filter((host) => !known.includes(host));
+  const models = chooseModels(before, hosts);
   // A majority of empty members could found a second cluster.
-  if (model === undefined || added.length * 2 >= hosts.length) {
+  if (models.size * 2 >= hosts.length && !restore) {
     throw refusal(
-      `${added.length} of the ${hosts.length} hosts are new, but most must be current members`,
-      `Change one host at a time. The current hosts are ${known.join()}.`,
+      `${models.size} of the ${hosts.length} hosts are new, but most must be current members`,
+      `Change one host at a time; the current hosts are ${known.join()}. To restore a backup on new hosts, ` +
+        (usesServe(before) ? 'run "reeve cluster restore".' : 'add --restore.'),
     );
   }
   const files = new Map(
-    [...before].filter(([path]) => !path.includes('/') || hosts.includes(path.split('/')[0] ?? '')),
+    [...before].filter(([path]) => !known.some((host) => path.startsWith(`${host}/`) && !hosts.includes(host))),
   );
   let lastId = Math.max(...known.map((host) => Number(before.get(`${host}/myid`))));
-  for (const host of added) {
+  for (const [host, model] of models) {
     for (const [path, text] of before) {
       if (path.startsWith(`${model}/`)) files.set(`${host}${path.slice(model.length)}`, readdress(text, model, host));
     }
@@ -41,7 +55,40 @@ export async function updateCluster(before: ClusterFiles, hosts: readonly string
     files.set(`${host}/myid`, `${lastId}\n`);
     files.set(`${host}/tls.pem`, await createKeyStore(host, readAuthority(before)));
   }
-  return addSuperUser(addWorkerAsSubmitter(listMembers(files, hosts, model)));
+  const model = findModel(before, hosts);
+  const after = addSuperUser(addWorkerAsSubmitter(listMembers(files, hosts, { before, model })));
+  return usesServe(before) ? updateServeFiles(after, { before, models }) : after;
+}
+
+/** Writes the result of `updateCluster`. A new host also gets the files that the operator has added to its model. */
+export async function writeUpdate(
+  directory: string,
+  { before, after }: { readonly before: ClusterFiles; readonly after: ClusterFiles },
+): Promise<readonly string[]> {
+  const written = await writeClusterDirectory(directory, after, before);
+  for (const [host, model] of usesServe(before) ? chooseModels(before, listHosts(after)) : []) {
+    const added = existsSync(join(directory, model)) ? await readAddedFiles(directory, model) : [];
+    for (const [name, content] of added) await writeFile(join(directory, host, name), content, { mode: 0o600 });
+  }
+  return written;
+}
+
+/**
+ * Maps each new host to the host whose files it starts with. Under `reeve serve` hosts differ, so a new host takes the place
+ * of one that leaves, and first of one that runs history.
+ */
+function chooseModels(before: ClusterFiles, hosts: readonly string[]): ReadonlyMap<string, string> {
+  const known = listHosts(before);
+  const lacksHistory = (host: string) => Number(findHistoryKind(before, host) === undefined);
+  const leaving = usesServe(before) ? known.filter((host) => !hosts.includes(host)) : [];
+  leaving.sort((a, b) => lacksHistory(a) - lacksHistory(b));
+  const added = hosts.filter((host) => !known.includes(host));
+  return new Map(added.map((host, at) => [host, leaving[at] ?? findModel(before, hosts)]));
+}
+
+function findModel(before: ClusterFiles, hosts: readonly string[]): string {
+  const known = listHosts(before);
+  return hosts.find((host) => known.includes(host)) ?? known[0] ?? '';
 }
 
 /** Replaces a host's own address in its settings. */
@@ -52,10 +99,14 @@ function readdress(text: string, from: string, to: string): string {
 }
 
 /** Rewrites the `server.N` lines and connect strings. New hosts get the ports of `model`. */
-function listMembers(files: ClusterFiles, hosts: readonly string[], model: string): ClusterFiles {
-  const config = files.get(`${model}/zoo.cfg`) ?? '';
+function listMembers(
+  files: ClusterFiles,
+  hosts: readonly string[],
+  { before, model }: { readonly before: ClusterFiles; readonly model: string },
+): ClusterFiles {
+  const config = before.get(`${model}/zoo.cfg`) ?? '';
   const findLine = (host: string) => {
-    const id = Number(files.get(`${host}/myid`));
+    const id = Number(files.get(`${host}/myid`) ?? before.get(`${host}/myid`));
     return { id, line: new RegExp(`^server\\.${id} *=.*`, 'm').exec(config)?.[0] };
   };
   const [, ports] = /(:\d+:\d+)(?::[a-z]+)?\s*(?:;.*)?$/.exec(findLine(model).line ?? '') ?? [];

@@ -25,7 +25,7 @@ export async function loadEnvFiles(files: readonly string[], env: NodeJS.Process
 }
 
 /** Parses the dotenv format. Node's `parseEnv` is not used, because it silently drops or merges malformed lines. */
-function parseEnvFile(contents: string, file: string): readonly (readonly [string, string])[] {
+export function parseEnvFile(contents: string, file: string): readonly (readonly [string, string])[] {
   const text = contents.replaceAll(/\r\n?/g, '\n');
   const entries: (readonly [string, string])[] = [];
   for (let at = 0; at < text.length; at = ENTRY.lastIndex) {

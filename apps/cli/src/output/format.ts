@@ -46,7 +46,8 @@ export function tagsText(tags: TaskSpec['tags'] = {}): string | undefined {
   return texts.length === 0 ? undefined : texts.join(', ');
 }
 
-function shellQuote(word: string): string {
+/** Quotes a word for a POSIX shell, unless it needs no quotes. */
+export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 

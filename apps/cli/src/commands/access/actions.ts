@@ -119,7 +119,10 @@ function warnIfNotEnforced({ output }: Context, { state }: AccessRecord): void {
 
 type Store = import('@reeve/access').AccessStore;
 
-async function withAccess<T>(context: Context, work: (store: Store, signal: AbortSignal) => Promise<T>): Promise<T> {
+export async function withAccess<T>(
+  context: Context,
+  work: (store: Store, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const { AccessStore } = await import('@reeve/access');
   const { root } = context.settings;
   return withClient(context, async (client: Client) => {

@@ -4,43 +4,63 @@ import type { Command } from 'commander';
 import { quote, refusal, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { parseDestination, parseHosts, type RawBackups, withBackupOptions } from '../../input/cluster-options.ts';
+import { optionValue } from '../../input/option-value.ts';
+import { readTextSync } from '../../input/text-input.ts';
+import type { Output } from '../../output/output.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-interface RawInit {
+interface RawInit extends RawBackups {
   readonly hosts: readonly string[];
+  readonly database?: string;
+  readonly blobs?: string;
   readonly update?: true;
+  readonly restore?: true;
 }
 
-const HOST = /^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9a-fA-F:]+$/;
+/** The options that only a new directory takes. */
+const FIRST_OPTIONS = ['backups', 'secrets', 'database', 'blobs'] as const;
 
 export function addInit(program: Command, act: Act): void {
-  withOutputOptions(
-    program
-      .command('init')
-      .summary('Generate certificates, credentials and settings for a cluster')
-      .description(
-        'Generate TLS certificates, credentials for each role, and service settings, with one directory per host. ' +
-          'Makes no network connections.',
-      )
-      .argument('<directory>', 'Directory for the files; keep it secret')
-      .requiredOption('--hosts <names>', 'Comma-separated host names or IP addresses', parseHosts)
-      .option('--update', 'Change the hosts of an existing directory, and keep its secrets and edits'),
-  )
+  const command = program
+    .command('init')
+    .summary('Generate certificates, credentials and settings for a cluster')
+    .description(
+      'Generate TLS certificates, credentials for each role, a Prometheus configuration, and one directory per host ' +
+        'with its settings and its systemd unit. Makes no network connections.',
+    )
+    .argument('<directory>', 'Directory for the files; keep it secret')
+    .requiredOption('--hosts <names>', 'Comma-separated host names or IP addresses', parseHosts);
+  withBackupOptions(command)
+    .option(
+      '--database <url>',
+      'PostgreSQL URL or @FILE, for history on two hosts (default: SQLite on the first host)',
+      parseDatabase,
+    )
+    .option(
+      '--blobs <url>',
+      'Keep large values in s3://BUCKET/PREFIX (default: with history)',
+      optionValue(parseBucket),
+    )
+    .option('--update', 'Change the hosts of an existing directory, and keep its secrets and edits')
+    .option('--restore', 'With --update, allow all hosts to be new, because they will start from a backup');
+  withOutputOptions(command)
     .addHelpText(
       'after',
       examples(
-        'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3',
+        'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --backups s3://bucket/reeve --secrets s3.env',
         'reeve init cluster --update --hosts 10.0.0.1,10.0.0.3,10.0.0.4',
       ),
     )
     .action((directory: string, raw: RawInit, self: Command) => act(self, (context) => init(context, directory, raw)));
 }
 
-async function init({ output }: Context, name: string, { hosts, update }: RawInit): Promise<ExitCode> {
+async function init({ output }: Context, name: string, raw: RawInit): Promise<ExitCode> {
+  const { hosts, update } = raw;
   const directory = resolve(name);
-  const files = await (update ? updateFiles(directory, hosts) : createFiles(directory, hosts));
-  await output.show({ directory, hosts, files }, () => (update ? describeUpdate(name, files) : nextSteps(name, hosts)));
+  const files = await (update ? updateFiles(output, directory, raw) : createFiles(output, directory, raw));
+  await output.show({ directory, hosts, files }, () => (update ? describeUpdate(name, files) : nextSteps(name)));
   if (hosts.length % 2 === 0) {
     output.note(
       `${hosts.length} coordinators tolerate no more failures than ${hosts.length - 1}. Use an odd number of hosts.`,
@@ -49,48 +69,65 @@ async function init({ output }: Context, name: string, { hosts, update }: RawIni
   return EXIT_CODES.ok;
 }
 
-async function createFiles(directory: string, hosts: readonly string[]): Promise<readonly string[]> {
+async function createFiles(output: Output, directory: string, raw: RawInit): Promise<readonly string[]> {
+  if (raw.restore) throw usageError('--restore requires --update', 'Add --update, or remove --restore.');
+  const { noteLocalBackups, readServeChoices } = await import('../../cluster/serve-choices.ts');
+  const choices = await readServeChoices(raw);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if ((await readdir(directory)).length > 0) {
     const advice = 'Choose a new or empty directory, or pass --update to change its hosts.';
     throw refusal(`${directory} is not empty; its files may be in use`, advice);
   }
   const { clusterFiles } = await import('../../cluster/cluster-files.ts');
+  const { addServeFiles, placeHistory } = await import('../../cluster/serve-files.ts');
   const { writeClusterDirectory } = await import('../../cluster/cluster-directory.ts');
-  return writeClusterDirectory(directory, await clusterFiles(hosts, directory));
+  const settingsOf = placeHistory(raw.hosts, raw);
+  const files = addServeFiles(await clusterFiles(raw.hosts, directory), { ...choices, settingsOf });
+  noteLocalBackups(output, raw);
+  return writeClusterDirectory(directory, files);
 }
 
-async function updateFiles(directory: string, hosts: readonly string[]): Promise<readonly string[]> {
-  const { updateCluster } = await import('../../cluster/update-cluster.ts');
-  const { readClusterDirectory, writeClusterDirectory } = await import('../../cluster/cluster-directory.ts');
+async function updateFiles(output: Output, directory: string, raw: RawInit): Promise<readonly string[]> {
+  const misplaced = FIRST_OPTIONS.find((option) => raw[option] !== undefined);
+  if (misplaced !== undefined) {
+    throw usageError(
+      `--${misplaced} cannot be used with --update`,
+      "Edit reeve.yaml or serve.env in each host's directory.",
+    );
+  }
+  const { updateCluster, writeUpdate } = await import('../../cluster/update-cluster.ts');
+  const { readClusterDirectory } = await import('../../cluster/cluster-directory.ts');
+  const { noteOutdatedCopies } = await import('../../cluster/serve-choices.ts');
   const before = await readClusterDirectory(directory);
-  return writeClusterDirectory(directory, await updateCluster(before, hosts), before);
+  const after = await updateCluster(before, raw.hosts, raw);
+  await noteOutdatedCopies(output, after);
+  return writeUpdate(directory, { before, after });
 }
 
 function describeUpdate(name: string, files: readonly string[]): string {
   if (files.length === 0) return `Nothing to change in ${name}.`;
-  return `Updated ${name}. If the hosts have changed, run "reeve coordinator members" before you copy the files to the current members.`;
+  return `Updated ${name}. If the hosts have changed, run "reeve cluster add", "remove" or "replace". With separate units, run "reeve coordinator members" before you copy the files to the current members.`;
 }
 
-function nextSteps(name: string, [host = '']: readonly string[]): string {
-  return `Wrote ${name}. Keep it safe: it contains the credentials for the cluster.
+function nextSteps(name: string): string {
+  return `Wrote ${name}. Keep a safe copy: it contains the credentials for the cluster, and a restore needs it.
 
-1. Copy each host's directory, such as ${name}/${host}, to its /etc/reeve and start the services there.
-   Start reeve-history on one host only, unless it uses PostgreSQL.
-2. In your terminal:
+1. Install and start the hosts, over ssh:
+   reeve cluster apply ${name}
+2. Copy ${name}/prometheus to your Prometheus server.
+3. Load your own credentials:
    set -a; . ${name}/operator.env; set +a
-   reeve access apply --roles ${name}/roles.json
-3. Give ${name}/submitter.env to applications that submit tasks, and ${name}/viewer.env to read-only users.
-
-See the deployment guide in the documentation for the full procedure.`;
+4. Give ${name}/submitter.env to applications that submit tasks, and ${name}/viewer.env to read-only users.`;
 }
 
-function parseHosts(text: string): readonly string[] {
-  const hosts = text.split(/[\s,]+/).filter((host) => host !== '');
-  const wrong = hosts.find((host) => !HOST.test(host));
-  if (wrong !== undefined)
-    throw usageError(`Invalid host name or IP address ${quote(wrong)}`, 'Example: --hosts a,b,c.');
-  if (hosts.length === 0) throw usageError('--hosts is empty', 'Example: --hosts a,b,c.');
-  if (new Set(hosts).size < hosts.length) throw usageError('--hosts lists a host twice', 'List each host once.');
-  return hosts;
+function parseDatabase(given: string): string {
+  const url = (given.startsWith('@') ? readTextSync(given.slice(1)) : given).trim();
+  if (/^postgres(ql)?:\/\/\S+$/i.test(url)) return url;
+  // The message does not quote the URL, which may contain a password.
+  throw usageError('--database is not a PostgreSQL URL', 'Example: postgres://reeve:PASSWORD@db/reeve.');
+}
+
+function parseBucket(given: string): string {
+  if (/^\s*s3:/i.test(given)) return parseDestination(given);
+  throw usageError(`Invalid blob store ${quote(given)}`, 'Use s3://BUCKET/PREFIX.');
 }

@@ -86,6 +86,12 @@ export async function changeMembers(context: Context, request: ChangeRequest): P
   return EXIT_CODES.ok;
 }
 
+/** Returns the members of the ensemble, once it has a leader. A single coordinator has none. */
+export async function readMembers(context: Context): Promise<readonly Member[]> {
+  const patience = { ...context, waitMs: WAIT_MS };
+  return (await withEnsemble(context, (client) => keepTrying(patience, () => readMembership(client)))).members;
+}
+
 /** Repeats `attempt` for up to `waitMs` while its failure may pass. */
 function keepTrying<T>(
   { output, stop, waitMs }: Context & { readonly waitMs: number },

@@ -6,32 +6,32 @@ import { count } from '../../output/format.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
+const INSTALL = 'Run "reeve cluster apply", or copy each host\'s directory to its /etc/reeve.';
+
 const STEPS = [
   {
     name: 'certificates',
     run: 'rotateCertificates',
     summary: 'Issue a new key and certificate to every host',
-    next: "Copy each host's directory to its /etc/reeve. No restart is needed.",
+    next: `${INSTALL} No restart is needed.`,
   },
   {
     name: 'authority',
     run: 'rotateAuthority',
     summary: 'Create a new certificate authority, and trust it alongside the old one',
-    next: 'Copy ca.pem to every host and application. Then run "reeve rotate certificates".',
+    next: `${INSTALL} Copy ca.pem to every application and to Prometheus. Then run "reeve rotate certificates".`,
   },
   {
     name: 'passwords',
     run: 'rotatePasswords',
     summary: 'Create new passwords, and accept them alongside the old ones',
-    next:
-      "Copy each host's directory to its /etc/reeve. Then restart masters, agents, workers and applications with " +
-      'the new passwords, and run "reeve rotate finish".',
+    next: `${INSTALL} Then restart all other processes and your applications with the new passwords, and run "reeve rotate finish".`,
   },
   {
     name: 'finish',
     run: 'finishRotation',
     summary: 'Remove the old passwords and the old certificate authority',
-    next: "Copy each host's directory to its /etc/reeve, and ca.pem to every application. No restart is needed.",
+    next: `${INSTALL} Copy ca.pem to every application and to Prometheus. No restart is needed.`,
   },
 ] as const;
 

@@ -49,7 +49,7 @@ export async function drainHosts(
 }
 
 /** @throws CliError `deadline_exceeded` */
-function waitForFleetWorkers(context: Context, names: readonly string[], waitMs: number): Promise<void> {
+export function waitForFleetWorkers(context: Context, names: readonly string[], waitMs: number): Promise<void> {
   const giveUpAt = performance.now() + waitMs;
   return withFleets(context, async (store) => {
     for (;;) {

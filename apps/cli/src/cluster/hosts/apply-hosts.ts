@@ -1,0 +1,94 @@
+import { refusal } from '../../cli-error.ts';
+import { withAccess } from '../../commands/access/actions.ts';
+import { readMembers } from '../../commands/coordinator/members-actions.ts';
+import type { Deployment } from './deployment.ts';
+import { awaitHealth } from './health.ts';
+import { findBackup, restoreBackup } from './host-backups.ts';
+import { type Host, listChanged, needsStart, requireSafeInstall } from './host-plan.ts';
+import { installRest, prepareHosts, recordHealthy, restartHosts } from './rollout.ts';
+
+/** Makes the named hosts, or all, match the directory. @throws CliError */
+export async function applyHosts(deployment: Deployment, names: readonly string[] = []): Promise<void> {
+  const { version } = deployment.options;
+  const hosts = await deployment.inspectAll(names);
+  requireSafeInstall(hosts, deployment.options);
+  await prepareHosts(deployment, hosts);
+  const { status } = await deployment.queryEnsemble();
+  if (status !== 'no_quorum') await requireSameMembers(deployment);
+  const isComplete = hosts.length === deployment.addresses.length;
+  const isFounding = status === 'no_quorum' && hosts.every(({ state }) => !state.hasData);
+  const pending = hosts.filter((host) => needsStart(host, version));
+  await restartHosts(deployment, pending, {
+    whileStopped: async (host) => {
+      await installRest(deployment, host);
+      if (!isFounding) await refillHistory(deployment, host, hosts);
+    },
+    onHealthy: (host) => recordHealthy(deployment, host),
+  });
+  const others = hosts.filter((host) => !pending.includes(host));
+  await Promise.all(others.map((host) => awaitHealth(deployment, host)));
+  for (const { address } of others) await deployment.report(address, 'healthy', 'healthy');
+  if (!isComplete || !deployment.options.upgrade) return;
+  // A new version may add znodes that need their ACLs.
+  await withAccess(deployment.operator, async (store, signal) => {
+    if ((await store.read({ signal })).state !== 'planned') await store.apply({ signal });
+  });
+}
+
+/** Prints what `applyHosts` would do. @throws CliError */
+export async function previewHosts(deployment: Deployment, names: readonly string[]): Promise<void> {
+  const { version } = deployment.options;
+  const hosts = await deployment.inspectAll(names);
+  requireSafeInstall(hosts, deployment.options);
+  for (const host of hosts) {
+    const changes = [...(host.state.version === version ? [] : [`Reeve ${version}`]), ...listChanged(host)];
+    const steps = [
+      ...(changes.length > 0 ? [`install ${changes.join(', ')}`] : []),
+      ...(needsStart(host, version) ? [host.state.isActive ? 'restart' : 'start'] : []),
+    ];
+    await deployment.report(
+      host.address,
+      'planned',
+      steps.length === 0 ? 'no change' : `would ${steps.join(', and ')}`,
+    );
+  }
+}
+
+/** Restarts the named hosts, or all, with the files that they have. @throws CliError */
+export async function restartInstalled(deployment: Deployment, names: readonly string[]): Promise<void> {
+  const hosts = await deployment.inspectAll(names);
+  const other = hosts.find(({ state }) => state.separateUnits.length > 0 || !state.files.has('reeve.service'));
+  if (other !== undefined)
+    throw refusal(`${other.address} does not run reeve.service yet`, 'Run "reeve cluster apply".');
+  await restartHosts(deployment, hosts, {
+    whileStopped: async () => {},
+    onHealthy: ({ address }) => deployment.report(address, 'healthy', 'healthy'),
+  });
+}
+
+/** Restores the newest backup of history on a stopped host that should have its SQLite database, and has none. */
+export async function refillHistory(deployment: Deployment, host: Host, hosts: readonly Host[]): Promise<void> {
+  if (host.history !== 'sqlite' || host.state.hasHistory) return;
+  const backup = await findBackup(deployment, hosts);
+  if (backup === undefined)
+    return deployment.report(host.address, 'history_empty', 'found no backup, so history starts empty');
+  await restoreBackup(deployment, host, { ...backup, flags: ['--only', 'history'] });
+  const text = `restored history from backup ${backup.id}; "reeve history verify" lists the large values that were lost since`;
+  await deployment.report(host.address, 'history_restored', text);
+}
+
+async function requireSameMembers(deployment: Deployment): Promise<void> {
+  const members = await readMembers(deployment.operator);
+  const ids = deployment.addresses.map((address) => Number(deployment.files.get(`${address}/myid`)));
+  const [joining] = deployment.addresses.filter((_, at) => !members.some(({ id }) => id === ids[at]));
+  const [leaving] = members.filter(({ id }) => !ids.includes(id)).map(({ host }) => host);
+  if (members.length === 0 ? ids.length === 1 : (joining ?? leaving) === undefined) return;
+  const change = joining === undefined ? 'remove' : leaving === undefined ? 'add' : 'replace';
+  const command = ['reeve cluster', change, deployment.options.directory, leaving ?? [], joining ?? []]
+    .flat()
+    .join(' ');
+  throw refusal(
+    `The members of the ensemble are not the hosts in ${deployment.options.directory}`,
+    `If the directory is up to date, run "${command}".`,
+  );
+}

@@ -1,0 +1,139 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { temporaryDirectory } from '@reeve/testkit';
+import { readClusterDirectory, writeClusterDirectory } from '../src/cluster/cluster-directory.ts';
+import { type ClusterFiles, clusterFiles, editFiles } from '../src/cluster/cluster-files.ts';
+import { rotateAuthority, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
+import { translateUnits } from '../src/cluster/separate-units.ts';
+import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '../src/cluster/serve-files.ts';
+import { updateCluster, writeUpdate } from '../src/cluster/update-cluster.ts';
+import { readServeConfig } from '../src/serve/config/read-config.ts';
+
+jest.setTimeout(60_000);
+
+const HOSTS = ['a', 'b', 'c'];
+const DATABASE = 'postgres://reeve:p%40ss@db/reeve?sslmode=require&x=1';
+const REFUSED = expect.objectContaining({ code: 'refused' });
+let separate: ClusterFiles;
+
+const generate = (settingsOf: ServeChoices['settingsOf'], files = separate) =>
+  addServeFiles(files, { shipped: { unit: 'unit', rules: 'rules' }, backups: 's3://b/p', secrets: {}, settingsOf });
+const listKinds = (files: ClusterFiles, hosts: readonly string[]) => hosts.map((host) => findHistoryKind(files, host));
+
+/** Reads a host's configuration as `reeve serve` does. */
+async function readConfig(files: ClusterFiles, host: string) {
+  const directory = temporaryDirectory();
+  await writeClusterDirectory(directory, files);
+  expect(await readClusterDirectory(directory)).toEqual(files);
+  return readServeConfig(join(directory, host, 'reeve.yaml'));
+}
+
+beforeAll(async () => {
+  separate = await clusterFiles(HOSTS, '/cluster');
+});
+
+describe('addServeFiles()', () => {
+  test('gives each component its own role, and the agent its own user', async () => {
+    const files = generate(placeHistory(HOSTS, {}));
+    const login = (user: string) => ({ auth: expect.stringMatching(`^sasl:${user}:[0-9a-f]{32}$`) });
+    expect(await readConfig(files, 'a')).toMatchObject({
+      id: 1,
+      host: 'a',
+      connect: 'a:2281,b:2281,c:2281',
+      user: 'reeve',
+      roles: { submitter: ['sasl:submitter', 'sasl:worker'] },
+      metrics: { token: files.get('prometheus/metrics.token')?.trim() },
+      master: login('master'),
+      history: login('master'),
+      console: login('operator'),
+      backup: { ...login('operator'), to: 's3://b/p' },
+      agent: { ...login('worker'), user: 'reeve-agent' },
+    });
+    expect(listKinds(files, HOSTS)).toEqual(['sqlite', undefined, undefined]);
+    expect([...separate].filter(([path, text]) => files.get(path) !== text)).toEqual([]);
+  });
+
+  test('runs two history processes with PostgreSQL', async () => {
+    const files = generate(placeHistory(HOSTS, { database: DATABASE, blobs: 's3://blobs' }));
+    expect(listKinds(files, HOSTS)).toEqual(['postgres', 'postgres', undefined]);
+    expect((await readConfig(files, 'b')).history).toMatchObject({ database: DATABASE, blobs: 's3://blobs' });
+  });
+
+  test('writes files that rotations cover', async () => {
+    const files = await rotateAuthority(rotatePasswords(generate(placeHistory(HOSTS, {}))));
+    expect(files.get('a/worker.auth')).toBe(files.get('a/agent.env')?.replace('REEVE_AUTH=', ''));
+    expect(files.get('a/agent.env')).not.toBe(separate.get('a/agent.env'));
+    expect(files.get('prometheus/ca.pem')).toBe(files.get('ca.pem'));
+  });
+});
+
+describe('updateCluster() with reeve serve', () => {
+  test('gives a successor the history, edits and added files of the host that it replaces', async () => {
+    const before = editFiles(generate(placeHistory(HOSTS, {})), /^a\/reeve\.yaml/, (text) =>
+      text.replace('keep: 48', 'keep: 7 # a week'),
+    );
+    const directory = temporaryDirectory();
+    await writeClusterDirectory(directory, before);
+    writeFileSync(join(directory, 'a/db-ca.pem'), 'mine');
+    const after = await updateCluster(before, ['b', 'c', 'd']);
+    await writeUpdate(directory, { before, after });
+    expect(listKinds(after, ['b', 'c', 'd'])).toEqual([undefined, undefined, 'sqlite']);
+    expect(await readConfig(after, 'd')).toMatchObject({ id: 4, host: 'd', connect: 'b:2281,c:2281,d:2281' });
+    expect(after.get('d/reeve.yaml')).toContain('keep: 7 # a week');
+    expect(readFileSync(join(directory, 'd/db-ca.pem'), 'utf8')).toBe('mine');
+    expect(JSON.parse(after.get('prometheus/reeve.targets.json') ?? '')).toEqual([
+      { targets: ['b:7338', 'c:7338', 'd:7338'] },
+    ]);
+  });
+
+  test('adds a host without history, and refuses to remove the one with SQLite', async () => {
+    const files = generate(placeHistory(HOSTS, {}));
+    expect(listKinds(await updateCluster(files, [...HOSTS, 'd']), ['a', 'd'])).toEqual(['sqlite', undefined]);
+    await expect(updateCluster(files, ['b', 'c'])).rejects.toEqual(REFUSED);
+    expect(await updateCluster(files, HOSTS)).toEqual(files);
+  });
+
+  test('moves the PostgreSQL history of a removed host to another', async () => {
+    const after = await updateCluster(generate(placeHistory(HOSTS, { database: DATABASE })), ['b', 'c']);
+    expect((await readConfig(after, 'c')).history).toMatchObject({ database: DATABASE });
+  });
+
+  test('allows all-new hosts only for a restore, and keeps one history', async () => {
+    const files = generate(placeHistory(['b'], {}));
+    await expect(updateCluster(files, ['x'])).rejects.toEqual(REFUSED);
+    const after = await updateCluster(files, ['x'], { restore: true });
+    expect(listKinds(after, ['x'])).toEqual(['sqlite']);
+    expect(after.get('x/zoo.cfg')).toMatch(/^dataDir=.*\nserver\.4=x:2888:3888\nssl.*Address=x\n/s);
+  });
+});
+
+describe('translateUnits()', () => {
+  const translate = (lines: Readonly<Record<string, string>>) => {
+    const files = new Map([...separate].map(([path, text]) => [path, text + (lines[path] ?? '')]));
+    const separateUnits = (host: string) => (host === 'b' ? ['reeve-history', 'reeve-agent'] : []);
+    return generate(
+      (address) => translateUnits(files, { address, name: 'box', separateUnits: separateUnits(address) }),
+      files,
+    );
+  };
+
+  test('carries over options and variables, and runs only what ran before', async () => {
+    const files = translate({
+      'b/reeve.env': 'REEVE_AGENT_OPTIONS="--label zone=a=1 --memory 8G"\nREEVE_LOG_LEVEL=warn\n',
+      'b/agent.env': 'API_URL=https://api\n',
+      'b/history.env': `REEVE_HISTORY_DATABASE='${DATABASE}'\nAWS_REGION=eu-west-1\nREEVE_HISTORY_OPTIONS=--retain-size=20G\n`,
+    });
+    expect(await readConfig(files, 'b')).toMatchObject({
+      logLevel: 'warn',
+      agent: { labels: { host: 'box', zone: 'a=1' }, memory: '8G', env: { API_URL: 'https://api' } },
+      history: { database: DATABASE, retainSize: '20G', env: { AWS_REGION: 'eu-west-1' } },
+    });
+    const { history, agent, roles } = await readConfig(files, 'a');
+    expect({ history, agent, roles }).toEqual({ history: false });
+  });
+
+  test('refuses an option that it would lose', () => {
+    expect(() => translate({ 'b/agent.env': 'REEVE_AGENT_OPTIONS=--tls-servername=x\n' })).toThrow(/--tls-servername/);
+  });
+});

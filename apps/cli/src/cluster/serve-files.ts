@@ -92,7 +92,7 @@ export function placeHistory(
   const chosen = hosts.slice(0, database === undefined ? 1 : 2);
   const history = {
     ...(blobs !== undefined && { blobs }),
-    ...(chosen.length > 1 && { env: { REEVE_HISTORY_PROCESSES: String(chosen.length) } }),
+    ...(chosen.length > 1 && { expectProcesses: chosen.length }),
   };
   const common = { agent: {}, general: { roles: DEFAULT_ROLES } };
   return (host) => (chosen.includes(host) ? { ...common, history, database } : { ...common, history: false });

@@ -31,8 +31,7 @@ export function parseDestination(given: string): string {
 /** @throws CliError `usage` */
 export function parseHost(given: string): string {
   const host = given.trim();
-  // The directory "prometheus" has another use.
-  if (HOST.test(host) && host !== 'prometheus') return host;
+  if (HOST.test(host)) return host;
   throw usageError(`Invalid host name or IP address ${quote(given)}`, 'Examples: db1.example.com, 10.0.0.1.');
 }
 

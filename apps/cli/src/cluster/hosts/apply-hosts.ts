@@ -5,6 +5,7 @@ import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
 import { findBackup, restoreBackup } from './host-backups.ts';
 import { type Host, listChanged, needsStart, requireSafeInstall } from './host-plan.ts';
+import { recordStart } from './host-scripts.ts';
 import { installRest, prepareHosts, recordHealthy, restartHosts } from './rollout.ts';
 
 /** Makes the named hosts, or all, match the directory. @throws CliError */
@@ -62,7 +63,10 @@ export async function restartInstalled(deployment: Deployment, names: readonly s
     throw refusal(`${other.address} does not run reeve.service yet`, 'Run "reeve cluster apply".');
   await restartHosts(deployment, hosts, {
     whileStopped: async () => {},
-    onHealthy: ({ address }) => deployment.report(address, 'healthy', 'healthy'),
+    onHealthy: async (host) => {
+      if (host.state.started !== undefined) await deployment.run(host, recordStart(host.state.started));
+      await deployment.report(host.address, 'healthy', 'healthy');
+    },
   });
 }
 

@@ -114,8 +114,10 @@ export async function restartHosts(deployment: Deployment, hosts: readonly Host[
 
 /** Drains a host, if the quorum can spare it. @throws CliError */
 export async function prepareStop(deployment: Deployment, host: Host): Promise<EarlierWorkers> {
+  // The directory may no longer list a host that is leaving.
+  const addresses = [...new Set([...deployment.addresses, host.address])];
   const requireSpare = async () =>
-    requireSpareMember(await deployment.queryEnsemble(), deployment.toClientAddress(host.address));
+    requireSpareMember(await deployment.queryEnsemble(addresses), deployment.toClientAddress(host.address));
   await requireSpare();
   const earlier = await drainWorkers(deployment, host);
   // A member may have failed during the wait.

@@ -19,7 +19,7 @@ async function run(...words: readonly string[]): Promise<string> {
   return child.stdout;
 }
 
-/** The steps of docs/operations/backup.md#restore-an-ensemble. */
+/** Restores with the released command, which needs empty directories. */
 async function restoreEnsemble(ensemble: Ensemble, backup: string): Promise<void> {
   await ensemble.stop();
   const restores = ensemble.members.map(({ dataDirectory }) => {

@@ -25,6 +25,12 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   'coordinator compare': 'uses four-letter words, and needs an ensemble',
   'coordinator restore': 'writes files',
   'coordinator inspect': 'reads files',
+  backup: 'needs permissions on all znodes',
+  'backup list': 'reads files',
+  'backup verify': 'reads files',
+  'backup prune': 'deletes files',
+  'backup disable': 'changes nothing without a schedule',
+  restore: 'writes files',
   init: 'writes files',
   ...Object.fromEntries(
     ['apply', 'restart', 'add', 'remove', 'replace', 'restore', 'adopt'].map((name) => [

@@ -76,7 +76,7 @@ export class ClusterCopy {
 
   /** Names what the snapshot refers to and the copy lacks. A later snapshot may no longer refer to it. */
   get gaps(): readonly string[] {
-    return [...this.#blobs.deletedLive, ...this.#releases.problems, ...this.#problems];
+    return [...this.#blobs.deletedLive, ...this.#blobs.problems, ...this.#releases.problems, ...this.#problems];
   }
 
   /** Copies the blobs of live tasks first, because some are deleted a minute after their task has finished. */

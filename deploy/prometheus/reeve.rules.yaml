@@ -117,6 +117,22 @@ groups:
           summary: The blob store has lost data of {{ $value }} tasks in namespace {{ $labels.reeve_namespace }}
           description: They wait until it is restored. "reeve history verify" lists them, and "reeve history accept-loss" gives it up.
 
+      - alert: ReeveBackupStale
+        expr: max(reeve_backup_stale) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Scheduled backups have missed a whole period
+          description: A restore would lose more than planned. "reeve status" shows the last backup and any failure.
+
+      - alert: ReeveBackupFailing
+        expr: max(reeve_backup_failing) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The scheduled backup of a server keeps failing
+          description: It is retried by itself. "reeve status" shows the server and the cause.
+
       - alert: ReeveCoordinatorNearlyFull
         expr: 75 <= reeve_coordinator_memory_usage_percent < 95 or 75 <= reeve_coordinator_disk_pressure_percent < 95
         for: 2m

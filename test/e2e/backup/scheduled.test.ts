@@ -65,6 +65,11 @@ test('serve takes and prunes backups, and reports them when they fail or are sta
   expect((await run(['status', '--check'], env)).json[0].problems).toContainEqual(
     expect.stringMatching(/backup on .* has failed/),
   );
+  const { key } = await succeed(['token', 'create', 'probe', '--may', 'read'], env);
+  await eventuallyPasses(async () => {
+    const overview = await fetch(`http://127.0.0.1:${httpPort}/api/v1/overview`, { headers: { authorization: `Bearer ${key}` } });
+    expect(await overview.text()).toContain('"backup_stale"');
+  });
   rmSync(to);
   mkdirSync(to);
   await expectProblems();

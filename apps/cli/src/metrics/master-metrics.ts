@@ -3,6 +3,7 @@ import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
 import { Counter, collectDefaultMetrics, Gauge } from 'prom-client';
 import type { Health } from '../processes/parent.ts';
+import { watchBackups } from './master-backup-metrics.ts';
 import type { ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
 
@@ -37,6 +38,7 @@ export class MasterMetrics implements ProcessMetrics {
   /** Registers the gauges that read from this master. */
   watch(master: RunningMaster): void {
     this.#master = master;
+    watchBackups(this.registry, master);
     new Gauge({
       name: 'reeve_master_primary',
       help: '1 if this master is the primary, otherwise 0',

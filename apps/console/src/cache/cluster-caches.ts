@@ -10,9 +10,9 @@ import {
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
-import { type HistoryState, HistoryStore } from '@reeve/task-store';
+import { type HistoryState, HistoryStore, readBackupRecord } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
-import type { FailingHandler } from '@reeve/tasks';
+import type { BackupRecord, FailingHandler } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
@@ -30,6 +30,7 @@ export interface ClusterMembership extends PausesAndLimits {
   readonly lateness: ReadonlyMap<string, number>;
   /** The state of the rate limits of queues and handlers. */
   readonly throttles: Throttles;
+  readonly backups?: BackupRecord;
   /** Absent if the namespace has no history. */
   readonly history?: HistoryState | undefined;
   readonly failingHandlers?: readonly FailingHandler[];
@@ -70,13 +71,14 @@ export class ClusterCaches {
       read: () =>
         connection.run(async (client, request) => {
           const membership = new MembershipReader(client, layout, request);
-          const [workers, masters, primary, pausesAndLimits, lateness, history] = await Promise.all([
+          const [workers, masters, primary, pausesAndLimits, lateness, history, backups] = await Promise.all([
             membership.workers(),
             membership.masters(),
             membership.primary(),
             readPausesAndLimits(client, layout, request),
             readQueueLateness(client, layout, request),
             new HistoryStore(client, layout.root).read(request),
+            readBackupRecord(client, layout.root, request),
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
@@ -93,6 +95,7 @@ export class ClusterCaches {
             lateness,
             throttles,
             history,
+            backups,
             failingHandlers,
             certificates,
           };

@@ -1,4 +1,5 @@
 import { type FailureGroup, failuresSince, type OpenTasks, type TaskIndex } from '@reeve/task-index';
+import { listBackupProblems } from '@reeve/tasks';
 import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
@@ -63,9 +64,14 @@ export function findProblems(sources: Sources): Problem[] {
     ...highLatency(sources),
     ...expiringCertificates(sources),
     ...findHistoryProblems(cluster.value.history, sources.now),
+    ...backupProblems(sources),
     ...scheduleProblems(sources),
     ...longPauses(sources),
   ];
+}
+
+function backupProblems({ cluster, now }: Sources): readonly Problem[] {
+  return listBackupProblems(cluster.value.backups ?? {}, now).map((problem) => ({ ...problem, severity: 'warning' }));
 }
 
 function missingPrimary({ cluster }: Sources): readonly Problem[] {

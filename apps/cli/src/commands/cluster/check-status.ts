@@ -14,6 +14,7 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { count } from '../../output/format.ts';
+import type { BackupStatus } from './read-backups.ts';
 
 /** The lowest severity at which `reeve status --check` exits with a non-zero code. */
 export const CHECK_LEVELS = ['warning', 'critical'] as const;
@@ -69,6 +70,7 @@ interface NamespaceState {
   readonly missingStandby?: string | undefined;
   /** The certificates of the consoles and of this command. */
   readonly certificates?: readonly HeldCertificate[];
+  readonly backups?: Pick<BackupStatus, 'problems'> | undefined;
   /** Whether roles are in effect with the ACLs of an earlier release. */
   readonly hasOutdatedRights?: boolean;
 }
@@ -80,6 +82,7 @@ async function overviewOrFailure(
   const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readOutdatedRights } = await import('./read-outdated-rights.ts');
+  const { readBackups } = await import('./read-backups.ts');
   const { readCertificates } = await import('./read-certificates.ts');
   const read = (reeve: Reeve) =>
     withinCheckTime(
@@ -88,11 +91,12 @@ async function overviewOrFailure(
         readHistoryState(reeve, ask),
         readOutdatedRights(reeve, ask),
         readCertificates(reeve, context.settings.tls, ask),
+        readBackups(reeve, ask),
       ]),
       deadline - performance.now(),
     );
   try {
-    const [overview, history, hasOutdatedRights, certificates] = await withReeve(context, read, {
+    const [overview, history, hasOutdatedRights, certificates, backups] = await withReeve(context, read, {
       connectTimeoutMs: CONNECT_MS_MAX,
     });
     const missingStandby = describeMissingStandby(history);
@@ -102,6 +106,7 @@ async function overviewOrFailure(
       blobProblems: findBlobProblems(history),
       missingStandby,
       certificates,
+      backups,
       hasOutdatedRights,
     };
   } catch (failure) {
@@ -138,12 +143,12 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
  * unhealthy, a worker is lost, a handler fails, history or its standby is down, the blob store has a problem, a certificate
- * expires soon, roles have to be applied again, or some tasks have no suitable worker.
+ * expires soon, backups fail or are stale, roles have to be applied again, or some tasks have no suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [], failingHandlers = [] }: Overview,
   ensemble?: EnsembleView,
-  { history, blobProblems = [], missingStandby, certificates, hasOutdatedRights }: NamespaceState = {},
+  { history, blobProblems = [], missingStandby, certificates, backups, hasOutdatedRights }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -161,6 +166,7 @@ export function checkOverview(
     ...(history === undefined ? [] : listHistoryProblems(history)),
     ...(missingStandby === undefined ? [] : [missingStandby]),
     ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
+    ...(backups?.problems ?? []).map(({ message }) => message),
     ...(hasOutdatedRights
       ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']
       : []),

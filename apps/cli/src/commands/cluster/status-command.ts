@@ -11,6 +11,7 @@ import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { CHECK_LEVELS, type CheckLevel, checkStatus, formatPrimaryFailure } from './check-status.ts';
+import type { BackupStatus } from './read-backups.ts';
 
 const WATCH_PAUSE_MS = 1_000;
 /** Maximum number of lost workers or waiting reasons to print. */
@@ -22,6 +23,7 @@ interface RawStatus {
 }
 
 interface Status extends Overview {
+  readonly backups?: BackupStatus;
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string;
 }
@@ -56,10 +58,11 @@ export function addStatus(program: Command, act: Act): void {
 
 async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
-  const [overview, history] = await Promise.all([reeve.status({ signal }), readHistoryState(reeve, { signal })]);
+  const { readBackups } = await import('./read-backups.ts');
+  const [overview, history, backups] = await Promise.all([reeve.status({ signal }), readHistoryState(reeve, { signal }), readBackups(reeve, { signal })]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
-  return { ...overview, ...(blobProblems.length > 0 && { blobProblems }), ...(missingStandby && { missingStandby }) };
+  return { ...overview, ...(blobProblems.length > 0 && { blobProblems }), ...(missingStandby && { missingStandby }), ...(backups && { backups }) };
 }
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {
@@ -101,6 +104,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['history', overview.missingStandby],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],
+      ['backup', backupLines(overview, now)],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
@@ -120,6 +124,12 @@ const leadColumns = [
   { head: 'PRIMARY', text: ({ primary }: NamespaceLead) => primary ?? 'none' },
   { head: 'STANDBYS', text: ({ backups }: NamespaceLead) => backups.join(', ') || 'none' },
 ] as const;
+
+function backupLines({ backups }: Status, now: number): string | undefined {
+  const { lastSuccess: last, problems = [] } = backups ?? {};
+  const success = last === undefined ? [] : [`${ago(last.at, now)} ago, by ${last.host} to ${last.destination}`];
+  return [...success, ...problems.flatMap(({ message, advice }) => [message, advice])].join('\n') || undefined;
+}
 
 function lostLines({ lostWorkers = [] }: Overview): string | undefined {
   const lines = lostWorkers.map(({ workerId, tasks }) => `${workerId} (${count(tasks, 'task')})`);

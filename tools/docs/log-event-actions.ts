@@ -86,7 +86,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   blob_store_failing: 'Fix the disk, database or bucket problem in `reason`.',
   blob_store_wrong: 'Give the process the store in `reason`. If that is gone, run `reeve history accept-loss`.',
   backup_failed: 'Fix the cause in `reason`, as `advice` says. The backup is retried.',
-  backup_waiting: 'Normal while a cluster starts. Otherwise, check the coordinators, and that backups have the operator role.',
+  backup_waiting:
+    'Normal while a cluster starts. Otherwise, check the coordinators, and that backups have the operator role.',
   blobs_lost: 'Restore the blobs, or run `reeve history accept-loss`. `reeve history verify` lists the tasks.',
   history_stalled: 'Fix the database or disk problem in `reason` before twice the retention of the masters is used.',
   host_plan_unusable: 'Upgrade the agent if the masters are newer.',

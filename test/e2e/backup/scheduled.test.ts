@@ -67,7 +67,9 @@ test('serve takes and prunes backups, and reports them when they fail or are sta
   );
   const { key } = await succeed(['token', 'create', 'probe', '--may', 'read'], env);
   await eventuallyPasses(async () => {
-    const overview = await fetch(`http://127.0.0.1:${httpPort}/api/v1/overview`, { headers: { authorization: `Bearer ${key}` } });
+    const overview = await fetch(`http://127.0.0.1:${httpPort}/api/v1/overview`, {
+      headers: { authorization: `Bearer ${key}` },
+    });
     expect(await overview.text()).toContain('"backup_stale"');
   });
   rmSync(to);

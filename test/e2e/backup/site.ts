@@ -103,7 +103,7 @@ export class Site {
 
   async connect(namespace?: string): Promise<Reeve> {
     const { REEVE_CONNECT: servers = '', REEVE_AUTH: login } = this.env;
-    const auth = login && [{ scheme: 'digest', auth: login.replace('digest:', '') }];
+    const auth = login && [{ scheme: 'digest', auth: Buffer.from(login.replace('digest:', '')) }];
     const app = await connect({ connect: servers, ...(auth && { auth }), ...(namespace && { namespace }) });
     atTestEnd(() => app.close());
     return app;

@@ -59,10 +59,19 @@ export function addStatus(program: Command, act: Act): void {
 async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readBackups } = await import('./read-backups.ts');
-  const [overview, history, backups] = await Promise.all([reeve.status({ signal }), readHistoryState(reeve, { signal }), readBackups(reeve, { signal })]);
+  const [overview, history, backups] = await Promise.all([
+    reeve.status({ signal }),
+    readHistoryState(reeve, { signal }),
+    readBackups(reeve, { signal }),
+  ]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
-  return { ...overview, ...(blobProblems.length > 0 && { blobProblems }), ...(missingStandby && { missingStandby }), ...(backups && { backups }) };
+  return {
+    ...overview,
+    ...(blobProblems.length > 0 && { blobProblems }),
+    ...(missingStandby && { missingStandby }),
+    ...(backups && { backups }),
+  };
 }
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {

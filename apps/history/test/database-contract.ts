@@ -246,7 +246,6 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     await writes.insert('a', [makeRun(1, { status: { finishedAt: START + 9_000 } })]);
     await reads.runs({ taskId: idOf(1) });
     await reads.summarize();
-    await reads.export({ after: { taskId: idOf(1), run: 0 } });
     const filter = { state: ['succeeded'], queue: ['default'], handler: ['echo'], tag: { plan: ['free'] } } as const;
     for (const one of [{}, filter, { finishedSince: START }]) await reads.list({ filter: one, limit: 50 });
     await writes.eraseTasks('a', range(100).map(idOf));
@@ -254,6 +253,9 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     const isBounded = (scan: string) => /task_id ?= ?|task_id\) ?< ?|finished_at ?[<>]/.test(scan);
     expect(scans.size).toBeGreaterThan(5);
     expect([...scans].filter((scan) => !isBounded(scan))).toEqual([]);
+    // An export pages upwards through the index of each outcome.
+    await reads.export({ after: { taskId: idOf(250), run: 0 } });
+    expect([...scans].filter((scan) => !isBounded(scan) && !/reeve_runs_outcome.*task_id ?>/.test(scan))).toEqual([]);
   });
 
   test('statistics() gives the same totals from hours as from minutes', async () => {

@@ -15,6 +15,7 @@ import { benchLargeValues } from './large-values.ts';
 import { benchRates } from './rates.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchSchedules } from './schedules.ts';
+import { benchServe } from './serve.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
 import { benchSizing } from './sizing.ts';
@@ -46,6 +47,7 @@ npm run bench -- check-release [--tasks 100000]
 npm run bench -- streams [--rounds 9]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
 npm run bench -- large-values [--large 2000] [--tasks 50000]
+npm run bench -- serve [--only start,idle,load] [--reps 3] [--rounds 9]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -92,6 +94,8 @@ history fills a database with --rows runs, then measures archiving, lookups, mem
 With --database, the rows are kept, and the next run continues with them. The default is SQLite in a temporary directory.
 
 large-values compares tasks of 1 MB with plain files, and a backlog of 10 KB payloads with and without storage/inlineMax.
+
+serve measures the start-up time of that command, and its memory when idle and during rounds of the steady workload.
 
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
@@ -161,6 +165,8 @@ else if (what === 'check-release') await benchReleaseCheck(Number(options.tasks)
 else if (what === 'history') {
   const sizes = { tasks: Number(options.tasks), rows: Number(options.rows), reps: Number(options.reps) };
   await benchHistory({ ...sizes, database: options.database, only: options.only?.split(',') }, say);
+} else if (what === 'serve') {
+  await benchServe({ reps: Number(options.reps), rounds: Number(options.rounds), only: options.only?.split(',') }, say);
 } else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);
 else if (what === 'services') await measureServices();

@@ -57,6 +57,13 @@ export class Measured {
     return readFamilyMiB(this.#child.pid ?? 0);
   }
 
+  /** The private memory in MiB of this process and each child, by its `reeve` command. */
+  get privateMbByCommand(): ReadonlyMap<string, number> {
+    const findCommand = (pid: number) =>
+      /\.js\0([a-z]+)/.exec(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.[1] ?? String(pid);
+    return new Map(familyOf(this.#child.pid ?? 0).map((pid) => [findCommand(pid), readMemory(pid).ownMb]));
+  }
+
   /** Peak memory in MiB, without children. */
   get peakMb(): number {
     return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${this.#child.pid}/status`, 'utf8'))?.[1]) / 1024;

@@ -22,6 +22,14 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   certificate_unreported: 'Renew the certificate of `--watch-certificate`.',
   own_name_unresolved:
     'Normal while a container starts. If the coordinator then exits, correct its `server.N` line or the DNS record.',
+  agent_missing: 'Add `--agent` to run fleets on this server, or `agent: false` to the file.',
+  component_exited: 'See `reason`, and the last lines of the component that `exited` names.',
+  component_hung: REPORT_BUG,
+  coordinator_open: 'Set `coordinator.jaas` or `roles`, unless only trusted machines can reach the port.',
+  http_certificate_unusable: FIX_CERTIFICATES,
+  log_lines_dropped: 'Check the program that reads the standard error of `reeve serve`.',
+  orphan_killed: NO_ACTION,
+  setup_retrying: 'Normal without a quorum. Otherwise check that `console.auth` has the operator role.',
   agent_not_registered: 'See `reason`. `name_taken` means that another agent has the same `--host`.',
   agent_session_over:
     'Fix the cause in `reason`, usually the credentials. The agent exits, and its workers keep running.',

@@ -8,6 +8,7 @@ import { llmsTxt } from '../docs/llms-txt.ts';
 import { LOG_EVENT_ACTIONS } from '../docs/log-event-actions.ts';
 import { findLogEvents, logEventsReference } from '../docs/log-events-reference.ts';
 import { findMetrics, metricsReference } from '../docs/metrics-reference.ts';
+import { serveJsonSchema, serveReference } from '../docs/serve-reference.ts';
 import { listPages, read, root } from '../source-files.ts';
 
 const logEvents = findLogEvents();
@@ -15,6 +16,8 @@ const logEvents = findLogEvents();
 test.each([
   ['docs/reference/cli.md', cliReference],
   ['docs/reference/http.md', httpReference],
+  ['docs/reference/serve-file.md', serveReference],
+  ['deploy/reeve.schema.json', serveJsonSchema],
   ['docs/reference/metrics.md', metricsReference],
   ['docs/reference/log-events.md', () => logEventsReference(logEvents)],
   ['llms.txt', () => llmsTxt(read('README.md') ?? '', read('docs/README.md') ?? '')],

@@ -19,6 +19,7 @@ const ALL = 'vswmo';
 /** Commands that need no role, with the reason. */
 export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   up: 'starts a coordinator of its own',
+  serve: 'starts a coordinator of its own',
   demo: 'starts coordinators of its own',
   coordinator: 'is one',
   'coordinator backup': 'reads files, or needs permissions on all znodes',

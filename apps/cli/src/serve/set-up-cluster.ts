@@ -1,8 +1,8 @@
 import { AccessStore, openAt, ROLES } from '@reeve/access';
 import { type Backoff, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { connect as connectClient } from '@reeve/client';
-import { ensurePath } from '@reeve/recipes';
+import { type Client, connect as connectClient } from '@reeve/client';
+import { Mutex } from '@reeve/recipes';
 import { connect as connectReeve } from '@reeve/sdk/reeve';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { parseMemory } from '../input/memory.ts';
@@ -43,14 +43,21 @@ export function setUpCluster(
       if (settings?.roles) await grantRoles(settings.roles, { ...options, root: namespaceRoot({ root, namespace }) });
     }
   };
-  return retry(setUp, { backoff: BACKOFF, signal, onError });
+  // Members that start together take turns, or one could apply the roles that another has only partly granted.
+  const setUpAlone = () =>
+    withClient(options, (client) => new Mutex(client, { path: `${root}/locks/serve-setup` }).run(setUp, { signal }));
+  return retry(setUpAlone, { backoff: BACKOFF, signal, onError });
 }
 
-async function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
-  const { connect: servers, root, auth, tls, logger, signal } = options;
+async function withClient(options: SetupOptions, work: (client: Client) => Promise<void>): Promise<void> {
+  const { connect: servers, root, auth, tls } = options;
   const client = await openAt(root, (aclOf) => connectClient({ servers, auth, ...clientTls(tls), aclOf }));
-  try {
-    if ((await client.exists(root)) === undefined) await ensurePath(client, root);
+  await work(client).finally(() => client.close());
+}
+
+function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
+  const { root, logger, signal } = options;
+  return withClient(options, async (client) => {
     const store = new AccessStore(client, root);
     const record = await store.read({ signal });
     const lacking = ROLES.filter((role) => roles[role]?.some((identity) => !record.roles[role]?.includes(identity)));
@@ -59,9 +66,7 @@ async function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promi
     if (isApplied && (await store.openness(SAMPLED_ZNODES, { signal })).open === 0) return;
     await store.apply({ signal });
     logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
-  } finally {
-    await client.close();
-  }
+  });
 }
 
 async function createNamespaces(namespaces: Section<'namespaces'>, options: SetupOptions): Promise<void> {

@@ -1,5 +1,5 @@
 import { nearest } from '@reeve/base';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { quote } from '../../cli-error.ts';
 
 /** A mistake in the configuration, at the key that is to be changed. */
@@ -29,8 +29,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
 };
 
 /** Describes the issues of a failed parse. No message quotes a value, which may be a secret. */
-export function toProblems(issues: readonly z.core.$ZodIssue[], schema: z.ZodType): readonly Problem[] {
-  const root = z.toJSONSchema(schema, { io: 'input' }) as KeySchema;
+export function toProblems(issues: readonly z.core.$ZodIssue[], root: KeySchema): readonly Problem[] {
   const describe = (issue: z.core.$ZodIssue, parent: readonly PropertyKey[]): readonly Problem[] => {
     const path = [...parent, ...issue.path];
     if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => describeUnknownKey(root, path, key));

@@ -4,7 +4,7 @@ import { usageError } from '../../cli-error.ts';
 import { readCommentedText } from '../../input/text-input.ts';
 import { readYaml, textBelow } from '../../input/yaml.ts';
 import { type Problem, toProblems } from './problems.ts';
-import { createSchema, type ServeConfig } from './schema.ts';
+import { createJsonSchema, createSchema, type ServeConfig } from './schema.ts';
 
 /** A parsed configuration file. */
 export interface ConfigFile {
@@ -46,7 +46,7 @@ export function parseConfigFile(
   const locate = (path: Problem['path']) => `${file}:${findLine(text, path)}`;
   const parsed = schema.safeParse(given[0] ?? {});
   if (parsed.success) return { config: parsed.data, variables, locate };
-  const lines = toProblems(parsed.error.issues, schema)
+  const lines = toProblems(parsed.error.issues, createJsonSchema())
     .map(({ path, message }) => ({ line: findLine(text, path), text: `${formatPath(path)}: ${message}` }))
     .toSorted((a, b) => a.line - b.line)
     .map((problem) => `${file}:${problem.line}: ${problem.text}`);

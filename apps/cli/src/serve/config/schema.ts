@@ -9,6 +9,7 @@ import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
 import { checkedRoot, LOG_LEVELS } from '../../settings.ts';
 import { attempt, component, createFields, type Fields, type Surroundings, section } from './fields.ts';
+import type { KeySchema } from './problems.ts';
 
 /** The settings of `reeve serve`, with absolute paths and the values of secrets. Defaults are not filled in. */
 export type ServeConfig = z.output<ReturnType<typeof createSchema>>;
@@ -51,6 +52,12 @@ export function createSchema(surroundings: Surroundings) {
     agent: agent(f).describe('Runs the workers of fleets. Off unless the section is present.'),
     handlers: handlers(f).describe('Runs one worker. Off unless the section is present.'),
   });
+}
+
+/** The JSON Schema of the file, as it is published. */
+export function createJsonSchema(): KeySchema {
+  const schema = createSchema({ directory: '.', readVariable: () => undefined });
+  return z.toJSONSchema(schema, { io: 'input', target: 'draft-7' }) as KeySchema;
 }
 
 function member(f: Fields) {
@@ -102,7 +109,9 @@ function http(f: Fields) {
 
 function metrics(f: Fields) {
   return section({
-    token: f.secret.describe('Bearer token that a scraper must send. Default: see [Metrics](#metrics-endpoint).'),
+    token: f.secret.describe(
+      'Bearer token that a scraper must send. Default: see [Metrics](serve.md#metrics-endpoint).',
+    ),
     public: f.boolean.describe('Serve metrics without a token'),
   });
 }
@@ -116,7 +125,7 @@ function coordinator(f: Fields) {
     superUser: f.text.describe('SASL user who may change the members'),
     ensembleSecretFile: f.file.describe('Shared secret that authenticates the members to each other'),
     logDir: f.path.describe('Directory for the transaction log. Default: `dataDir`.'),
-    memoryLimit: f.size(64).describe('Memory that the coordinator may use. Default: see [Memory](#memory).'),
+    memoryLimit: f.size(64).describe('Memory that the coordinator may use. Default: see [Memory](serve.md#memory).'),
     tick: f.sessionTimeout.describe('Tick time; session timeouts range from 2 to 20 ticks. Default: `2s`.'),
     settings: f.map(f.scalar).describe('Other [zoo.cfg](zoo-cfg.md) keys, such as `audit.enable: true`'),
   });

@@ -21,8 +21,6 @@ export interface ChildOptions {
   /** Where the child logs: this process's standard error, a file descriptor, or a function that reads the stream. */
   readonly log: 'inherit' | number | ((stream: Readable) => void);
   readonly user?: RunnerUser | undefined;
-  /** Options for Node.js and V8. */
-  readonly execArgv?: readonly string[] | undefined;
   /** A component of `reeve serve` connects only after this has resolved. */
   readonly turn?: Promise<unknown> | undefined;
   /** Aborted when the parent is stopping, in which case it stops its children in order. */
@@ -59,11 +57,11 @@ export class Child {
   #hasExited = false;
   #resources: ProcessResources | undefined;
 
-  constructor({ name, args, log, env, stop, user, execArgv = [], turn }: ChildOptions) {
+  constructor({ name, args, log, env, stop, user, turn }: ChildOptions) {
     this.#stop = stop;
     this.name = name;
     const stdio = ['ignore', 'ignore', typeof log === 'function' ? 'pipe' : log, 'ipc'] as const;
-    const child = spawn(process.execPath, [...execArgv, fileURLToPath(import.meta.resolve('#reeve')), ...args], {
+    const child = spawn(process.execPath, [fileURLToPath(import.meta.resolve('#reeve')), ...args], {
       detached: true,
       stdio: [...stdio],
       env: { ...process.env, ...parentEnvironment(), ...env },

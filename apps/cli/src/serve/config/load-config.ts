@@ -68,7 +68,11 @@ function applyOptions(config: ServeConfig, raw: RawServe, settings: Settings): S
 }
 
 function applyEnvironment(config: ServeConfig, settings: Settings, env: NodeJS.ProcessEnv): ServeConfig {
-  const { http = {}, history = {}, tls } = config;
+  const { http = {}, history = {}, coordinator } = config;
+  const isGenerated = coordinator !== false && coordinator?.config === undefined;
+  // The client settings of the separate units apply to a coordinator that is configured elsewhere.
+  const client = isGenerated ? undefined : settings.tls;
+  const tls = config.tls ?? (client && { ...client, clientCertificates: client.cert !== undefined });
   const isPlain = env.REEVE_HTTP_PLAIN === '1' && (http.cert ?? tls?.cert) === undefined;
   const inherited = {
     database: history && history.dataDir === undefined ? env.REEVE_HISTORY_DATABASE?.trim() || undefined : undefined,
@@ -81,6 +85,7 @@ function applyEnvironment(config: ServeConfig, settings: Settings, env: NodeJS.P
     auth: env.REEVE_AUTH || undefined,
     logLevel: settings.logLevel,
     ...config,
+    tls,
     http: { host: env.REEVE_HTTP_HOST || undefined, ...(isPlain && { plain: true }), ...http },
     history: history && { ...inherited, ...history },
   };

@@ -14,6 +14,8 @@ const SAMPLE_MS = 500;
 const STEADY = { tasks: 30_000, inFlight: 50, concurrency: 100 };
 /** The limit that the coordinator gets in a container of 512 MiB. */
 const SMALL_MACHINE = 'coordinator: { memoryLimit: 256M }\n';
+/** About the limits that V8 chooses in such a container. */
+const SMALL_HEAP = '--max-old-space-size=256 --max-semi-space-size=2';
 
 type Say = (line: string) => void;
 
@@ -45,7 +47,9 @@ export async function benchServe({ reps, rounds, only }: ServeBench, say: Say): 
     say(`ready after ${readyS.toFixed(2)} s, with ${cpuS.toFixed(2)} s of CPU (median of ${reps})`);
   }
   if (isWanted('idle')) await withServer((server) => measureIdle(server, say));
-  if (isWanted('load')) await withServer((server) => measureLoad(server, rounds, say), SMALL_MACHINE);
+  if (!isWanted('load')) return;
+  process.env.NODE_OPTIONS = SMALL_HEAP;
+  await withServer((server) => measureLoad(server, rounds, say), SMALL_MACHINE);
 }
 
 async function withServer<T>(work: (server: Server) => Promise<T>, config?: string): Promise<T> {

@@ -31,7 +31,7 @@ test.each([
   ['history: off', ':1: history: Expected a mapping of keys to values, or true or false.'],
   ['auth: { env: REEVE_TEST_UNSET }', ':1: auth: The variable "REEVE_TEST_UNSET" is not set.'],
   ['auth: { fiel: x }', ':1: auth.fiel: Unknown key. Did you mean "file"?'],
-  ['tls:\n  cert: missing.pem', ':2: tls.cert: ENOENT'],
+  ['tls:\n  cert: missing.pem', ':2: tls.cert: Cannot read'],
   ['members:\n  - { id: 1, host: a }\n  - { id: 2, host: "b:1" }', ':3: members[1].host: Invalid host'],
   [`plain: true\nhistory: false\nid: 4\n${MEMBERS}`, ':3: Set "id" to this server\'s id: one of 1, 2, 3.'],
   [`plain: true\nid: 1\n${MEMBERS}`, ':3: Members cannot each keep their own history.'],

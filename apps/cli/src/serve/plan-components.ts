@@ -39,6 +39,12 @@ const LAST_WRITES_MS = 20_000;
 /** A member waits for a quorum, however long that takes. */
 const NO_START_TIMEOUT = ['--start-timeout=0'];
 
+/**
+ * Makes glibc return the compiler's scratch memory, a few MiB per process, at the price of more system calls. The
+ * coordinator does not pay that, and tasks must not inherit it.
+ */
+const SMALL_FOOTPRINT = { MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_ARENA_MAX: '2' };
+
 /** Lists the components that connect to a coordinator. */
 export function planClients(config: ServeConfig, gateway: Gateway): readonly ComponentPlan[] {
   const { master = {}, history = {}, console: web = {}, backup = false, agent = false, handlers = false } = config;
@@ -66,7 +72,7 @@ export function planCoordinator(config: ServeConfig): ComponentPlan {
 
 function planMaster({ auth, ...flags }: Section<'master'>): ComponentPlan {
   const args = ['master', ...toFlags(flags), ...NO_START_TIMEOUT];
-  return { name: 'master', args, auth, stage: 'servers', graceMs: 6_000 };
+  return { name: 'master', args, auth, env: SMALL_FOOTPRINT, stage: 'servers', graceMs: 6_000 };
 }
 
 function planHistory({ auth, env, database, blobs, ...flags }: Section<'history'>, config: ServeConfig): ComponentPlan {
@@ -78,7 +84,7 @@ function planHistory({ auth, env, database, blobs, ...flags }: Section<'history'
     name: 'history',
     args: ['history', ...toFlags({ ...flags, dataDir, host, port, advertise, ...security }), ...NO_START_TIMEOUT],
     auth,
-    env: { ...env, REEVE_HISTORY_DATABASE: database, REEVE_HISTORY_BLOBS: blobs },
+    env: { ...SMALL_FOOTPRINT, ...env, REEVE_HISTORY_DATABASE: database, REEVE_HISTORY_BLOBS: blobs },
     directories: dataDir === undefined ? [] : [dataDir],
     priority: 'low',
     stage: 'servers',
@@ -99,6 +105,7 @@ function planConsole(section: Section<'console'>, config: ServeConfig, gateway: 
     ],
     auth,
     namespace,
+    env: SMALL_FOOTPRINT,
     instructions: { gateway },
     priority: 'low',
     stage: 'clients',

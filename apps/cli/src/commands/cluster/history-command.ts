@@ -52,8 +52,8 @@ const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
 /** By default V8 lets the heap grow to four times its live size. */
 const HEAP_GROWTH = '--heap-growing-percent=30';
-/** Most of SQLite is never called. Later versions of V8 compile lazily by default. */
-const LAZY_WASM = '--wasm-lazy-compilation';
+/** Optimizing SQLite takes tens of MiB. With V8's default budget, creating the schema already starts it. */
+const WASM_TIERING = '--wasm-tiering-budget=500000000';
 
 const processCount = wholeNumber({ min: 1, max: PROCESSES_MAX });
 
@@ -176,7 +176,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const [database, certificate] = [chooseDatabase(raw), readCertificate(raw)];
   if (raw.retain === 0) throw usageError('--retain must be longer than 0', 'Example: --retain 90d.');
   setFlagsFromString(HEAP_GROWTH);
-  setFlagsFromString(LAZY_WASM);
+  setFlagsFromString(WASM_TIERING);
   const { parseS3Location, runHistory } = await import('@reeve/history');
   const blobs = raw.blobs ?? (process.env.REEVE_HISTORY_BLOBS || undefined);
   const logger = await createLogger({ name: 'history', level: logLevel });

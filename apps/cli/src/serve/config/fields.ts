@@ -1,9 +1,9 @@
-import { accessSync, constants } from 'node:fs';
 import { resolve } from 'node:path';
 import { messageOf } from '@reeve/base';
 import { z } from 'zod';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
+import { readableFiles } from '../../input/files.ts';
 import { parseIdentities } from '../../input/identities.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { type Bounds, wholeNumber } from '../../input/numbers.ts';
@@ -25,7 +25,7 @@ const SIZE_MB_MAX = 1024 ** 3;
 export function createFields({ directory, readVariable }: Surroundings) {
   const text = z.string().trim().min(1);
   const path = text.transform(attempt((given) => toPath(directory, given))).meta({ title: 'path' });
-  const file = path.transform(attempt(requireReadable)).meta({ title: 'file' });
+  const file = path.transform(attempt((given) => keepIfValid(given, () => readableFiles([given])))).meta({ title: 'file' });
   const source = z.strictObject({ file: file.optional(), env: text.optional() });
   const secret = z
     .union([text, source])
@@ -110,11 +110,6 @@ function keepIfValid(given: string, parse: (given: string) => unknown): string {
 function toPath(directory: string, given: string): string {
   if (!/^~(\/|$)|\$\{?[A-Z_]/.test(given)) return resolve(directory, given);
   throw usageError(`"~" and variables are not expanded in ${quote(given)}`, 'Write the full path.');
-}
-
-function requireReadable(file: string): string {
-  accessSync(file, constants.R_OK);
-  return file;
 }
 
 function requireHost(given: string): void {

@@ -95,8 +95,11 @@ function override<T extends object>(base: T, changes: Partial<T>): T {
   return { ...base, ...Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined)) };
 }
 
+/** The settings of a component, which may be turned off or left out. */
+type Optional<T> = T | false | undefined;
+
 /** An option turns its component on. */
-function overrideSection<T extends object>(section: T | false | undefined, changes: Partial<T>): T | false | undefined {
+function overrideSection<T extends object>(section: Optional<T>, changes: Partial<T>): Optional<T> {
   if (Object.values(changes).every((value) => value === undefined)) return section;
   return override(section || ({} as T), changes);
 }

@@ -1,4 +1,4 @@
-import { HOST_LABEL, RELEASE_LABEL, ResourceBudget, type WorkerOffer } from '@reeve/tasks';
+import { RELEASE_LABEL, ResourceBudget, type WorkerOffer } from '@reeve/tasks';
 import type { AgentRecord, FleetSpec } from './fleet.ts';
 
 /** The remaining capacity of a host during planning. */
@@ -14,7 +14,7 @@ export interface HostCapacity {
 /** Whether a host has the labels that the fleet requires, and resources for one of its workers. */
 export function fits({ hosts, resources }: FleetSpec, agent: AgentRecord): boolean {
   if (resources !== undefined && !new ResourceBudget(agent).fits(resources)) return false;
-  const labels: Labels = { [HOST_LABEL]: agent.host, ...agent.labels };
+  const labels: Labels = { host: agent.host, ...agent.labels };
   return Object.entries(hosts).every(([name, values]) => values.includes(labels[name] ?? ''));
 }
 

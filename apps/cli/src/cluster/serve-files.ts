@@ -172,7 +172,10 @@ function handOverHistory(files: Map<string, string>, { before, host }: { before:
   }
   const heir = listHosts(files).find((other) => findHistoryKind(files, other) === undefined);
   if (kind === undefined || heir === undefined) return;
-  editConfig(files, heir, (config) => config.set('history', parseHostConfig(before, host).get('history', true)));
+  editConfig(files, heir, (config) => {
+    config.set('history', parseHostConfig(before, host).get('history', true));
+    if (config.getIn(['history', 'host']) === host) config.setIn(['history', 'host'], heir);
+  });
   const database = before.get(`${host}/${DATABASE_FILE}`);
   if (database !== undefined) files.set(`${heir}/${DATABASE_FILE}`, database);
 }

@@ -25,7 +25,9 @@ const SIZE_MB_MAX = 1024 ** 3;
 export function createFields({ directory, readVariable }: Surroundings) {
   const text = z.string().trim().min(1);
   const path = text.transform(attempt((given) => toPath(directory, given))).meta({ title: 'path' });
-  const file = path.transform(attempt((given) => keepIfValid(given, () => readableFiles([given])))).meta({ title: 'file' });
+  const file = path
+    .transform(attempt((given) => keepIfValid(given, () => readableFiles([given]))))
+    .meta({ title: 'file' });
   const source = z.strictObject({ file: file.optional(), env: text.optional() });
   const secret = z
     .union([text, source])

@@ -1,6 +1,5 @@
-/** Coordinator health, from four-letter words. */
+/** Coordinator health, from four-letter words. Every command loads this, so it imports no client and no schema. */
 
-export { readConsoleCertificates } from './console-certificates.ts';
 export {
   type EnsembleView,
   ensembleView,

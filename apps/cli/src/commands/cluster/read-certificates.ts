@@ -1,5 +1,6 @@
 import { findExpiry } from '@reeve/base/certificates';
-import { type HeldCertificate, readConsoleCertificates } from '@reeve/console/ensemble';
+import { readConsoleCertificates } from '@reeve/console/certificates';
+import type { HeldCertificate } from '@reeve/console/ensemble';
 import type { CallOptions, Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import type { TlsFiles } from '../../input/tls-files.ts';

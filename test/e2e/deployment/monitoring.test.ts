@@ -71,7 +71,7 @@ class Cluster {
       const config = { id, members, dataDir, http, history, master: { sessionTimeout: '4s' } };
       const server = await this.start('serve', '--config', this.write(`${id}.yaml`, JSON.stringify(config)));
       // Its components would outlive a kill, and write to their directories.
-      atTestEnd(() => server.stop(60_000));
+      atTestEnd(async () => void (await server.stop(60_000)));
     };
     await Promise.all(members.map(serveMember));
     this.env.REEVE_CONNECT = members.map(({ host, port }) => `${host}:${port}`).join();

@@ -149,6 +149,7 @@ test('three members apply their roles, and one without a quorum is alive but not
   const [first, ...others] = await Promise.all([1, 2, 3].map((id) => startServer(['--config', toFile(id)])));
   expect(await first?.run(`namespaces list --auth ${auth}`)).toContain('images');
   await expect(first?.run('namespaces create other')).rejects.toThrow(': 5 ');
+  for (const server of [first, ...others]) expect(server?.process.stderr).not.toContain('no_auth');
   await Promise.all(others.map(({ process }) => process.stop(WAIT_MS)));
   await first?.waitFor('coordinator', 'unavailable');
   expect((await fetch(`${first?.url}/healthz?check=live`)).status).toBe(200);

@@ -6,6 +6,8 @@ interface Expectation {
   readonly exitCode?: number;
   /** The refusal message, if it does not name a role. */
   readonly refusal?: RegExp;
+  /** Apache ZooKeeper does not support the command. */
+  readonly needsReeve?: true;
 }
 
 /**
@@ -26,11 +28,9 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   'coordinator compare': 'uses four-letter words, and needs an ensemble',
   'coordinator restore': 'writes files',
   'coordinator inspect': 'reads files',
-  backup: 'needs permissions on all znodes',
   'backup list': 'reads files',
   'backup verify': 'reads files',
   'backup prune': 'deletes files',
-  'backup disable': 'changes nothing without a schedule',
   restore: 'writes files',
   init: 'writes files',
   ...Object.fromEntries(
@@ -79,6 +79,7 @@ export const PREPARATIONS: readonly string[] = [
   'config set halted=2 --share 10%',
   'znode create /reeve/consoles/known {"url":"http://127.0.0.1:1","host":"somewhere"} --parents',
   'znode create /reeve/history',
+  'znode create /reeve/backups {"v":1,"schedule":{"everyMs":3600000,"since":0}}',
   'znode create /reeve/blobs {"tree":"000000000000","bytes":0}',
   'znode create /reeve/locks/known-{role}',
   'znode create /reeve/locks/tree-{role}/leaf --parents',
@@ -105,6 +106,11 @@ const PROCESSES: readonly CommandRow[] = [
   ['coordinator status', `-${ALL}`],
   ['coordinator members list', `-${ALL}`],
   ['migrate', 'o', '--from {connect} --to {connect} --path /reeve/locks --dry-run --verify', { refusal: /--to-auth/ }],
+];
+
+const BACKUPS: readonly CommandRow[] = [
+  ['backup', 'o', '--to {files}/backups-{role}', { refusal: /Authenticate as an operator/, needsReeve: true }],
+  ['backup disable', 'o'],
 ];
 
 const TASKS: readonly CommandRow[] = [
@@ -251,6 +257,7 @@ const ZNODES: readonly CommandRow[] = [
 /** Every command, repeated where its options need different roles. They run in this order, and operators run last. */
 export const COMMANDS: readonly CommandRow[] = [
   ...PROCESSES,
+  ...BACKUPS,
   ...TASKS,
   ...OPERATING,
   ...COORDINATING,

@@ -17,7 +17,8 @@ const TEST_MS = 120_000;
 const ALL_COMMANDS_MS = 300_000;
 
 /** Defines the tests of each role's permissions, on the coordinator that `start` starts. */
-export function describeRoles(start: () => Promise<{ readonly address: string }>): void {
+export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promise<{ readonly address: string }>): void {
+  const rows = COMMANDS.filter(([, , , how]) => server === 'reeve' || how?.needsReeve !== true);
   let stage: Stage;
   let runners: CommandRunners;
   const submitter = () => stage.sessions.get('submitter') as Reeve;
@@ -32,7 +33,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
     let ends: readonly ReadonlyMap<string, CommandEnd>[];
 
     beforeAll(async () => {
-      ends = await runners.runAll(COMMANDS);
+      ends = await runners.runAll(rows);
     }, ALL_COMMANDS_MS);
 
     test('is in the table, or needs no role', async () => {
@@ -40,13 +41,14 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       expect([...known].toSorted()).toEqual((await commandNames()).toSorted());
     });
 
-    test.each(
-      COMMANDS.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: expandRoles(row[1]), row, at })),
-    )('"$line" is allowed for $who, and names the required role to all others', ({ row, at }) => {
-      const found = EVERYBODY.map((role) => [role, classify(ends[at]?.get(role), role, row)]);
-      const wanted = EVERYBODY.map((role) => [role, isAmong(role, row[1]) ? 'allowed' : 'refused']);
-      expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
-    });
+    test.each(rows.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: expandRoles(row[1]), row, at })))(
+      '"$line" is allowed for $who, and names the required role to all others',
+      ({ row, at }) => {
+        const found = EVERYBODY.map((role) => [role, classify(ends[at]?.get(role), role, row)]);
+        const wanted = EVERYBODY.map((role) => [role, isAmong(role, row[1]) ? 'allowed' : 'refused']);
+        expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
+      },
+    );
   });
 
   test(

@@ -1,4 +1,4 @@
 import { startReeveCoordinator } from '@reeve/testkit';
 import { describeRoles } from './roles-matrix.ts';
 
-describeRoles(() => startReeveCoordinator({ tickMs: 500 }));
+describeRoles('reeve', () => startReeveCoordinator({ tickMs: 500 }));

@@ -51,6 +51,16 @@ const LAZY_STRING_WIDTH: Plugin = {
   },
 };
 
+/** The console replaces Fastify's schema compilers, but would still have to parse them at every start. */
+const WITHOUT_SCHEMA_COMPILERS: Plugin = {
+  name: 'without-schema-compilers',
+  setup({ onResolve, onLoad }) {
+    const namespace = 'omitted';
+    onResolve({ filter: /^@fastify\/(ajv|fast-json-stringify)-compiler$/ }, ({ path }) => ({ path, namespace }));
+    onLoad({ filter: /^/, namespace }, () => ({ contents: '' }));
+  },
+};
+
 /** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. CommonJS has no shared chunks. */
 const SHARED_MAIN_ENTRY: Plugin = {
   name: 'shared-main-entry',
@@ -83,7 +93,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ...modules,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [...common.plugins, SQLITE_WASM, LAZY_STRING_WIDTH],
+      plugins: [...common.plugins, SQLITE_WASM, LAZY_STRING_WIDTH, WITHOUT_SCHEMA_COMPILERS],
       define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),

@@ -1,4 +1,4 @@
-import { HttpError } from '@reeve/admin';
+import { HttpError } from '@reeve/admin/http-error';
 import type { Logger } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';

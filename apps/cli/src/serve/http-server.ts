@@ -66,7 +66,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   try {
     await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
   } catch (error) {
-    const { HttpError } = await import('@reeve/admin');
+    const { HttpError } = await import('@reeve/admin/http-error');
     const settings = { host: '--http-host or http.host', port: '--http-port or http.port' };
     throw HttpError.ofListen(error, { host, port, idleMs: 0, settings });
   }

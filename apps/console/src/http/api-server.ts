@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { type Logger, messageOf } from '@reeve/base';
+import { invariant, type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { ApiError, findRetryAfter, toProblemDetails } from '../api/api-error.ts';
@@ -55,6 +55,8 @@ export function createServer(options: ServerOptions): FastifyInstance {
     http: { headersTimeout: HEAD_MS_MAX, connectionsCheckingInterval: CHECK_MS },
     forceCloseConnections: true,
     logger: false,
+    // Routes validate with zod. The default compilers are slow to load, and the bundle leaves them out.
+    schemaController: { compilersFactory: { buildValidator: rejectSchema, buildSerializer: rejectSchema } },
   });
   app.server.maxConnections = CONNECTIONS_MAX;
   addBodyParsers(app);
@@ -244,4 +246,8 @@ async function auditRequest(route: ApiRoute, context: RequestContext<unknown, un
   const { state, caller } = context;
   await state.audit.note({ by: caller.name, call: `${route.method} ${route.path}`, about }, Date.now());
   state.shared.forget('audit');
+}
+
+function rejectSchema(): never {
+  invariant(false, 'no route has a JSON Schema');
 }

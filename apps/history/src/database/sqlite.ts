@@ -1,7 +1,7 @@
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codeOf, messageOf } from '@reeve/base';
-import { type DirectoryLock, lockDirectory } from '@reeve/storage';
+import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import sqlite from 'node-sqlite3-wasm';
 import { HistoryError } from '../history-error.ts';
 import type { Driver, Sql, SqlValue } from './driver.ts';

@@ -84,12 +84,13 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   if (raw.sharedKey && raw.keyFile !== undefined)
     throw usageError('Only one of --key-file and --shared-key can be used');
   const { connect, place, auth, tls, logLevel } = context.settings;
-  setFlagsFromString(HEAP_GROWTH);
   const [{ deriveSharedSecret, runConsole }, { keySecret }] = await Promise.all([
     import('@reeve/console'),
     import('../../input/key-secret.ts'),
   ]);
   const logger = await createLogger({ name: 'console', level: logLevel });
+  // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
+  setFlagsFromString(HEAP_GROWTH);
   const { host, port: wanted, publicUrl: url, notifyTo, allowOrigin: allowOrigins } = raw;
   const proxy = parseProxyOptions(raw);
   const secret = keySecret(raw.keyFile);

@@ -175,11 +175,12 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const { connect, place, auth, tls, logLevel } = context.settings;
   const [database, certificate] = [chooseDatabase(raw), readCertificate(raw)];
   if (raw.retain === 0) throw usageError('--retain must be longer than 0', 'Example: --retain 90d.');
-  setFlagsFromString(HEAP_GROWTH);
-  setFlagsFromString(WASM_TIERING);
   const { parseS3Location, runHistory } = await import('@reeve/history');
   const blobs = raw.blobs ?? (process.env.REEVE_HISTORY_BLOBS || undefined);
   const logger = await createLogger({ name: 'history', level: logLevel });
+  // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
+  setFlagsFromString(HEAP_GROWTH);
+  setFlagsFromString(WASM_TIERING);
   const options = {
     connect,
     root: place.root,

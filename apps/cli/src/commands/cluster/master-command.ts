@@ -84,7 +84,6 @@ export function addMaster(program: Command, act: Act): void {
 
 async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   const { connect, root, auth, tls, logLevel } = context.settings;
-  setFlagsFromString(HEAP_GROWTH);
   const { runMaster } = await import('@reeve/master');
   const logger = await createLogger({ name: raw.name ?? 'master', level: logLevel });
   const options = {
@@ -103,6 +102,8 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
     ...(raw.retainFailed === undefined ? {} : { retainFailedMs: Math.max(1, raw.retainFailed) }),
   };
   const served = await serveMetrics(raw, () => loadMetrics(logger), logger);
+  // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
+  setFlagsFromString(HEAP_GROWTH);
   const onCount = (count: MasterCount) => served?.metrics.count(count);
   const watch = new CrashWatch(context.settings);
   const running = await startService(context, { ...raw, logger }, async () => {

@@ -45,5 +45,5 @@ function sendFile(request: FastifyRequest, reply: FastifyReply, file: PageFile):
   reply.headers(PAGE_HEADERS).header('etag', file.etag).header('vary', 'accept-encoding').type(file.contentType);
   if (headers['if-none-match'] === file.etag) return reply.code(304).send();
   const acceptsGzip = headers['accept-encoding']?.includes('gzip') === true;
-  return acceptsGzip ? reply.header('content-encoding', 'gzip').send(file.compressed) : reply.send(file.body);
+  return acceptsGzip ? reply.header('content-encoding', 'gzip').send(file.compress()) : reply.send(file.body);
 }

@@ -8,8 +8,9 @@ import { gzipSync } from 'node:zlib';
 export interface PageFile {
   readonly contentType: string;
   readonly body: Buffer;
-  readonly compressed: Buffer;
   readonly etag: string;
+  /** Compresses the body at the first call, which keeps that work out of the start-up. */
+  compress(): Buffer;
 }
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -53,10 +54,14 @@ export function loadPages(): ReadonlyMap<string, PageFile> {
 
 function loadFile(path: string): PageFile {
   const body = readFileSync(path);
+  let compressed: Buffer | undefined;
   return {
     contentType: TYPES[extname(path)] ?? 'application/octet-stream',
     body,
-    compressed: gzipSync(body),
+    compress() {
+      compressed ??= gzipSync(body);
+      return compressed;
+    },
     etag: `"${createHash('sha256').update(body).digest('base64url').slice(0, 22)}"`,
   };
 }

@@ -3,6 +3,7 @@ import type { EnsembleView } from '@reeve/console/ensemble';
 import {
   fingerprint,
   type Host,
+  listUnrecorded,
   needsStart,
   orderRestarts,
   requireSafeInstall,
@@ -49,6 +50,11 @@ test.each<[string, Host, boolean]>([
   ['a host that has the files, but was never healthy with them', createHost('a', {}, { started: undefined }), true],
 ])('needsStart() for %s', (_, host, expected) => {
   expect(needsStart(host, OPTIONS.version)).toBe(expected);
+});
+
+test('listUnrecorded() lists the files that match the directory without a record, and no edited one', () => {
+  expect(listUnrecorded(createHost('a'))).toEqual([]);
+  expect(listUnrecorded(createHost('a', { 'zoo.cfg': 'two' }, { installed: new Map() }))).toEqual(['tls.pem']);
 });
 
 describe('requireSafeInstall()', () => {

@@ -2,8 +2,9 @@ import type { EnsembleView } from '@reeve/console/ensemble';
 import { refusal } from '../../cli-error.ts';
 import { checksum, type DataPaths, ETC, type HostState } from './host-state.ts';
 
-/** Running processes read these files again. They go to all hosts first, so that each accepts the others' new secrets. */
-export const RELOADED = ['ca.pem', 'tls.pem', 'jaas.conf'];
+/** Running processes read these files again. Each group goes to all hosts in turn, so that each accepts the others' new secrets. */
+export const RELOADED_GROUPS = [['ca.pem', 'jaas.conf'], ['tls.pem']];
+export const RELOADED = RELOADED_GROUPS.flat();
 
 /** A host as the cluster's directory describes it. */
 export interface WantedHost extends DataPaths {
@@ -39,6 +40,14 @@ export function listChanged({ files, state }: Host): readonly string[] {
 export function listEdited(host: Host): readonly string[] {
   const { files, installed } = host.state;
   return listChanged(host).filter((name) => files.has(name) && files.get(name) !== installed.get(name));
+}
+
+/** Lists the files that match the directory, but came another way: with the separate units, or as an edit on both sides. */
+export function listUnrecorded({ files, state }: Host): readonly string[] {
+  return [...files].flatMap(([name, content]) => {
+    const sum = checksum(content);
+    return state.files.get(name) === sum && state.installed.get(name) !== sum ? name : [];
+  });
 }
 
 /** Identifies everything that takes effect only at a start. */

@@ -60,11 +60,17 @@ export function installFiles(host: Host, names: readonly string[]): Script {
       `chmod ${mode} ${path}.new`,
       `sync ${path}.new`,
       `mv ${path}.new ${path}`,
-      `echo ${checksum(content)} > ${INSTALLED}/${shellQuote(name)}`,
+      record(host, name),
     ];
   };
   const prepare = ['umask 077', `install -d -m 755 ${ETC}`, `mkdir -p ${INSTALLED} ${ETC}/.edited`];
   return { purpose: 'install the files', lines: [...prepare, ...names.flatMap(install)].join('\n') };
+}
+
+/** Records files that the host has already, so that their next change is not taken for an edit on the host. */
+export function recordFiles(host: Host, names: readonly string[]): Script {
+  const lines = ['umask 077', `mkdir -p ${INSTALLED}`, ...names.map((name) => record(host, name))];
+  return { purpose: 'record the files', lines: lines.join('\n') };
 }
 
 /** Selects the version, and creates the data directories. Restored files get the owner of their directory. */
@@ -142,6 +148,10 @@ export function runReeve({ address, files }: WantedHost, version: string, args: 
   const variables = parseEnvFile(String(files.get('serve.env') ?? ''), `${address}/serve.env`);
   const exports = variables.map(([name, value]) => `export ${name}=${shellQuote(value)}\n`).join('');
   return `${exports}/opt/reeve/${version}/node_modules/.bin/reeve ${args.map(shellQuote).join(' ')}`;
+}
+
+function record({ files }: Host, name: string): string {
+  return `echo ${checksum(files.get(name) ?? '')} > ${INSTALLED}/${shellQuote(name)}`;
 }
 
 function print(content: Buffer): string {

@@ -10,8 +10,10 @@ import {
   type Host,
   isRunning,
   listChanged,
+  listUnrecorded,
   orderRestarts,
   RELOADED,
+  RELOADED_GROUPS,
   requireSpareMember,
 } from './host-plan.ts';
 import {
@@ -19,6 +21,7 @@ import {
   installFiles,
   installSoftware,
   prepareStart,
+  recordFiles,
   recordStart,
   START,
   stopService,
@@ -38,17 +41,25 @@ export async function prepareHosts(deployment: Deployment, hosts: readonly Host[
       await deployment.report(host.address, 'installing', `installing Reeve ${version}`);
     await deployment.run(host, installSoftware(version));
   }
+  for (const host of hosts) {
+    const names = listUnrecorded(host);
+    if (names.length > 0) await deployment.run(host, recordFiles(host, names));
+  }
+  for (const group of RELOADED_GROUPS) await installReloaded(deployment, hosts, group);
+  for (const host of hosts.filter((one) => listRest(one).length > 0))
+    await deployment.run(host, checkFiles(host, version));
+}
+
+async function installReloaded(deployment: Deployment, hosts: readonly Host[], group: readonly string[]) {
   let hasReloaded = false;
   for (const host of hosts) {
-    const names = listChanged(host).filter((name) => RELOADED.includes(name));
+    const names = listChanged(host).filter((name) => group.includes(name));
     if (names.length === 0) continue;
     await deployment.run(host, installFiles(host, names));
     if (!host.state.files.has('ca.pem')) continue;
     hasReloaded = true;
     await deployment.report(host.address, 'reloaded', `updated ${names.join(', ')}`);
   }
-  for (const host of hosts.filter((one) => listRest(one).length > 0))
-    await deployment.run(host, checkFiles(host, version));
   if (hasReloaded) await interruptible(sleep(RELOAD_MS), deployment.operator.stop);
 }
 

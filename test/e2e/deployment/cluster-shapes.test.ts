@@ -35,5 +35,13 @@ describeMachines('reeve cluster', () => {
     await network.run('npx reeve cluster restart cluster');
     expect(await readPid()).not.toBe(before);
     expect(await network.run('npx reeve cluster apply cluster --dry-run')).toBe('10.0.0.1: no change\n');
+    // Only a privileged systemd can lower the score, so this compares the others with the supervisor's.
+    const readScore = async (pid: string) =>
+      Number(await network.run(`ssh root@10.0.0.1 'cat /proc/${pid}/oom_score_adj'`));
+    const find = (command: string) => `$(pgrep -of " [${command[0]}]${command.slice(1)} --")`;
+    const supervisor = await readScore(find('serve'));
+    expect(await readScore(find('coordinator'))).toBe(supervisor);
+    expect(await readScore(await readPid())).toBe(Math.min(supervisor + 500, 1_000));
+    expect(Number(await network.run(`ssh root@10.0.0.1 'ps -o nice= ${find('history')}'`))).toBeGreaterThanOrEqual(5);
   });
 });

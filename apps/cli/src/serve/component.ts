@@ -81,10 +81,12 @@ export class Component {
 
   #follow(child: Child): void {
     this.#missedChecks = 0;
+    // Before it is ready, an agent or a worker already starts processes, which inherit the score.
+    if (child.pid !== undefined && this.plan.stage !== 'coordinator') raiseOomScore(child.pid);
     child.ready.then(
       (facts) => {
         this.#facts = facts;
-        if (child.pid !== undefined) yieldToCoordinator(child.pid, this.plan);
+        if (child.pid !== undefined && this.plan.priority === 'low') lowerPriority(child.pid);
         this.#onStarted();
       },
       // The exit is logged.
@@ -121,14 +123,17 @@ export class Component {
   }
 }
 
-/** When CPU or memory runs short, the other components suffer first. */
-function yieldToCoordinator(pid: number, { stage, priority }: ComponentPlan): void {
-  if (stage === 'coordinator') return;
+/** When the CPU is busy, this component yields to the coordinator and the master. */
+function lowerPriority(pid: number): void {
   try {
-    if (priority === 'low') setPriority(pid, Math.max(getPriority(), LOW_PRIORITY_NICE));
+    setPriority(pid, Math.max(getPriority(), LOW_PRIORITY_NICE));
   } catch {
     // A sandbox can forbid this.
   }
+}
+
+/** When memory runs short, the kernel kills this component before the coordinator. */
+function raiseOomScore(pid: number): void {
   try {
     const score = Number(readKernelFile('/proc/self/oom_score_adj')) + OOM_SCORE_INCREASE;
     writeFileSync(`/proc/${pid}/oom_score_adj`, String(Math.min(score, 1_000)));

@@ -4,7 +4,13 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { readClusterDirectory, writeClusterDirectory } from '../src/cluster/cluster-directory.ts';
 import { type ClusterFiles, clusterFiles, editFiles } from '../src/cluster/cluster-files.ts';
-import { finishRotation, rotateAuthority, rotateCertificates, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
+import {
+  finishRotation,
+  markApplied,
+  rotateAuthority,
+  rotateCertificates,
+  rotatePasswords,
+} from '../src/cluster/rotate-secrets.ts';
 import { updateCluster } from '../src/cluster/update-cluster.ts';
 
 jest.setTimeout(60_000);
@@ -70,6 +76,16 @@ describe('rotation', () => {
     const finished = [...finishRotation(rotating).values()].join();
     const oldPasswords = files.get('a/jaas.conf')?.match(/[0-9a-f]{32}/g) ?? [];
     expect([oldPasswords.length, oldPasswords.filter((one) => finished.includes(one))]).toEqual([6, []]);
+  });
+
+  test('is not finished before reeve cluster has applied the new secrets', async () => {
+    const applied = markApplied(files);
+    const issued = await rotateCertificates(markApplied(await rotateAuthority(applied)));
+    for (const rotating of [rotatePasswords(applied), issued]) {
+      expect(() => finishRotation(rotating)).toThrow(/would be locked out/);
+      const finished = finishRotation(markApplied(rotating));
+      expect(finishRotation(finished)).toEqual(finished);
+    }
   });
 
   test('trusts the old authority until every certificate is from the new one', async () => {

@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { readClusterDirectory, writeClusterDirectory } from '../src/cluster/cluster-directory.ts';
 import { type ClusterFiles, clusterFiles, editFiles } from '../src/cluster/cluster-files.ts';
-import { rotateAuthority, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
+import { finishRotation, rotateAuthority, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
 import { translateUnits } from '../src/cluster/separate-units.ts';
 import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '../src/cluster/serve-files.ts';
 import { updateCluster, writeUpdate } from '../src/cluster/update-cluster.ts';
@@ -43,7 +43,7 @@ describe('addServeFiles()', () => {
       connect: 'a:2281,b:2281,c:2281',
       user: 'reeve',
       roles: { submitter: ['sasl:submitter', 'sasl:worker'] },
-      metrics: { token: files.get('prometheus/metrics.token')?.trim() },
+      metrics: { token: files.get('prometheus_config/metrics.token')?.trim() },
       master: login('master'),
       history: login('master'),
       console: login('operator'),
@@ -60,11 +60,32 @@ describe('addServeFiles()', () => {
     expect((await readConfig(files, 'b')).history).toMatchObject({ database: DATABASE, blobs: 's3://blobs' });
   });
 
+  test('writes a metrics token that rotates with the passwords', () => {
+    const path = 'prometheus_config/metrics.token';
+    const before = editFiles(generate(placeHistory(HOSTS, {})), /^a\/metrics/, (text) => `${text}mine\n`);
+    const rotating = rotatePasswords(before);
+    const [old, next] = [before.get(path), rotating.get(path)];
+    expect(next).not.toBe(old);
+    expect(rotating.get('b/metrics.token')).toBe(`${next}${old}`);
+    const finished = finishRotation(finishRotation(rotating));
+    expect([path, 'a/metrics.token', 'b/metrics.token'].map((one) => finished.get(one))).toEqual([
+      next,
+      `${next}mine\n`,
+      next,
+    ]);
+  });
+
+  test('keeps the secrets of a host named "prometheus" apart from the files for Prometheus', async () => {
+    const files = generate(placeHistory(['prometheus'], {}), await clusterFiles(['prometheus'], '/cluster'));
+    const [directory] = [...files.keys()].find((path) => path.endsWith('/prometheus.yml'))?.split('/') ?? [];
+    expect([...files.keys()].filter((path) => path.startsWith(`${directory}/`))).toHaveLength(5);
+  });
+
   test('writes files that rotations cover', async () => {
     const files = await rotateAuthority(rotatePasswords(generate(placeHistory(HOSTS, {}))));
     expect(files.get('a/worker.auth')).toBe(files.get('a/agent.env')?.replace('REEVE_AUTH=', ''));
     expect(files.get('a/agent.env')).not.toBe(separate.get('a/agent.env'));
-    expect(files.get('prometheus/ca.pem')).toBe(files.get('ca.pem'));
+    expect(files.get('prometheus_config/ca.pem')).toBe(files.get('ca.pem'));
   });
 });
 
@@ -82,7 +103,7 @@ describe('updateCluster() with reeve serve', () => {
     expect(await readConfig(after, 'd')).toMatchObject({ id: 4, host: 'd', connect: 'b:2281,c:2281,d:2281' });
     expect(after.get('d/reeve.yaml')).toContain('keep: 7 # a week');
     expect(readFileSync(join(directory, 'd/db-ca.pem'), 'utf8')).toBe('mine');
-    expect(JSON.parse(after.get('prometheus/reeve.targets.json') ?? '')).toEqual([
+    expect(JSON.parse(after.get('prometheus_config/reeve.targets.json') ?? '')).toEqual([
       { targets: ['b:7338', 'c:7338', 'd:7338'] },
     ]);
   });

@@ -24,7 +24,7 @@ test('reeve init writes one directory per machine, with secrets readable only by
     'ca-key.pem',
     'operator.env',
     '::1/operator.auth',
-    'prometheus/metrics.token',
+    'prometheus_config/metrics.token',
   ].filter((file) => (statSync(join(directory, file)).mode & 0o077) !== 0);
   expect(open).toEqual([]);
 }, 60_000);

@@ -27,7 +27,7 @@ const firstFailure = procedures.findIndex(({ title }) => title === 'Replace a ma
 const SEPARATE_UNITS = `a=10.0.0.1 b=10.0.0.2 c=10.0.0.3
 npm install reeve
 npx reeve init cluster --hosts $a,$b,$c
-rm -r cluster/prometheus cluster/10.*/{reeve.yaml,reeve.service,serve.env,metrics.token,*.auth}
+rm -r cluster/prometheus_config cluster/10.*/{reeve.yaml,reeve.service,serve.env,metrics.token,*.auth}
 for host in $a $b $c; do
   echo 'REEVE_AGENT_OPTIONS="--label zone=a"' >> cluster/$host/agent.env
   ssh root@$host '
@@ -46,14 +46,20 @@ set -a; . cluster/operator.env; set +a
 npx reeve coordinator status --wait 1m
 npx reeve access apply --roles cluster/roles.json
 ssh root@$a systemctl enable --now reeve-history
+scrape() { curl -sf -o /dev/null --cacert cluster/ca.pem -H "Authorization: Bearer $(cat $1/metrics.token)" https://$a:7338/metrics; }
 save_ledger() { cat $WORLD/$1/var/lib/reeve-agent/*.ledger >> saved/$1.ledger || true; }`;
 
 /** What happens outside the runbook before a step: the operator's other duties, and failures. */
 const BEFORE: Readonly<Record<string, string>> = {
   'Separate units': SUBMIT_LARGE,
   'Before you start': `${RUN_LARGE}\nnpx reeve hosts list | grep -c zone=a | grep 3`,
-  'Rotate passwords (2)': 'stop_load; start_load',
+  'Rotate passwords': `cp cluster/prometheus_config/metrics.token saved
+    cp -r cluster early; npx reeve rotate passwords early
+    (npx reeve rotate finish early || true) 2>&1 | grep 'would be locked out'`,
+  'Rotate passwords (2)': 'stop_load; start_load; scrape saved; scrape cluster/prometheus_config',
   'Replace a disk': `npx reeve history status
+    scrape cluster/prometheus_config
+    if scrape saved; then false; fi
     if (set -a; . saved/viewer.env; npx reeve status); then false; fi
     if npx reeve coordinator status --tls-ca saved/ca.pem; then false; fi`,
   'Add a member': 'switch-on d $d',

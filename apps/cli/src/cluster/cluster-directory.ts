@@ -2,14 +2,14 @@ import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/
 import { dirname, join } from 'node:path';
 import { decodeText, ignoreCodes } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
-import { type ClusterFiles, listHosts } from './cluster-files.ts';
+import { type ClusterFiles, listHosts, PROMETHEUS_DIR } from './cluster-files.ts';
 
 /** Files that other users on the host need to read. All other files are secret. */
 export const PUBLIC_FILE =
   /(^|\/)(ca\.pem|zoo\.cfg|myid|roles\.json|reeve\.service|prometheus\.yml|reeve\.(rules|targets)\.\w+)$/;
 /** The files that `reeve init` generates. Others, such as the operator's notes, are left alone. */
 const GENERATED =
-  /^(myid|zoo\.cfg|jaas\.conf|roles\.json|(super|master|worker|operator)\.auth|(ca|ca-key|tls)\.pem|[\w-]+\.env|reeve\.(yaml|service|rules\.yaml|targets\.json)|prometheus\.yml|metrics\.token|database\.url)$/;
+  /^(myid|zoo\.cfg|jaas\.conf|roles\.json|(super|master|worker|operator)\.auth|(ca|ca-key|tls)\.pem|[\w-]+\.env|reeve\.(yaml|service|rules\.yaml|targets\.json)|prometheus\.yml|metrics\.token|database\.url|applied\.sha256)$/;
 const HOST_FILES = ['myid', 'zoo.cfg', 'jaas.conf', 'ca.pem', 'tls.pem'];
 
 /** Reads a directory that `reeve init` wrote. @throws CliError `usage` */
@@ -19,7 +19,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterFi
   const files = new Map<string, string>();
   for (const name of (await list('')).toSorted()) {
     const inner = await list(name);
-    const paths = inner.includes('myid') || name === 'prometheus' ? inner.map((file) => `${name}/${file}`) : [name];
+    const paths = inner.includes('myid') || name === PROMETHEUS_DIR ? inner.map((file) => `${name}/${file}`) : [name];
     for (const path of paths.filter((one) => GENERATED.test(one.slice(one.indexOf('/') + 1)))) {
       const source = join(directory, path);
       files.set(path, decodeText(await readFile(source), { source }).replaceAll('\r\n', '\n'));

@@ -22,6 +22,9 @@ export const DEFAULT_ROLES: Readonly<Record<string, readonly string[]>> = {
 /** The settings that `reeve coordinator members` needs. */
 export const MEMBERSHIP_SETTINGS = ['reconfigEnabled=true', 'superUser=super'];
 
+/** Lies beside the directories of the hosts. No host name has an underscore. */
+export const PROMETHEUS_DIR = 'prometheus_config';
+
 /** File contents by path, relative to the output directory. */
 export type ClusterFiles = ReadonlyMap<string, string>;
 

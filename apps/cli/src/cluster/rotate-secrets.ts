@@ -1,12 +1,17 @@
-import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
+import { createHash, createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { refusal, usageError } from '../cli-error.ts';
 import { type Certificate, createAuthority } from './certificates.ts';
 import { type ClusterFiles, createKeyStore, createPassword, editFiles, listHosts, USERS } from './cluster-files.ts';
+import { METRICS_TOKEN_FILE } from './serve-files.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
 const TRUST_STORES = /(^|\/)ca\.pem$/;
 const PASSWORD_FILES = /\/jaas\.conf$/;
 const PREVIOUS_PASSWORD = /(?<!\s)\s+previous_[^\s=]+="[^"]*"/g;
+const HOST_TOKENS = /\/metrics\.token$/;
+const HOST_SECRETS = /\/(jaas\.conf|ca\.pem|tls\.pem)$/;
+/** Identifies the secrets that all hosts run with. Only a directory that `reeve cluster` operates has it. */
+export const APPLIED_FILE = 'applied.sha256';
 const FINISH_FIRST = 'Complete it with "reeve rotate finish" first.';
 
 /** Issues a new key and certificate to every host. */
@@ -25,7 +30,7 @@ export async function rotateAuthority(files: ClusterFiles): Promise<ClusterFiles
   return editFiles(files, TRUST_STORES, (text) => certificate + text).set('ca-key.pem', key);
 }
 
-/** Gives each generated user a new password. The old one stays valid until `finishRotation`. @throws CliError */
+/** Gives each generated user a new password, and Prometheus a new token. The old ones stay valid until `finishRotation`. @throws CliError */
 export function rotatePasswords(before: ClusterFiles): ClusterFiles {
   if (hasPreviousPasswords(before)) throw refusal('The passwords are already being rotated', FINISH_FIRST);
   let files = before;
@@ -41,10 +46,30 @@ export function rotatePasswords(before: ClusterFiles): ClusterFiles {
     );
     files = editFiles(files, /\.(env|auth)$/, (text) => text.replaceAll(login, `sasl:${user}:${password}`));
   }
-  return files;
+  return rotateMetricsToken(files);
 }
 
-/** Removes the old passwords and the old authority. @throws CliError `refused` */
+/** A host accepts each line of its file. The new token goes right above the old one. */
+function rotateMetricsToken(files: ClusterFiles): ClusterFiles {
+  const old = files.get(METRICS_TOKEN_FILE)?.trim();
+  if (!old) return files;
+  const token = `${createPassword()}\n`;
+  return editFiles(files, HOST_TOKENS, (text) => text.replace(old, () => token + old)).set(METRICS_TOKEN_FILE, token);
+}
+
+function removePreviousToken(files: ClusterFiles): ClusterFiles {
+  const token = files.get(METRICS_TOKEN_FILE)?.trim();
+  if (!token || !hasPreviousPasswords(files)) return files;
+  const isKept = (_: string, at: number, lines: readonly string[]) => lines[at - 1] !== token;
+  return editFiles(files, HOST_TOKENS, (text) => `${text.trim().split('\n').filter(isKept).join('\n')}\n`);
+}
+
+/** Records that all hosts run with the secrets of these files, which allows `finishRotation`. */
+export function markApplied(files: ClusterFiles): ClusterFiles {
+  return new Map(files).set(APPLIED_FILE, `${hashSecrets(files)}\n`);
+}
+
+/** Removes the old passwords, the old token and the old authority. @throws CliError `refused` */
 export function finishRotation(files: ClusterFiles): ClusterFiles {
   const retired = listRetiredAuthorities(files);
   const findIssuer = (host: string) => {
@@ -58,7 +83,10 @@ export function finishRotation(files: ClusterFiles): ClusterFiles {
       'Run "reeve rotate certificates", and copy the files to every host first.',
     );
   }
-  const trusting = editFiles(files, TRUST_STORES, (text) => retired.reduce((rest, pem) => rest.replace(pem, ''), text));
+  if (retired.length > 0 || hasPreviousPasswords(files)) requireApplied(files);
+  const trusting = editFiles(removePreviousToken(files), TRUST_STORES, (text) =>
+    retired.reduce((rest, pem) => rest.replace(pem, ''), text),
+  );
   return editFiles(trusting, PASSWORD_FILES, (text) => text.replaceAll(PREVIOUS_PASSWORD, ''));
 }
 
@@ -68,6 +96,19 @@ export function readAuthority(files: ClusterFiles): Certificate {
   const certificate = listTrusted(files).find((pem) => new X509Certificate(pem).checkPrivateKey(createPrivateKey(key)));
   if (certificate !== undefined) return { certificate, key };
   throw usageError('No certificate in ca.pem belongs to ca-key.pem', 'Restore both files from the same copy.');
+}
+
+function requireApplied(files: ClusterFiles): void {
+  if (!files.has(APPLIED_FILE) || files.get(APPLIED_FILE)?.trim() === hashSecrets(files)) return;
+  throw refusal(
+    'Some hosts may still use the old secrets, and would be locked out',
+    `Run "reeve cluster apply" for all hosts first. If you install the files by hand, delete ${APPLIED_FILE}.`,
+  );
+}
+
+function hashSecrets(files: ClusterFiles): string {
+  const secrets = [...files].flatMap(([path, text]) => (HOST_SECRETS.test(path) ? `${path}\n${text}` : []));
+  return createHash('sha256').update(secrets.toSorted().join('\n')).digest('hex');
 }
 
 /** Authorities that the operator has added are never retired. */

@@ -7,20 +7,22 @@ import {
   DEFAULT_ROLES,
   findLogin,
   listHosts,
+  PROMETHEUS_DIR,
   settingLines,
 } from './cluster-files.ts';
 
 export const SERVE_CONFIG = 'reeve.yaml';
 export const SERVE_UNIT = 'reeve.service';
 export const DATABASE_FILE = 'database.url';
-export const RULES_FILE = 'prometheus/reeve.rules.yaml';
+export const RULES_FILE = `${PROMETHEUS_DIR}/reeve.rules.yaml`;
+export const METRICS_TOKEN_FILE = `${PROMETHEUS_DIR}/metrics.token`;
 export const HTTP_PORT = 7338;
 /** Where the unit `reeve-history` keeps SQLite. */
 export const HISTORY_DIR = '/var/lib/reeve-history/.reeve/history';
 export const LOCAL_BACKUPS = '/var/backups/reeve';
 
 const AGENT_PORT = 7339;
-const TARGETS_FILE = 'prometheus/reeve.targets.json';
+const TARGETS_FILE = `${PROMETHEUS_DIR}/reeve.targets.json`;
 
 /** The files of the package that a cluster's directory gets a copy of. */
 export interface ShippedFiles {
@@ -56,10 +58,10 @@ export function addServeFiles(before: ClusterFiles, choices: ServeChoices): Clus
   const token = `${createPassword()}\n`;
   const files = new Map([
     ...before,
-    ['prometheus/prometheus.yml', PROMETHEUS_CONFIG],
+    [`${PROMETHEUS_DIR}/prometheus.yml`, PROMETHEUS_CONFIG],
     [RULES_FILE, choices.shipped.rules],
-    ['prometheus/ca.pem', before.get('ca.pem') ?? ''],
-    ['prometheus/metrics.token', token],
+    [`${PROMETHEUS_DIR}/ca.pem`, before.get('ca.pem') ?? ''],
+    [METRICS_TOKEN_FILE, token],
   ]);
   for (const host of listHosts(before)) {
     const settings = choices.settingsOf(host);

@@ -28,7 +28,7 @@ const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 export interface HttpServerOptions extends Endpoint {
   readonly service: Pick<Supervisor, 'checkHealth' | 'readMetrics' | 'consolePort'>;
   readonly hasConsole: boolean;
-  /** Without one, metrics are public. */
+  /** One token per line. Without any, metrics are public. */
   readonly metricsToken: string | undefined;
   readonly logger: Logger;
 }
@@ -117,10 +117,10 @@ function send(response: ServerResponse, { status, body, headers }: Answer): void
   response.end(body);
 }
 
-function hasToken({ headers }: IncomingMessage, token: string): boolean {
+function hasToken({ headers }: IncomingMessage, tokens: string): boolean {
   const [, sent] = /^Bearer +(.+)$/i.exec(headers.authorization ?? '') ?? [];
   const hash = (text: string) => createHash('sha256').update(text).digest();
-  return sent !== undefined && timingSafeEqual(hash(sent), hash(token));
+  return sent !== undefined && tokens.split(/\s*\n\s*/).some((one) => timingSafeEqual(hash(sent), hash(one)));
 }
 
 /** Replaces the certificate before the first handshake that follows a change of its files. */

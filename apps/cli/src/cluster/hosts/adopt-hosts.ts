@@ -1,5 +1,5 @@
 import { refusal } from '../../cli-error.ts';
-import { writeClusterDirectory } from '../cluster-directory.ts';
+import { APPLIED_FILE } from '../rotate-secrets.ts';
 import { type SeparateHost, translateUnits } from '../separate-units.ts';
 import { addServeFiles, HISTORY_DIR, type ServeChoices, usesServe } from '../serve-files.ts';
 import { updateCluster } from '../update-cluster.ts';
@@ -36,7 +36,7 @@ export async function adoptHosts(deployment: Deployment, choices: Omit<ServeChoi
   }
   const current = await updateCluster(files, deployment.addresses);
   const settingsOf = (address: string) => translateUnits(current, hosts.get(address) as SeparateHost);
-  await writeClusterDirectory(directory, addServeFiles(current, { ...choices, settingsOf }), before);
+  await deployment.save(new Map(addServeFiles(current, { ...choices, settingsOf })).set(APPLIED_FILE, ''));
   for (const { address, separateUnits } of hosts.values()) {
     await deployment.report(
       address,

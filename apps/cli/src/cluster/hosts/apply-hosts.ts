@@ -1,6 +1,7 @@
 import { refusal } from '../../cli-error.ts';
 import { withAccess } from '../../commands/access/actions.ts';
 import { readMembers } from '../../commands/coordinator/members-actions.ts';
+import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';
 import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
 import { findBackup, restoreBackup } from './host-backups.ts';
@@ -13,6 +14,8 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   const { version } = deployment.options;
   const hosts = await deployment.inspectAll(names);
   requireSafeInstall(hosts, deployment.options);
+  // From now on, hosts may run with secrets that a rotation must not withdraw.
+  if (!deployment.files.has(APPLIED_FILE)) await deployment.save(new Map(deployment.files).set(APPLIED_FILE, ''));
   await prepareHosts(deployment, hosts);
   const { status } = await deployment.queryEnsemble();
   if (status !== 'no_quorum') await requireSameMembers(deployment);
@@ -29,7 +32,9 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   const others = hosts.filter((host) => !pending.includes(host));
   await Promise.all(others.map((host) => awaitHealth(deployment, host)));
   for (const { address } of others) await deployment.report(address, 'healthy', 'healthy');
-  if (!isComplete || !deployment.options.upgrade) return;
+  if (!isComplete) return;
+  await deployment.save(markApplied(deployment.files));
+  if (!deployment.options.upgrade) return;
   // A new version may add znodes that need their ACLs.
   await withAccess(deployment.operator, async (store, signal) => {
     if ((await store.read({ signal })).state !== 'planned') await store.apply({ signal });

@@ -8,7 +8,7 @@ import { parseEnvFile } from '../../input/env-file.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { Output } from '../../output/output.ts';
 import { resolveSettings } from '../../settings.ts';
-import { readAddedFiles, readClusterDirectory } from '../cluster-directory.ts';
+import { readAddedFiles, readClusterDirectory, writeClusterDirectory } from '../cluster-directory.ts';
 import { type ClusterFiles, listHosts } from '../cluster-files.ts';
 import { findHistoryKind, findHttpAddress, parseHostConfig, usesServe } from '../serve-files.ts';
 import type { Host, Permissions, WantedHost } from './host-plan.ts';
@@ -67,6 +67,11 @@ export class Deployment {
 
   withFiles(files: ClusterFiles): Deployment {
     return new Deployment(this.#context, this.options, files);
+  }
+
+  /** Writes the files that differ from this deployment's to the directory. */
+  async save(files: ClusterFiles): Promise<void> {
+    await writeClusterDirectory(this.options.directory, files, this.files);
   }
 
   /** Prints one step. `event` is its name in JSON. */

@@ -1,5 +1,6 @@
 import { CliError, quote, refusal } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
+import { markApplied } from '../rotate-secrets.ts';
 import { updateCluster, writeUpdate } from '../update-cluster.ts';
 import { refillHistory } from './apply-hosts.ts';
 import type { Deployment } from './deployment.ts';
@@ -44,6 +45,7 @@ export async function restoreHosts(before: Deployment, request: RestoreRequest):
   for (const host of hosts) await startHost(deployment, host);
   await finishStarts(deployment, hosts);
   for (const host of hosts) await recordHealthy(deployment, host);
+  await deployment.save(markApplied(files));
   deployment.operator.output.note(
     'Review the at-most-once tasks that may have run since: reeve tasks list --state lost',
   );

@@ -114,7 +114,7 @@ function nextSteps(name: string): string {
 
 1. Install and start the hosts, over ssh:
    reeve cluster apply ${name}
-2. Copy ${name}/prometheus to your Prometheus server.
+2. Copy ${name}/prometheus_config to your Prometheus server.
 3. Load your own credentials:
    set -a; . ${name}/operator.env; set +a
 4. Give ${name}/submitter.env to applications that submit tasks, and ${name}/viewer.env to read-only users.`;

@@ -25,13 +25,13 @@ const STEPS = [
     name: 'passwords',
     run: 'rotatePasswords',
     summary: 'Create new passwords, and accept them alongside the old ones',
-    next: `${INSTALL} Then restart all other processes and your applications with the new passwords, and run "reeve rotate finish".`,
+    next: `${INSTALL} Then restart all other processes and your applications with the new passwords, give Prometheus the new metrics.token, and run "reeve rotate finish".`,
   },
   {
     name: 'finish',
     run: 'finishRotation',
     summary: 'Remove the old passwords and the old certificate authority',
-    next: `${INSTALL} Copy ca.pem to every application and to Prometheus. No restart is needed.`,
+    next: `${INSTALL} Copy ca.pem to every application and to Prometheus. Separate units need no restart.`,
   },
 ] as const;
 

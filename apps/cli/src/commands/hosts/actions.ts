@@ -52,6 +52,6 @@ async function open(context: Context, options: ClusterOptions): Promise<Deployme
 
 function noteNewAddresses({ output }: Context, { directory }: ClusterOptions): void {
   output.note(
-    `The addresses have changed. Give ${directory}/prometheus to Prometheus, and ${directory}/*.env to their users.`,
+    `The addresses have changed. Give ${directory}/prometheus_config to Prometheus, and ${directory}/*.env to their users.`,
   );
 }

@@ -110,7 +110,7 @@ function http(f: Fields) {
 function metrics(f: Fields) {
   return section({
     token: f.secret.describe(
-      'Bearer token that a scraper must send. Default: see [Metrics](serve.md#metrics-endpoint).',
+      'Bearer token that a scraper must send, or several, one per line. Default: see [Metrics](serve.md#metrics-endpoint).',
     ),
     public: f.boolean.describe('Serve metrics without a token'),
   });

@@ -94,6 +94,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   blob_store_failing: 'Fix the disk, database or bucket problem in `reason`.',
   blob_store_wrong: 'Give the process the store in `reason`. If that is gone, run `reeve history accept-loss`.',
   backup_failed: 'Fix the cause in `reason`, as `advice` says. The backup is retried.',
+  backup_in_data_directory: 'Set `backup.to` to another disk, or to S3.',
   backup_waiting:
     'Normal while a cluster starts. Otherwise, check the coordinators, and that backups have the operator role.',
   blobs_lost: 'Restore the blobs, or run `reeve history accept-loss`. `reeve history verify` lists the tasks.',

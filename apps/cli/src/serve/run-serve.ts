@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { type Logger, messageOf } from '@reeve/base';
 import type { RunnerUser } from '@reeve/worker';
 import { usageError } from '../cli-error.ts';
@@ -142,7 +142,15 @@ function warnAboutRisks(config: ServeConfig, logger: Logger): void {
       'the coordinator accepts clients of other machines without a login',
     );
   }
-  const releases = join(locateData(config).agentDir, 'releases');
+  const { dataDir, agentDir } = locateData(config);
+  const destination = (config.backup || undefined)?.to;
+  if (`${destination}${sep}`.startsWith(`${dataDir}${sep}`)) {
+    logger.warn(
+      { event: 'backup_in_data_directory', destination },
+      'the backups are inside the data directory, and would be lost with it',
+    );
+  }
+  const releases = join(agentDir, 'releases');
   if (agent === undefined && existsSync(releases) && readdirSync(releases).length > 0) {
     logger.warn({ event: 'agent_missing', releases }, 'the data directory has fleet releases, but no agent runs them');
   }

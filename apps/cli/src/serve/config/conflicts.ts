@@ -214,7 +214,7 @@ function checkBackup({ backup, console: web, auth, roles, coordinator, tls }: Se
   const needsLogin = (coordinator || undefined)?.jaas ?? (roles && !tls?.clientCertificates);
   return [
     [to === undefined, 'backup', 'Set backup.to to a directory, or to a URL such as s3://BUCKET/PREFIX.'],
-    [to && !isAbsolute(to) && !/^s3:/i.test(to), 'backup.to', 'backup.to must be a directory or an s3:// URL.'],
+    [to && !isAbsolute(to) && !/^s3:\/\//i.test(to), 'backup.to', 'backup.to must be a directory or an s3:// URL.'],
     [every && parseDuration(every) < 1_000, 'backup.every', 'backup.every must be at least 1s. Example: 1h.'],
     [
       needsLogin && !(backup.auth ?? (web || undefined)?.auth ?? auth),

@@ -52,7 +52,7 @@ export function createFields({ directory, readVariable }: Surroundings) {
     path,
     /** A directory, or a URL that its user checks. */
     destination: text
-      .transform(attempt((given) => (/^[a-z][a-z\d+.-]+:\/\//i.test(given) ? given : toPath(directory, given))))
+      .transform(attempt((given) => (/^[a-z][a-z\d+.-]+:/i.test(given) ? given : toPath(directory, given))))
       .meta({ title: 'text' }),
     file,
     secret,

@@ -11,7 +11,10 @@ export interface BlobProblem {
 export const LOST_BLOBS_ADVICE = 'Restore the data, or give it up with "reeve history accept-loss".';
 
 const PROBLEMS = {
-  wrong: { subject: 'has the wrong blob store', advice: 'Restart that process with the right store.' },
+  wrong: {
+    subject: 'has the wrong blob store',
+    advice: 'Bring the right store back, or restart that process with its address.',
+  },
   failing: { subject: 'cannot use the blob store', advice: 'Repair the store. Tasks with large values wait for it.' },
   corrupt: {
     subject: 'has read corrupt data from the blob store',

@@ -27,6 +27,16 @@ export interface StepOptions<Result = unknown> {
   readonly backoffMax?: Duration | undefined;
   /** The time limit of each try. A try that exceeds it is aborted, and fails with the code `timed_out`. Default: none. */
   readonly timeout?: Duration | undefined;
+  /**
+   * Up to four concurrency keys, such as `'openai:acme'`. Each try waits for their concurrency and rate limits, which it shares
+   * with all tasks and steps that have the same key. A long wait suspends the task.
+   *
+   * @example
+   * await step('answer', ask, { keys: [`openai:${tenant}`], cost: 4000 });
+   */
+  readonly keys?: readonly string[] | undefined;
+  /** What each try takes from the rate limit of each key, or the amounts by key or key family: `{ llm: 1800 }`. Default: 1. */
+  readonly cost?: number | Readonly<Record<string, number>> | undefined;
   /** With `false`, a cancellation neither aborts nor skips this step, and takes effect after it. Default: true. */
   readonly cancellable?: boolean | undefined;
   /**

@@ -4,8 +4,8 @@ import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 /** Options of `RetryAfter`. */
 export interface RetryAfterOptions {
   /**
-   * Also holds back all other tasks with this key until the delay is over. It must be one of the task's own `keys`, such
-   * as `'api:acme'`, or the family of one, such as `'api'`.
+   * Also holds back all other tasks and steps with this key until the delay is over. It must be one of the `keys` of the
+   * task or of the step that throws, such as `'api:acme'`, or the family of one, such as `'api'`.
    */
   readonly key?: string | undefined;
   /** Counts the attempt as a failure, which uses up a retry. The delay then replaces the backoff. */

@@ -25,6 +25,23 @@ test('AsJson keeps JSON values unchanged', () => {
   expect([plain, pair, typeof recursive]).not.toContain(false);
 });
 
+test('AsJson ends for a type that contains arrays of itself', () => {
+  type Nested = Date | null | Nested[] | { readonly [key: string]: Nested };
+  type Written = string | null | Written[] | { readonly [key: string]: Written };
+  const nested = (value: AsJson<Nested>): Written => value;
+  const fixed: Same<AsJson<readonly Date[]>, readonly string[]> = true;
+  const open: Same<AsJson<[Date, ...undefined[]]>, [string, ...null[]]> = true;
+  const optional: Same<AsJson<[1?]>['length'], 0 | 1> = true;
+  expect([typeof nested, fixed, open, optional]).not.toContain(false);
+});
+
+test('AsJson keeps only the text of a field that takes text or any bytes', () => {
+  const file: Same<AsJson<{ data: string | Uint8Array | ArrayBuffer | Buffer | URL }>, { data: string }> = true;
+  const buffer: Same<AsJson<{ data: string | Buffer }>, { data: string | { type: 'Buffer'; data: number[] } }> = true;
+  const open: Same<AsJson<{ data: unknown }>, { data: unknown }> = true;
+  expect([file, buffer, open]).not.toContain(false);
+});
+
 test('a submitted handler has the JSON result type, and a direct call has the original one', () => {
   const dated = handler({ name: 'dated', run: async (_: { id: number }) => ({ at: new Date(0) }) });
   const submitted = async (reeve: Reeve): Promise<string> => {

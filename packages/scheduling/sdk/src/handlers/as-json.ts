@@ -20,12 +20,22 @@ export type AsJson<Value> = unknown extends Value
         : Value extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
           ? Record<string, never>
           : Value extends readonly unknown[]
-            ? { [Key in keyof Value]: InArray<Value[Key]> }
+            ? AsJsonArray<Value>
             : {
                 [Key in keyof Value as Key extends symbol ? never : Value[Key] extends Omitted ? never : Key]: AsJson<
-                  Value[Key]
+                  AsText<Value[Key]>
                 >;
               };
+
+/** A field that takes text or bytes in any form, like the files in the AI SDK's messages, survives JSON only as text. */
+type AsText<Field> = string | ArrayBuffer | Uint8Array extends Field ? Exclude<Field, ArrayBuffer | Uint8Array> : Field;
+
+/** The compiler expands a mapped array at once, which never ends for a recursive type. It defers an array type. */
+type AsJsonArray<List extends readonly unknown[]> = List[number][] extends List
+  ? List extends unknown[]
+    ? InArray<List[number]>[]
+    : readonly InArray<List[number]>[]
+  : { [Key in keyof List]: InArray<List[Key]> };
 
 /** In arrays, omitted values become null. */
 type InArray<Value> = unknown extends Value ? Value : Value extends undefined | Omitted ? null : AsJson<Value>;

@@ -89,5 +89,18 @@ export interface ReeveFacts {
   readonly advice?: string;
 }
 
+const BRAND = Symbol.for('reeve.error');
+
 /** The error type of the SDK. Match on `code` and `facts`; the message may change between releases. */
-export class ReeveError extends CodedError<ReeveFacts> {}
+export class ReeveError extends CodedError<ReeveFacts> {
+  /** @internal */
+  get [BRAND](): boolean {
+    return true;
+  }
+
+  /** @internal Bundlers and hot reloading make several copies of this class in one process. */
+  static override [Symbol.hasInstance](value: unknown): value is ReeveError {
+    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method.
+    return this === ReeveError ? BRAND in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+  }
+}

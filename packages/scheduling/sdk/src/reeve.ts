@@ -11,12 +11,14 @@ import { resolveSecurity } from './connection/connection-security.ts';
 import { recordTarget, resolveNamespace, resolveTarget } from './connection/connection-target.ts';
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
+import { shareSession } from './connection/shared-sessions.ts';
 import { currentTask } from './handlers/current-task.ts';
 import { isDurable } from './handlers/durable-mark.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import { HistoryClient } from './history/history-client.ts';
 import { listLive, listWithArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
+import { isNextServer } from './nextjs/next-server.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
 import type { HostResults } from './options/submit-options.ts';
 import { warnUnknownOptions } from './options/warnings.ts';
@@ -345,14 +347,25 @@ export class Reeve {
 const CONNECT_TIMEOUT_MS = 5_000;
 const TIMEOUT_MS = 30_000;
 
+const FIRST_CONNECT = Symbol.for('reeve.next.connect');
+
 /**
  * Connects to Reeve. By default it reads the same environment variables for the address and namespace as the CLI.
- * Rejects with `unreachable` if no coordinator responds in time, or with `namespace_unknown`.
+ * Rejects with `unreachable` if no coordinator responds in time, or with `namespace_unknown`. In Next.js, all
+ * connections with equal settings share one session, so call it wherever you need it.
  *
  * @example
  * const reeve = await connect({ connect: '127.0.0.1:2181' });
  */
 export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
+  if (!isNextServer()) return openReeve(options);
+  // Next.js evaluates several copies of this package, and more with each hot reload. Only the first has the sessions.
+  const globals = globalThis as { [FIRST_CONNECT]?: typeof openReeve };
+  globals[FIRST_CONNECT] ??= openReeve;
+  return globals[FIRST_CONNECT](options);
+}
+
+async function openReeve(options: ConnectOptions): Promise<Reeve> {
   requireOptions(options, "Example: connect({ connect: '127.0.0.1:2181' }).");
   warnUnknownOptions(options, { of: 'connect()', known: CONNECT_OPTIONS });
   const { middleware = [] } = options;
@@ -365,9 +378,10 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   const { auth, tls } = resolveSecurity(options);
   const secure = tls === undefined ? {} : { tls };
   const layout = new Layout(root);
+  const settings = { servers, sessionTimeoutMs, auth, ...secure };
+  const open = () => openAt(layout.root, (aclOf) => openSession({ ...settings, logger, aclOf }));
   const connection = new ReconnectingClient({
-    open: () =>
-      openAt(layout.root, (aclOf) => openSession({ servers, sessionTimeoutMs, auth, ...secure, logger, aclOf })),
+    ...(isNextServer() ? shareSession({ ...settings, root }, open) : { open }),
     connect: servers,
     root: layout.root,
     tls,

@@ -1,5 +1,12 @@
 import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
-import { ReeveError, resolveNamespace, resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
+import {
+  isNextServer,
+  ReeveError,
+  resolveNamespace,
+  resolveSecurity,
+  resolveTarget,
+  translateError,
+} from '@reeve/sdk/connecting';
 import {
   type AttemptContext,
   type FailedAttempt,
@@ -7,7 +14,7 @@ import {
   StepFailedError,
   type WorkerDefinition,
 } from '@reeve/sdk/handlers';
-import { isDurable } from '@reeve/sdk/in-handler';
+import { isDurable, warnOnce } from '@reeve/sdk/in-handler';
 import { abortError } from '../attempt/attempt-result.ts';
 import { type HostedHandler, isThenable } from '../handler/run-handler.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
@@ -25,6 +32,8 @@ import { splitArguments } from './split-arguments.ts';
 
 const CONCURRENCY = 10;
 const SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT'];
+const STALE_HANDLERS =
+  '"next dev" does not reload the handlers of runWorker(), so tasks run the old code until you restart it. In development, run them with "reeve up --handlers FILE --watch" instead.';
 
 /** Starts a worker whose handlers run in this process. Resolves when it is registered. */
 export async function runInProcess(
@@ -33,6 +42,7 @@ export async function runInProcess(
 ): Promise<ProgramWorker> {
   const { definition, settings: options } = splitArguments(given, more);
   const settings = resolveSettings(options);
+  if (isNextServer() && process.env.NODE_ENV === 'development') warnOnce(STALE_HANDLERS, 'REEVE_STALE_HANDLERS');
   const { logger } = settings;
   const { signals: wanted = SIGNALS } = options;
   const onError = deferErrorListener(options);

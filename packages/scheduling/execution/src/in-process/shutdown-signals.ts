@@ -1,3 +1,4 @@
+import { findNextShutdown, type NextShutdown } from '@reeve/sdk/connecting';
 import { type AttemptResult, excuseAfterSignal } from '../attempt/attempt-result.ts';
 
 /** The workers that are draining after a signal. The process exits when the last one is done. */
@@ -13,6 +14,7 @@ export class ShutdownSignals {
   #drain: (() => Promise<void>) | undefined;
   #received: { readonly signal: NodeJS.Signals; readonly hasNoOtherListener: boolean } | undefined;
   #lastMs = Number.NEGATIVE_INFINITY;
+  #next: NextShutdown | undefined;
 
   constructor(signals: readonly NodeJS.Signals[]) {
     this.#signals = signals;
@@ -20,6 +22,7 @@ export class ShutdownSignals {
 
   /** Call it before the worker starts, or it would miss a signal that the application handles meanwhile. */
   listen(): void {
+    if (this.#signals.length > 0) this.#next = findNextShutdown();
     ownListeners.add(this.#onSignal);
     // Prepended, because a `once` listener of the application is gone after it has run, and would not be seen.
     for (const signal of this.#signals) process.prependListener(signal, this.#onSignal);
@@ -55,7 +58,9 @@ export class ShutdownSignals {
     if (this.#received === undefined) return;
     const { signal, hasNoOtherListener } = this.#received;
     draining.add(this);
-    void (this.#drain?.() ?? Promise.resolve()).finally(() => {
+    const drained = this.#drain?.() ?? Promise.resolve();
+    this.#next?.waitFor(drained);
+    void drained.finally(() => {
       draining.delete(this);
       // Restores the default action of the signal, unless the application listens for it.
       if (draining.size === 0 && hasNoOtherListener) process.kill(process.pid, signal);

@@ -11,6 +11,8 @@ export interface ReconnectingClientOptions {
   readonly client?: Coordination;
   /** Opens a client. Rejects with `unreachable` if no server responds in time. */
   readonly open: () => Promise<Coordination>;
+  /** Replaces closing the client, if `open` returns one that other connections use too. */
+  readonly release?: () => Promise<void>;
   /** The connect string, for error messages. */
   readonly connect: string;
   /** The root znode, for error messages. */
@@ -132,7 +134,11 @@ export class ReconnectingClient {
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#opening?.catch(() => undefined);
-    if (this.#options.client === undefined) await this.#client?.close();
+    if (this.#options.client === undefined) await this.#release();
+  }
+
+  async #release(): Promise<void> {
+    await (this.#options.release?.() ?? this.#client?.close());
   }
 
   /** Returns the time until this operation may repeat its request. Turns are reserved for at most one timeout ahead. */
@@ -172,7 +178,7 @@ export class ReconnectingClient {
   async #renew(): Promise<Coordination> {
     const client = await this.#options.open();
     this.#client = client;
-    if (this.#closing.signal.aborted) await client.close();
+    if (this.#closing.signal.aborted) await this.#release();
     return client;
   }
 }

@@ -2,6 +2,7 @@ import { codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { setTimeout } from '@reeve/base/timers';
 import { LAST_EVENT_SUFFIX } from '@reeve/tasks';
+import { findNextShutdown } from '../nextjs/next-server.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalidArgument } from '../submit/argument-checks.ts';
 import { StreamReader, type StreamSource } from './stream-reader.ts';
@@ -31,6 +32,9 @@ export function createStreamResponse(
   const lastId = readLastEventId(request);
   // An EventSource reconnects whenever a response ends, until it gets this status.
   if (lastId === UNAVAILABLE_ID || lastId?.endsWith(LAST_EVENT_SUFFIX)) return new Response(null, { status: 204 });
+  // A client that reconnects over a kept-alive connection would keep the server from closing.
+  if (findNextShutdown()?.closing.aborted)
+    return new Response(`retry: ${RECONNECT_MS}\n\n`, { headers: { ...HEADERS, connection: 'close' } });
   const left = new AbortController();
   try {
     const reader = new StreamReader(source, { ...options, after: lastId || options.after, signal: left.signal });
@@ -90,6 +94,7 @@ function toBody(texts: AsyncGenerator<string, void>, { left, request, options }:
     // The signal of a Node.js request may fire as soon as its own body has been read.
     const signals = [
       options.signal,
+      findNextShutdown()?.closing,
       typeof request.headers.get === 'function' ? (request as Request).signal : undefined,
     ];
     subscriptions ??= signals.flatMap((signal) => (signal ? [onAbort(signal, release)] : []));

@@ -1,11 +1,11 @@
 // Checks the rules of STYLE.md that Biome does not cover.
-import { LIBRARY } from './package/entries.ts';
+import { LIBRARY, PORTABLE } from './package/entries.ts';
 import { listPackages, listSources, read } from './source-files.ts';
 import { undocumentedExports } from './style-exports.ts';
 import { checkFile } from './style-rules.ts';
 
 /** The entry points of the published API. `reeve` re-exports the SDK. */
-const PUBLISHED = [...Object.values(LIBRARY), 'packages/scheduling/sdk/src/index.ts'];
+const PUBLISHED = [...Object.values({ ...LIBRARY, ...PORTABLE }), 'packages/scheduling/sdk/src/index.ts'];
 
 const violations = [
   ...listPackages().flatMap(listSources).flatMap(checkFile),

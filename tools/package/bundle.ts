@@ -1,6 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
-import { LIBRARY, OUT, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
+import { LIBRARY, OUT, PORTABLE, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
 import { PackageError } from './package-error.ts';
 import { PROJECT } from './project.ts';
 
@@ -71,6 +72,18 @@ const SHARED_MAIN_ENTRY: Plugin = {
   },
 };
 
+/** Drops the modules behind the index of `tasks` that nothing uses. Some build schemas, and would keep all of zod. */
+const PURE_INDEXES: Plugin = {
+  name: 'pure-indexes',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) =>
+      /scheduling[\\/]tasks[\\/]src/.test(resolveDir)
+        ? { path: join(resolveDir, path), sideEffects: false }
+        : undefined,
+    );
+  },
+};
+
 /** Writes the JavaScript bundles and returns their metafiles. */
 export async function bundle(): Promise<readonly Metafile[]> {
   const common = {
@@ -88,6 +101,15 @@ export async function bundle(): Promise<readonly Metafile[]> {
     logLevel: 'warning',
   } satisfies BuildOptions;
   const modules = { ...common, format: 'esm', banner: { js: REQUIRE } } as const;
+  // For no platform, an import of a Node module fails the build.
+  const portable = {
+    ...common,
+    entryPoints: PORTABLE,
+    platform: 'neutral',
+    target: 'es2022',
+    minify: true,
+    plugins: [PURE_INDEXES],
+  } satisfies BuildOptions;
   const built = await Promise.all([
     build({
       ...modules,
@@ -111,6 +133,8 @@ export async function bundle(): Promise<readonly Metafile[]> {
       outdir: `${OUT}/cjs`,
       outExtension: { '.js': '.cjs' },
     }),
+    build({ ...portable, format: 'esm' }),
+    build({ ...portable, format: 'cjs', outdir: `${OUT}/cjs`, outExtension: { '.js': '.cjs' } }),
     // A file of its own, which only the runners that need the compiler load.
     build({
       ...common,

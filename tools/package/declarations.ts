@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { LIBRARY, OUT, ROOT } from './entries.ts';
+import { LIBRARY, OUT, PORTABLE, ROOT } from './entries.ts';
 import { PackageError } from './package-error.ts';
+import { pruneDeclarations } from './portable-declarations.ts';
 import { PROJECT, workspaceSources } from './project.ts';
 
 /** Where the compiler leaves the declarations of all sources. */
@@ -11,6 +12,7 @@ const EMITTED = join(OUT, 'types');
 const SPECIFIER = /(\bfrom |\bimport\()(['"])([^'"]+)\2/g;
 /** TypeScript 7 loads `@types` packages only when they are referenced. */
 const NODE_TYPES = '/// <reference types="node" />';
+const PORTABLE_TYPES = 'types/portable';
 const SOURCE_MAP = /\n\/\/# sourceMappingURL=.*\s*$/;
 
 /**
@@ -22,6 +24,7 @@ export function declare(): void {
   const { status } = spawnSync(process.execPath, [tsc, '-p', PROJECT], { cwd: ROOT, stdio: 'inherit' });
   if (status !== 0) throw new PackageError('the types of the package cannot be written');
   const files = reached(Object.values(LIBRARY));
+  const portable = reachedWithoutNode(Object.values(PORTABLE));
   rmSync(EMITTED, { recursive: true });
   // This package.json must not be above the JavaScript, which resolves its subpath imports through the root one.
   write(join(OUT, 'cjs/types/package.json'), '{ "type": "commonjs" }\n');
@@ -34,6 +37,13 @@ export function declare(): void {
       const types = `./types/${asJavaScript(placeOf(source))}`;
       write(join(OUT, folder, `${name}${ending}`), `${NODE_TYPES}\nexport * from '${types}';\n`);
     }
+    for (const [source, text] of portable)
+      write(join(OUT, folder, PORTABLE_TYPES, placeOf(source).replace(/\.ts$/, '.d.ts')), text);
+    for (const [name, source] of Object.entries(PORTABLE))
+      write(
+        join(OUT, folder, `${name}${ending}`),
+        `export * from './${PORTABLE_TYPES}/${asJavaScript(placeOf(source))}';\n`,
+      );
   }
 }
 
@@ -51,21 +61,40 @@ function reached(sources: readonly string[]): ReadonlyMap<string, Declaration> {
   for (let source = waiting.pop(); source !== undefined; source = waiting.pop()) {
     if (found.has(source)) continue;
     const from = source;
-    const text = readFileSync(join(EMITTED, from.replace(/\.ts$/, '.d.ts')), 'utf8')
-      .replace(SOURCE_MAP, '\n')
-      .replace(SPECIFIER, (whole, before: string, quote: string, specifier: string) => {
-        if (specifier.startsWith('node:')) return whole;
-        // Only applications that have NestJS import `reeve/nestjs`.
-        if (specifier === '@nestjs/common' && from.includes('/nestjs/')) return whole;
-        const target = specifier.startsWith('.') ? join(dirname(from), specifier) : paths[specifier];
-        if (target === undefined) throw foreign(specifier, from);
-        waiting.push(target);
-        const path = relative(dirname(placeOf(from)), asJavaScript(placeOf(target)));
-        return `${before}${quote}${path.startsWith('.') ? path : `./${path}`}${quote}`;
-      });
+    const text = readEmitted(from).replace(SPECIFIER, (whole, before: string, quote: string, specifier: string) => {
+      if (specifier.startsWith('node:')) return whole;
+      // Only applications that have NestJS import `reeve/nestjs`.
+      if (specifier === '@nestjs/common' && from.includes('/nestjs/')) return whole;
+      const target = specifier.startsWith('.') ? join(dirname(from), specifier) : paths[specifier];
+      if (target === undefined) throw foreign(specifier, from);
+      waiting.push(target);
+      return `${before}${quote}${toSpecifier(from, target)}${quote}`;
+    });
     found.set(from, { place: placeOf(from).replace(/\.ts$/, '.d.ts'), text });
   }
   return found;
+}
+
+/** Collects only the declarations that the exports of these sources use, by source. */
+function reachedWithoutNode(sources: readonly string[]): ReadonlyMap<string, string> {
+  const paths = workspaceSources();
+  const resolve = (specifier: string, from: string) =>
+    specifier.startsWith('.') ? join(dirname(from), specifier) : paths[specifier];
+  const texts = pruneDeclarations(sources, { read: readEmitted, resolve, toSpecifier });
+  for (const [source, text] of texts) {
+    const [name] = /'node:\w+'|\bNodeJS\.\w+|: Buffer\b/.exec(text) ?? [];
+    if (name !== undefined) throw foreign(name, source);
+  }
+  return texts;
+}
+
+function readEmitted(source: string): string {
+  return readFileSync(join(EMITTED, source.replace(/\.ts$/, '.d.ts')), 'utf8').replace(SOURCE_MAP, '\n');
+}
+
+function toSpecifier(from: string, to: string): string {
+  const path = relative(dirname(placeOf(from)), asJavaScript(placeOf(to)));
+  return path.startsWith('.') ? path : `./${path}`;
 }
 
 /** `packages/coordination/client/src/client.ts` is `client/client.ts`. */

@@ -16,6 +16,11 @@ export const LIBRARY: Readonly<Record<string, string>> = {
   discovery: 'packages/coordination/discovery/src/index.ts',
 };
 
+/** The entry points that run without Node. Each is one file, and its types need no `@types/node`. */
+export const PORTABLE: Readonly<Record<string, string>> = {
+  http: 'packages/scheduling/sdk/src/http.ts',
+};
+
 /** The CLI and the programs that it spawns. Each has an entry in `imports` of package.json. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: 'apps/cli/src/main.ts',

@@ -5,6 +5,7 @@ import type { ReplayCache } from './api/idempotency/replay-cache.ts';
 import type { Overview } from './api/schemas/responses.ts';
 import type { Audit } from './audit/audit.ts';
 import type { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import type { TokenVerifier } from './browsers/token-verifier.ts';
 import type { CachedValue } from './cache/cached-value.ts';
 import type { ClusterCaches } from './cache/cluster-caches.ts';
 import type { SharedReads } from './cache/shared-reads.ts';
@@ -22,6 +23,7 @@ export interface ConsoleState {
   /** Reads shared by background refreshes. Tasks are keyed by id. */
   readonly shared: SharedReads;
   readonly tokens: TokenAuthenticator;
+  readonly taskTokens: TokenVerifier;
   readonly audit: Audit;
   readonly idempotency: IdempotencyStore;
   /** Recent worker registrations, by idempotency key. */

@@ -1,4 +1,3 @@
-import { HttpError } from '@reeve/admin/http-error';
 import type { Logger } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
@@ -10,27 +9,27 @@ import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
 import { type OpenTasks, surveyRows, TaskIndex } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
-import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
 import { Cookies } from './auth/cookies.ts';
-import { Guard, type GuardOptions, WILDCARD_HOSTS } from './auth/guard.ts';
+import { type GuardOptions, WILDCARD_HOSTS } from './auth/guard.ts';
 import { ConsoleLinks } from './auth/links/console-links.ts';
 import { linkTo } from './auth/links/links.ts';
 import type { ProxyOptions } from './auth/proxy-login.ts';
 import { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import { TokenVerifier } from './browsers/token-verifier.ts';
 import { CachedValue } from './cache/cached-value.ts';
 import { ClusterCaches } from './cache/cluster-caches.ts';
 import { SharedReads } from './cache/shared-reads.ts';
 import { TaskWatcher } from './cache/task-watcher.ts';
 import { reportCertificates } from './certificate-reporter.ts';
 import { type ConsoleState, describeLoading, describeSearchRange, isConnected } from './console-state.ts';
-import { createServer } from './http/api-server.ts';
 import { EventBroadcaster } from './http/event-broadcaster.ts';
 import type { Gateway } from './http/gateway.ts';
 import { createMetricsReader } from './http/metrics-route.ts';
+import { createPorts } from './http/ports.ts';
 import { startNotifier } from './notifications/notifier.ts';
 import { readDetailedReasons } from './overview/detailed-reasons.ts';
 import { buildOverview } from './overview/overview.ts';
@@ -49,6 +48,10 @@ export interface ConsoleOptions
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
+  /** A second port, which serves only the API for applications, browsers and HTTP workers. 0 picks a free one. */
+  readonly apiPort?: number | undefined;
+  /** The address of `apiPort`. Default: `host`. */
+  readonly apiHost?: string | undefined;
   /** Signs session cookies. Reusing the secret keeps sessions valid across restarts and consoles. */
   readonly secret: Buffer;
   /** The external URL, when the console is behind a proxy or a port mapping. */
@@ -69,6 +72,8 @@ export interface ConsoleOptions
 
 export interface RunningConsole {
   readonly port: number;
+  /** Present if one was requested. */
+  readonly apiPort?: number;
   /** A single-use sign-in link with full access. */
   readonly link: string;
   /** A single-use sign-in link with read-only access. */
@@ -114,6 +119,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     caches,
     shared,
     tokens,
+    taskTokens: new TokenVerifier(reeve, tokens),
     audit,
     idempotency,
     registrations: new ReplayCache(),
@@ -123,11 +129,11 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   };
   const live = new EventBroadcaster(state, logger);
   const links = new ConsoleLinks(reeve, logger);
-  const guard = createGuard(options, { links, tokens });
   const readMetrics = createMetricsReader(registry, state);
-  const app = createServer({ state, guard, live, registry, readMetrics, gateway, logger });
+  const access = toGuardOptions(options, { links, tokens });
+  const ports = createPorts({ state, live, registry, readMetrics, gateway, logger }, access, options);
   const following = watcher.run();
-  const workerPoll = setInterval(() => caches.membership.latest(), WORKER_POLL_MS);
+  const workerPoll = startPolls(state);
   const notifier = startNotifier({ state, connection, notifyTo, logger });
   const stopReporting = readCertificates && reportCertificates({ reeve, readCertificates, registry, logger });
   const stop = async () => {
@@ -136,7 +142,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     links.stop();
     live.stop();
     // Releasing the HTTP workers ends their polls, which the server would otherwise wait for.
-    await Promise.all([app.close(), turnWorkers.stop(), notifier.stop()]);
+    await Promise.all([ports.close(), turnWorkers.stop(), notifier.stop()]);
     // A request in flight may have registered another worker.
     await turnWorkers.stop();
     watcher.stop();
@@ -145,22 +151,22 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     await following;
   };
   try {
-    const port = await listen(app, options);
-    const { origin } = findUrl({ ...options, port });
+    const chosen = await ports.listen();
+    const { origin } = findUrl({ ...options, port: chosen.port });
     const { operate, read } = await links.make(Date.now());
     await links.announce(origin);
     const signIn = { link: linkTo(origin, operate), readOnlyLink: linkTo(origin, read) };
-    return { port, ...signIn, isConnected: () => isConnected(state), readMetrics, stop };
+    return { ...chosen, ...signIn, isConnected: () => isConnected(state), readMetrics, stop };
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-function createGuard(options: ConsoleOptions, stores: Pick<GuardOptions, 'links' | 'tokens'>): Guard {
+function toGuardOptions(options: ConsoleOptions, stores: Pick<GuardOptions, 'links' | 'tokens'>): GuardOptions {
   const { secret, publicUrl, allowOrigins, proxy, gateway } = options;
   const cookies = new Cookies(secret, (publicUrl?.protocol ?? gateway?.protocol) === 'https:' ? 'tls' : 'plain');
-  return new Guard({ ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy });
+  return { ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy };
 }
 
 /** The URL under which a browser reaches the console. */
@@ -179,16 +185,12 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
   return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), onAttempt, logger });
 }
 
-/** Returns the bound port. @throws HttpError */
-async function listen(app: FastifyInstance, { host, port }: Pick<ConsoleOptions, 'host' | 'port'>): Promise<number> {
-  try {
-    await app.listen({ port, host: host === '*' ? '::' : host });
-  } catch (error) {
-    const settings = { host: '--host', port: '--port' };
-    throw HttpError.ofListen(error, { host, port, idleMs: 0, settings });
-  }
-  const address = app.server.address();
-  return typeof address === 'object' && address !== null ? address.port : port;
+function startPolls({ caches, taskTokens }: ConsoleState): NodeJS.Timeout {
+  taskTokens.ensureKey();
+  return setInterval(() => {
+    caches.membership.latest();
+    taskTokens.ensureKey();
+  }, WORKER_POLL_MS);
 }
 
 function createOverviewCache(

@@ -25,6 +25,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ],
   ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
+  'task-token-key',
 ]);
 
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */

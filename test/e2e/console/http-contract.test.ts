@@ -434,6 +434,14 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call(`GET ${path}/steps`);
   const withPayload = await call('POST /tasks', { handler: 'unloaded', payload: [1] });
   expect(await call(`GET /tasks/${withPayload.taskId}/value?of=payload`)).toEqual({ value: [1] });
+  await call('POST /tasks/batch', { tasks: [{ handler: 'echo' }] });
+  const shared = await call('POST /tasks', { handler: 'unloaded' });
+  const grant = { signals: ['go'], cancel: true };
+  const { token } = await call<{ token: string }>(`POST /tasks/${shared.taskId}/tokens`, grant);
+  const asBrowser = { headers: { authorization: `Bearer ${token}` } };
+  await call('POST /browser/signals/go', {}, asBrowser);
+  await call('POST /browser/cancel', {}, asBrowser);
+  expect((await send('GET /browser/stream', undefined, asBrowser)).body).toContain('"outcome":"cancelled"');
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
   expect((await send(`GET /tasks/${delayed}/stream`)).body).toContain('"type":"finished"');

@@ -1,5 +1,5 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
-import { ReeveError } from '@reeve/sdk';
+import { ReeveError, type ReeveFacts } from '@reeve/sdk';
 import { TokenError } from '../auth/tokens/token-store.ts';
 import { type ApiErrorCode, STATUS, TITLES } from './problem-codes.ts';
 import type { ProblemDetails } from './schemas/responses.ts';
@@ -25,6 +25,7 @@ export function toProblemDetails(error: unknown): ProblemDetails {
   const code = isCoded ? error.code : mapServerCode(codeOf(error));
   const status = code === 'internal_error' ? 500 : STATUS[code];
   const { advice } = isCoded && 'advice' in error.facts ? error.facts : {};
+  const { taskId, index, reason, status: final } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
   return {
     type: `/problems/${code}`,
     title: TITLES[status] ?? 'Internal server error',
@@ -36,7 +37,10 @@ export function toProblemDetails(error: unknown): ProblemDetails {
         : ((isCoded ? undefined : FASTIFY_DETAILS[code]) ?? messageOf(error)),
     code,
     ...(advice !== undefined && { advice }),
-    ...(error instanceof ReeveError && error.facts.taskId !== undefined && { taskId: error.facts.taskId }),
+    ...(taskId !== undefined && { taskId }),
+    ...(index !== undefined && { index }),
+    ...(reason !== undefined && { reason }),
+    ...(final !== undefined && { outcome: final.outcome }),
   };
 }
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import type { ApiRoute } from './route.ts';
+import { BROWSER_ROUTES } from '../browsers/browser-routes.ts';
+import type { ApiRoute, RouteDescription } from './route.ts';
 import { ROUTES } from './routes/index.ts';
 import { problemDetails, session } from './schemas/responses.ts';
 
@@ -55,7 +56,7 @@ class Components {
 export function openApi(): object {
   const components = new Components();
   const paths: Record<string, Record<string, object>> = {};
-  for (const route of ROUTES) {
+  for (const route of [...ROUTES, ...BROWSER_ROUTES]) {
     const path = `/api/v1${route.path}`;
     paths[path] = { ...paths[path], [route.method.toLowerCase()]: buildOperation(route, components) };
   }
@@ -72,6 +73,7 @@ export function openApi(): object {
     components: {
       securitySchemes: {
         key: { type: 'http', scheme: 'bearer', description: 'An API key from "reeve token create".' },
+        taskToken: { type: 'http', scheme: 'bearer', description: 'A token from POST /tasks/{id}/tokens.' },
       },
       schemas: components.schemas,
     },
@@ -79,7 +81,10 @@ export function openApi(): object {
   };
 }
 
-function buildOperation(route: ApiRoute, components: Components): object {
+function buildOperation(
+  route: RouteDescription & Partial<Pick<ApiRoute, 'may' | 'lines'>>,
+  components: Components,
+): object {
   const { operationId, summary, description, path, body, may, lines } = route;
   const content = body && {
     [JSON_TYPE]: { schema: components.convert(body, 'input') },
@@ -90,14 +95,14 @@ function buildOperation(route: ApiRoute, components: Components): object {
     summary,
     ...(description !== undefined && { description }),
     tags: [path.split('/')[1]],
-    'x-right': may,
+    ...(may === undefined ? { security: [{ taskToken: [] }] } : { 'x-right': may }),
     parameters: buildParameters(route, components),
     ...(body && { requestBody: { required: !body.safeParse({}).success, content } }),
     responses: buildResponses(route, components),
   };
 }
 
-function buildParameters({ path, query, headers = {} }: ApiRoute, components: Components): readonly object[] {
+function buildParameters({ path, query, headers = {} }: RouteDescription, components: Components): readonly object[] {
   const inPath = [...path.matchAll(/(?<=(\/\w+)(?:\/\{\w+\})*)\/\{(\w+)\}/g)].map(([, resource = '', name]) => ({
     name,
     in: 'path',
@@ -123,7 +128,7 @@ function buildParameters({ path, query, headers = {} }: ApiRoute, components: Co
   return [...inPath, ...inQuery, ...inHeader];
 }
 
-function buildResponses(route: ApiRoute, components: Components): object {
+function buildResponses(route: RouteDescription, components: Components): object {
   const { response, lineResponse, status = 200, statusIfFound, contentType = JSON_TYPE } = route;
   const content = { [contentType]: { schema: components.convert(response, 'output') } };
   // A stream starts before its outcome is known, so its status is always 200.

@@ -45,16 +45,11 @@ export class ExistingResponse {
   }
 }
 
-/** One API operation. The same definition validates requests and generates the OpenAPI document. */
-export interface ApiRoute {
+/** One operation. The same definition validates requests and generates the OpenAPI document. */
+export interface RouteDescription {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Path below `/api/v1`, with `{name}` parameters. */
   readonly path: string;
-  readonly may: Right;
-  /** Set when the route enforces queue restrictions itself. Other routes reject restricted API keys. */
-  readonly enforcesQueues?: boolean;
-  /** Set for slow requests with large values. They have their own concurrency limit, so that they crowd out no poll. */
-  readonly isTransfer?: boolean;
   readonly operationId: string;
   readonly summary: string;
   readonly description?: string;
@@ -62,10 +57,6 @@ export interface ApiRoute {
   /** Request headers specific to this route, with their descriptions. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: z.ZodType | undefined;
-  /** Maximum body size. Default: 1 MiB. */
-  readonly bodyBytesMax?: number;
-  /** Replaces `parseJsonBody`. */
-  readonly parseBody?: (bytes: Buffer) => unknown;
   readonly response: z.ZodType;
   /** Schema of each line, for a route that can respond with JSON lines. */
   readonly lineResponse?: z.ZodType;
@@ -75,6 +66,19 @@ export interface ApiRoute {
   readonly status?: number;
   /** Status for a `ExistingResponse`. */
   readonly statusIfFound?: number;
+}
+
+/** An operation for API keys and sessions. */
+export interface ApiRoute extends RouteDescription {
+  readonly may: Right;
+  /** Set when the route enforces queue restrictions itself. Other routes reject restricted API keys. */
+  readonly enforcesQueues?: boolean;
+  /** Set for slow requests with large values. They have their own concurrency limit, so that they crowd out no poll. */
+  readonly isTransfer?: boolean;
+  /** Maximum body size. Default: 1 MiB. */
+  readonly bodyBytesMax?: number;
+  /** Replaces `parseJsonBody`. */
+  readonly parseBody?: (bytes: Buffer) => unknown;
   /** Details for the audit log. Default: the path parameters. Returning `undefined` skips the entry. */
   readonly about?: (context: RequestContext<never, never>) => Readonly<Record<string, unknown>> | undefined;
   /** Returns a JSON value, an async iterable of JSON lines, a `Response`, a `TextResponse` or a `ExistingResponse`. */
@@ -104,3 +108,8 @@ export function route<Query extends z.ZodObject = z.ZodObject, Body extends z.Zo
 
 /** The limit of a request with a large value, with room for escapes and white space. */
 export const VALUE_BODY_BYTES_MAX = 1.5 * VALUE_BYTES_MAX;
+
+/** Returns the pattern of a route for the router. */
+export function toRouteUrl({ path }: RouteDescription): string {
+  return `/api/v1${path.replaceAll(/\{(\w+)\}/g, ':$1')}`;
+}

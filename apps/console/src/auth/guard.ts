@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
+import { readTokenTaskId } from '@reeve/sdk/following';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { type Caller, requireRight } from './caller.ts';
@@ -43,6 +44,8 @@ export interface GuardOptions {
   readonly allowOrigins?: readonly string[] | undefined;
   /** An authenticating reverse proxy. */
   readonly proxy?: ProxyOptions | undefined;
+  /** Accepts only API keys. A browser never sends one by itself, so any host name is safe. */
+  readonly keysOnly?: boolean;
 }
 
 /**
@@ -63,7 +66,7 @@ export class Guard {
   checkHost({ headers }: Request): void {
     const { host = '' } = headers;
     const name = host.replace(/:\d+$/, '').toLowerCase();
-    if (LOOPBACK.test(name) || this.#isKnownHost(name, headers)) return;
+    if (this.#options.keysOnly === true || LOOPBACK.test(name) || this.#isKnownHost(name, headers)) return;
     const advice = 'If this address is correct, start the console with --public-url set to it.';
     throw new ApiError({ code: 'host_refused', advice }, `Unknown host name "${excerpt(host)}".`);
   }
@@ -142,6 +145,10 @@ export class Guard {
       const advice = 'Create an API key with "reeve token create".';
       throw new ApiError({ code: 'no_key', advice }, 'This is the key of a sign-in link, not an API key.');
     }
+    if (readTokenTaskId(key) !== undefined) {
+      const advice = 'A task token works only on the routes under /api/v1/browser.';
+      throw new ApiError({ code: 'no_key', advice }, 'This is a task token, not an API key.');
+    }
     const holder = await this.#options.tokens?.authenticateKey(key, now);
     if (holder === undefined) throw this.#invalidKeyError(now);
     return holder;
@@ -161,8 +168,10 @@ export class Guard {
 
   async #authenticate(request: Request, now: number): Promise<Caller> {
     const { authorization, cookie = '' } = request.headers;
-    const [, key] = BEARER.exec(authorization ?? '') ?? [];
+    const key = readBearer(request.headers);
     if (key !== undefined) return (await this.#authenticateKey(key, now)).caller;
+    if (this.#options.keysOnly === true)
+      throw new ApiError({ code: 'no_key', advice: 'Send "Authorization: Bearer KEY".' }, 'No API key was sent.');
     const user = this.#proxyLogin?.readUser(request);
     // A proxy may forward its own `Authorization` header.
     if (authorization !== undefined && user === undefined)
@@ -189,6 +198,11 @@ export class Guard {
       'A write with a session cookie requires an Origin or Sec-Fetch-Site header from the console.',
     );
   }
+}
+
+/** Returns the API key or task token of a request. */
+export function readBearer({ authorization = '' }: IncomingHttpHeaders): string | undefined {
+  return BEARER.exec(authorization)?.[1];
 }
 
 /** A user authenticated by the proxy has read access. A session cookie adds its rights, under the user's name. */

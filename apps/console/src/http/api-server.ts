@@ -7,22 +7,26 @@ import { excerpt } from '../api/excerpt.ts';
 import { parseFreshness } from '../api/freshness.ts';
 import { openApi } from '../api/openapi.ts';
 import { parseJsonBody } from '../api/request-text.ts';
-import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse } from '../api/route.ts';
+import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse, toRouteUrl } from '../api/route.ts';
 import { ROUTES } from '../api/routes/index.ts';
+import { isPublicRoute } from '../api/routes/public-routes.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
 import { pickSubmitSchema, submitRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
+import { BROWSER_LIMITS } from '../browsers/browser-budget.ts';
+import { addBrowserRoutes } from '../browsers/serve-browsers.ts';
 import { isConnected } from '../console-state.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
 import { closeOnRevocation } from './close-on-revocation.ts';
-import { ConcurrencyLimiter, KeyedLimiter, RequestSlot } from './concurrency-limiter.ts';
-import { addCors } from './cors.ts';
+import { type ConcurrencyLimiter, type KeyedLimiter, RequestSlot } from './concurrency-limiter.ts';
+import { addCors, isBrowserRequest } from './cors.ts';
 import { addEvents } from './events-route.ts';
 import { trustGateway } from './gateway.ts';
 import { addMetrics } from './metrics-route.ts';
 import { addPages } from './page-routes.ts';
 import { RequestDrain } from './request-drain.ts';
+import { STREAMS_AT_ONCE } from './request-limits.ts';
 import { hasJsonLines, limitRequestTime } from './request-timeout.ts';
 import type { ServerOptions } from './server-options.ts';
 import { addSession } from './session-routes.ts';
@@ -35,12 +39,8 @@ const CHECK_MS = 1_000;
 /** How long a graceful shutdown waits for the requests in flight. */
 const DRAIN_MS_MAX = 8_000;
 const IDLE_MS_MAX = 75_000;
-const CONNECTIONS_MAX = 1_000;
-/** Per API key. */
-const REQUESTS_AT_ONCE = 64;
-const TRANSFERS_AT_ONCE = 32;
-/** Long polls have their own, higher limit, because each costs only a connection. */
-const WAITING_AT_ONCE = 800;
+/** Open streams cannot use up the connections of other clients. */
+const CONNECTIONS_MAX = 1_000 + STREAMS_AT_ONCE + BROWSER_LIMITS.streams.total;
 
 /** Creates the HTTP server. The caller starts it listening. */
 export function createServer(options: ServerOptions): FastifyInstance {
@@ -70,18 +70,36 @@ export function createServer(options: ServerOptions): FastifyInstance {
     drain.track(reply.raw);
     limitRequestTime(request.raw);
     reply.header('cache-control', 'no-store').header('x-content-type-options', 'nosniff');
-    if (request.url !== '/healthz') options.guard.checkHost(request);
+    if (request.url !== '/healthz' && !isBrowserRequest(request)) options.guard.checkHost(request);
   });
   withAllowedMethods(app, () => addRoutes(app, options, drain));
   return app;
 }
 
 function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestDrain): void {
-  const working = new KeyedLimiter('requests for one API key', REQUESTS_AT_ONCE);
-  const waiting = new ConcurrencyLimiter('long polls', WAITING_AT_ONCE);
-  const transferring = new KeyedLimiter('uploads and downloads for one API key', TRANSFERS_AT_ONCE);
-  for (const route of ROUTES)
-    addRoute(app, route, { ...options, working: route.isTransfer === true ? transferring : working, waiting, drain });
+  const { state, limits, serves } = options;
+  for (const route of serves === 'all' ? ROUTES : ROUTES.filter(isPublicRoute)) {
+    const working = route.isTransfer === true ? limits.transferring : limits.working;
+    const waiting = route.contentType === 'text/event-stream' ? limits.streaming : limits.waiting;
+    addRoute(app, route, { ...options, working, waiting, drain });
+  }
+  addBrowserRoutes(app, { state, budget: limits.browsers, drain });
+  app.get('/healthz', async (_request, reply) => {
+    const isUp = await isConnected(state);
+    return reply
+      .code(isUp ? 200 : 503)
+      .type('text/plain')
+      .send(isUp ? 'ok\n' : 'away\n');
+  });
+  if (serves === 'all') addOperatorRoutes(app, options);
+  else
+    app.setNotFoundHandler(() => {
+      const advice = 'The pages and administration are on the main port of the console.';
+      throw new ApiError({ code: 'not_found', advice }, 'This port serves only the API for applications.');
+    });
+}
+
+function addOperatorRoutes(app: FastifyInstance, options: ServerOptions): void {
   // Generating the document takes longer than any other request.
   let apiDocument: object | undefined;
   app.get(
@@ -92,13 +110,6 @@ function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestD
       return apiDocument;
     },
   );
-  app.get('/healthz', async (_request, reply) => {
-    const isUp = await isConnected(options.state);
-    return reply
-      .code(isUp ? 200 : 503)
-      .type('text/plain')
-      .send(isUp ? 'ok\n' : 'away\n');
-  });
   addMetrics(app, options);
   addSession(app, options);
   addEvents(app, options);
@@ -152,7 +163,7 @@ function addRoute(
   const admitted = new WeakMap<FastifyRequest, Admitted>();
   app.route({
     method: route.method,
-    url: `/api/v1${route.path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
+    url: toRouteUrl(route),
     bodyLimit: route.bodyBytesMax ?? BODY_BYTES_MAX,
     config: { parseBody: route.parseBody },
     onRequest: async (request, reply) => {

@@ -1,15 +1,13 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { TakenTask } from '@reeve/execution/remote';
+import { seal, unseal } from '@reeve/sdk/following';
 import type { BlobReference } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { StoredValue } from './worker-values.ts';
 
 const KEY_BYTES = 32;
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
-const CIPHER = 'aes-256-gcm';
 
 /** State that the worker sends back with each poll, so that any console can serve it. */
 export interface Lease {
@@ -58,7 +56,7 @@ export function sealLease(key: Buffer, lease: Lease): string {
 
 /** @throws ApiError `worker_gone` if no console of this namespace issued the lease */
 export function openLease(key: Buffer, text: string): Lease {
-  const lease = open<Lease>(key, text, '');
+  const lease = unseal<Lease>(key, text, '');
   if (lease === undefined) throw workerGone('the lease was not issued by a console of this namespace');
   return lease;
 }
@@ -78,7 +76,7 @@ export class ValueReferences {
   }
 
   open(text: string): ValueReference | undefined {
-    return open<ValueReference>(this.#key, text, this.#scope);
+    return unseal<ValueReference>(this.#key, text, this.#scope);
   }
 
   /** Resolves a reference that the worker reports for an attempt. */
@@ -87,27 +85,6 @@ export class ValueReferences {
     if (found?.of === 'upload' && found.taskId === taskId && found.fence === fence)
       return { kind: 'blob', blob: found.blob };
     return { kind: 'refused', message: 'The worker reported a reference that is not from an upload of this attempt' };
-  }
-}
-
-/** Encrypts and authenticates a value. It opens only with the same `scope`. */
-function seal(key: Buffer, value: object, scope: string): string {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(scope));
-  const sealed = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
-  return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString('base64url');
-}
-
-function open<T>(key: Buffer, text: string, scope: string): T | undefined {
-  const bytes = Buffer.from(text, 'base64url');
-  const [nonce, tag] = [bytes.subarray(0, NONCE_BYTES), bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES)];
-  try {
-    const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES });
-    decipher.setAAD(Buffer.from(scope)).setAuthTag(tag);
-    const opened = [decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()];
-    return JSON.parse(Buffer.concat(opened).toString()) as T;
-  } catch {
-    return undefined;
   }
 }
 

@@ -16,8 +16,8 @@ const NAMESPACES = 'namespaces';
 
 /** Folders that any role may need but not every role may create. */
 const FOLDERS = ['config', 'config/followers', 'services', 'queues', 'locks', 'semaphores', 'barriers', 'elections'];
-/** The bearer tokens of history, and of the log servers of workers and agents. Every role may read them. */
-const TOKENS = ['history/token', 'fleet-token'];
+/** Secrets that are replaced when an identity loses access: those of history, of the log servers, and of task tokens. */
+const TOKENS = ['history/token', 'fleet-token', 'task-token-key'];
 const TOKEN_BYTES = 32;
 const TRIES_MAX = 10;
 const PASSES_MAX = 5;

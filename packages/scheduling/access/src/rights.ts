@@ -160,6 +160,8 @@ export function classifyPath(path: string): string {
 /** Whether a role has a permission on znodes of a kind. */
 export function mayDo(role: Role, letter: Letter, kind: string): boolean {
   if (role === 'operator') return true;
+  // Its readers can create tokens that signal and cancel any task.
+  if (letter === 'r' && kind === 'task-token-key') return role === 'submitter';
   if (letter === 'r') return !CONFIDENTIAL.has(kind);
   return RIGHTS.get(kind)?.[role]?.includes(letter) ?? false;
 }

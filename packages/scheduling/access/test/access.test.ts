@@ -42,6 +42,7 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/notify', 'o', 'o', 'o', 'o'],
   ['/notify/secret', 'o', 'o', 'o', 'o'],
   ['/lease-key', 'o', 'o', 'o', 'o'],
+  ['/task-token-key', 'o', 'o', 'o', 'os'],
 ];
 
 let servers: string;
@@ -78,6 +79,7 @@ beforeAll(async () => {
     '/notify',
     '/notify/secret',
     '/lease-key',
+    '/task-token-key',
   ];
   for (const path of [...made, ...others]) await plain.create(`${ROOT}${path}`, null);
   for (const role of [...ROLES, 'stranger']) clients.set(role, await open(role));

@@ -45,7 +45,12 @@ export {
 } from './rates/rate-settings.ts';
 export { Throttles } from './rates/throttles.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
+export { createStreamResponse } from './streams/stream-response.ts';
 export { isNotifyUrl } from './submit/notify-url.ts';
+export { seal, unseal } from './tokens/seal.ts';
+export { openToken, readTokenKey, sealToken, type TokenClaims } from './tokens/task-token.ts';
+export { parseTokenOptions } from './tokens/token-options.ts';
+export { readTokenTaskId } from './tokens/token-text.ts';
 export { readTaskValue } from './values/read-task-value.ts';
 export { verifyBlobs } from './values/verify-blobs.ts';
 export { ChangeFeed } from './watch/change-feed.ts';

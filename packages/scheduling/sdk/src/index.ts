@@ -77,6 +77,7 @@ export type {
   RetryOptions,
   RetryPromise,
   RetryResult,
+  ShareableTaskHandle,
   SignalOptions,
   SignalReceipt,
   StreamingTaskHandle,
@@ -91,7 +92,10 @@ export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } fr
 export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';
 export type {
   FinishedEvent,
+  FollowedEvent,
   PublishedEvent,
+  StateEvent,
+  StateEventOptions,
   StreamEvent,
   StreamOptions,
   StreamRequest,
@@ -104,15 +108,15 @@ export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
 export type { SubmitSignal } from './submit/signal-submitter.ts';
 export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
 export * from './submit/task-id.ts';
-export {
-  type CommandRequest,
-  type HandlerRequest,
-  type SubmitCommandOptions,
-  type SubmitHandlerOptions,
-  type TaskRequest,
-  taskIdOf,
+export type {
+  CommandRequest,
+  HandlerRequest,
+  SubmitCommandOptions,
+  SubmitHandlerOptions,
+  TaskRequest,
 } from './submit/task-request.ts';
 export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
+export type { TokenOptions } from './tokens/token-options.ts';
 export type { WatchOptions } from './watch/change-feed.ts';
 export type { PublishedChange, ReasonToWait, TaskChange } from './watch/task-changes.ts';
 export type {

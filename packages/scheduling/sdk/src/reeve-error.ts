@@ -85,6 +85,8 @@ export interface ReeveFacts {
   readonly reason?: string;
   /** Present if the same request can succeed later: the suggested wait in milliseconds. */
   readonly retryAfterMs?: number;
+  /** Set by `reeve/http` if a write may have taken effect although it has failed. Repeat it with the same id. */
+  readonly outcomeUnknown?: true;
   /** How to fix the problem. */
   readonly advice?: string;
 }
@@ -102,5 +104,10 @@ export class ReeveError extends CodedError<ReeveFacts> {
   static override [Symbol.hasInstance](value: unknown): value is ReeveError {
     // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method.
     return this === ReeveError ? BRAND in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+  }
+
+  // Errors take their name from the class, which a minifier renames.
+  static {
+    Object.defineProperty(ReeveError, 'name', { value: 'ReeveError' });
   }
 }

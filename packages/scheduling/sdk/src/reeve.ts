@@ -13,7 +13,6 @@ import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { shareSession } from './connection/shared-sessions.ts';
 import { currentTask } from './handlers/current-task.ts';
-import { isDurable } from './handlers/durable-mark.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import { HistoryClient } from './history/history-client.ts';
 import { listLive, listWithArchived } from './history/list-archived.ts';
@@ -32,20 +31,15 @@ import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
-import type { RetryOptions, RetryPromise, StreamingTaskHandle, TaskHandle } from './results/task-handle.ts';
+import type { RetryOptions, RetryPromise, ShareableTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { isSubmitSignal, requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
-import { checkedName } from './submit/handler-name.ts';
-import { invalid } from './submit/invalid-task.ts';
+import { checkedName, requireDurable } from './submit/handler-name.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
-import type { SubmitSignal } from './submit/signal-submitter.ts';
+import type { SubmitArgument } from './submit/submit-argument.ts';
 import { checkTasks, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
-import {
-  type SubmitCommandOptions,
-  type SubmitHandlerOptions,
-  type TaskRequest,
-  taskIdOf,
-} from './submit/task-request.ts';
+import { taskIdOf } from './submit/task-id.ts';
+import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from './submit/task-request.ts';
 import type { Placed } from './submit/unique-submitter.ts';
 import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
 import type { PublishedChange, TaskChange } from './watch/task-changes.ts';
@@ -87,16 +81,6 @@ const CONNECT_OPTIONS = Object.keys({
   logger: true,
   middleware: true,
 } satisfies Record<keyof ConnectOptions, true>);
-
-interface SubmitArgument extends Omit<SubmitHandlerOptions, 'fairnessKey' | 'signal'> {
-  /**
-   * With `unique`, `{ name, payload }` sends that signal to the durable task that holds the key, or else to the new task. An
-   * `AbortSignal` aborts the submit; the task may or may not have been stored.
-   */
-  readonly signal?: AbortSignal | SubmitSignal | undefined;
-  /** A tenant, such as `'acme'` or `42`. Tenants share the slots by weight. Child tasks inherit it. */
-  readonly fairnessKey?: string | number;
-}
 
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
@@ -169,34 +153,33 @@ export class Reeve {
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitArgument & { readonly shards: number },
-  ): Promise<StreamingTaskHandle<readonly Result[]>>;
+  ): Promise<ShareableTaskHandle<readonly Result[]>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options: SubmitArgument & { readonly eachHost: true },
-  ): Promise<StreamingTaskHandle<HostResults<Result>>>;
+  ): Promise<ShareableTaskHandle<HostResults<Result>>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     payload: Input,
     options?: SubmitArgument,
-  ): Promise<StreamingTaskHandle<Result>>;
+  ): Promise<ShareableTaskHandle<Result>>;
   submit<Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
     ...payload: OmittedPayload<Input>
-  ): Promise<StreamingTaskHandle<Result>>;
-  submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<StreamingTaskHandle>;
+  ): Promise<ShareableTaskHandle<Result>>;
+  submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<ShareableTaskHandle>;
   async submit(
     handler: string | NamedHandler<unknown, unknown, unknown>,
     payload: unknown = null,
     { signal, ...given }: SubmitArgument = {},
-  ): Promise<StreamingTaskHandle> {
+  ): Promise<ShareableTaskHandle> {
     // Middleware expects a string.
     if (Number.isSafeInteger(given.fairnessKey)) given.fairnessKey = `${given.fairnessKey}`;
     const options = given as SubmitHandlerOptions;
     if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
     const name = await checkedName(handler, payload);
-    if (isSubmitSignal(signal) && !isDurable(handler))
-      throw invalid(`The handler "${name}" cannot receive a signal.`, 'Declare it with durableHandler().');
+    if (isSubmitSignal(signal)) requireDurable(handler);
     return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);
   }
 
@@ -234,7 +217,7 @@ export class Reeve {
   /**
    * Returns a handle for a task id, without checking that the task exists. Throws `invalid_task` for a malformed id.
    */
-  task(taskId: string): StreamingTaskHandle {
+  task(taskId: string): ShareableTaskHandle {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
   }
 
@@ -246,7 +229,7 @@ export class Reeve {
    * const order = await reeve.find({ handler: 'fulfil', unique: 'order-4711' });
    * await order?.sendSignal('approve');
    */
-  async find(query: FindQuery, options?: CallOptions): Promise<StreamingTaskHandle | undefined> {
+  async find(query: FindQuery, options?: CallOptions): Promise<ShareableTaskHandle | undefined> {
     const taskId = await findTask(this.#session, query, options);
     return taskId && this.task(taskId);
   }
@@ -300,7 +283,7 @@ export class Reeve {
     return this.#connection.close();
   }
 
-  async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<StreamingTaskHandle> {
+  async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
     const submitter = this.#submitter;
     const send = async (task: TaskRequest) =>
       this.#toHandle(
@@ -326,6 +309,7 @@ export class Reeve {
       stream: task.stream.bind(task),
       events: task.events.bind(task),
       streamResponse: task.streamResponse.bind(task),
+      createToken: task.createToken.bind(task),
     };
     return Object.isExtensible(handle) ? Object.assign(handle, durable) : { ...handle, ...durable };
   }
@@ -339,7 +323,7 @@ export class Reeve {
     }
   }
 
-  #toHandle({ taskId, how }: Placed): StreamingTaskHandle {
+  #toHandle({ taskId, how }: Placed): ShareableTaskHandle {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 }

@@ -155,6 +155,12 @@ export class TaskStore {
     };
   }
 
+  /** Returns the state that `describe` would report, or undefined if the task has finished. */
+  async readOpenState(taskId: TaskId, options?: RequestOptions): Promise<'waiting' | 'running' | undefined> {
+    if ((await this.#findAssignment(taskId, options)) !== undefined) return 'running';
+    return (await this.#client.exists(this.#layout.status(taskId), options)) === undefined ? 'waiting' : undefined;
+  }
+
   async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));

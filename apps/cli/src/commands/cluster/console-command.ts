@@ -24,6 +24,8 @@ import { addConsoleLink } from './console-link-command.ts';
 interface RawConsole extends RawStart {
   readonly port: number;
   readonly host: string;
+  readonly apiPort?: number;
+  readonly apiHost?: string;
   readonly keyFile?: string;
   readonly sharedKey?: true;
   readonly publicUrl?: URL;
@@ -50,6 +52,8 @@ export function addConsole(program: Command, act: Act): void {
     .description('Serve the web console and HTTP API. Prints single-use sign-in links.')
     .option('--port <port>', 'HTTP port; 0 picks a free one', port, CONSOLE_PORT)
     .option('--host <address>', 'Address to listen on; "*" for all interfaces', '127.0.0.1')
+    .option('--api-port <port>', 'Second port, with only the API for applications, browsers and HTTP workers', port)
+    .option('--api-host <address>', 'Address of that port (default: that of --host)')
     .option(
       '--key-file <file>',
       'File with the secret that keeps browser sessions valid across restarts and consoles; created if missing',
@@ -80,7 +84,11 @@ export function addConsole(program: Command, act: Act): void {
 }
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {
+  const { apiPort, apiHost } = raw;
+  if (apiHost !== undefined && apiPort === undefined)
+    throw usageError('--api-host requires --api-port', 'Add --api-port, such as --api-port 7339.');
   requireTls(raw);
+  requireTls({ ...raw, host: apiHost ?? raw.host });
   if (raw.sharedKey && raw.keyFile !== undefined)
     throw usageError('Only one of --key-file and --shared-key can be used');
   const { connect, place, auth, tls, logLevel } = context.settings;
@@ -99,6 +107,8 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
     ...connection,
     host,
     port: wanted,
+    apiHost,
+    apiPort,
     gateway: instructions?.gateway,
     publicUrl: url,
     readCertificates: raw.watchCertificate && followCertificates(raw.watchCertificate),
@@ -121,10 +131,18 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
     return runConsole({ ...options, secret: shared });
   });
   const { link, readOnlyLink } = running;
-  const facts = { console: link, readOnly: readOnlyLink, port: running.port, connect, pid: process.pid };
+  const facts = {
+    console: link,
+    readOnly: readOnlyLink,
+    port: running.port,
+    ...(running.apiPort !== undefined && { apiPort: running.apiPort }),
+    connect,
+    pid: process.pid,
+  };
   const namespaceSuffix = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
   const links = `  ${link}\nRead-only:\n  ${readOnlyLink}`;
-  const message = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.`;
+  const api = running.apiPort === undefined ? '' : `\nThe API alone is on port ${running.apiPort}.`;
+  const message = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.${api}`;
   const health = async () => toHealth((await running.isConnected()) ? undefined : 'not connected to a coordinator');
   const probe = { health, metrics: running.readMetrics };
   return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });

@@ -13,13 +13,14 @@ import { SCHEDULE_ROUTES } from './schedules.ts';
 import { STATISTICS_ROUTES } from './statistics.ts';
 import { TASK_STEP_ROUTES } from './task-steps.ts';
 import { TASK_STREAM_ROUTE } from './task-stream.ts';
+import { TASK_TOKEN_ROUTE } from './task-tokens.ts';
 import { TASK_VIEW_ROUTES } from './task-views.ts';
 import { TASK_ROUTES } from './tasks.ts';
 import { TOKEN_ROUTES } from './tokens.ts';
 import { WEIGHT_ROUTES } from './weights.ts';
 import { WORKFLOW_ROUTES } from './workflows.ts';
 
-/** All operations except sessions, the cluster's events and the OpenAPI document. */
+/** All operations except those of task tokens, sessions, the cluster's events and the OpenAPI document. */
 export const ROUTES: readonly ApiRoute[] = [
   ...CLUSTER_ROUTES,
   ...STATISTICS_ROUTES,
@@ -37,6 +38,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...WORKFLOW_ROUTES,
   ...LOG_ROUTES,
   TASK_STREAM_ROUTE,
+  TASK_TOKEN_ROUTE,
   ...CHANGE_ROUTES,
   ...TOKEN_ROUTES,
   ...TURN_ROUTES,

@@ -25,6 +25,7 @@ import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
 import { OMITTED } from '../tasks/task-summary.ts';
 import { FIND_TASK_ROUTE } from './find-task.ts';
+import { TASK_BATCH_ROUTE } from './task-batch.ts';
 import { TASK_VALUE_ROUTE, withResult } from './task-value.ts';
 
 const PAGE_DEFAULT = 50;
@@ -297,7 +298,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, TASK_VALUE_ROUTE, ...WRITE_ROUTES];
+export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, TASK_VALUE_ROUTE, ...WRITE_ROUTES, TASK_BATCH_ROUTE];
 
 /** Resolves when the task finishes or the timeout expires. */
 async function waitFor(

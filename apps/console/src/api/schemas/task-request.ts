@@ -36,6 +36,7 @@ const signalledTask = handlerTask
         name: z.string().describe('Name of the signal.'),
         payload: z.unknown().optional().describe('Any JSON value of up to 64 KiB.'),
         id: z.string().exactOptional().describe('Makes a repeated request send nothing. Default: the id of the task.'),
+        by: z.string().exactOptional().describe('The sender to record, beside the name of the API key.'),
       })
       .describe('Signal for the durable task that holds the "unique" key, or else for the new task.'),
   })

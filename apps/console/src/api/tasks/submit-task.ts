@@ -21,7 +21,7 @@ async function submitWithSignal(
   { state, caller }: RequestContext<unknown, unknown>,
   { handler, payload, signal: given, ...options }: SignalledRequest,
 ): Promise<TaskHandle> {
-  const signal = withSender({ ...given, by: formatAuthor(caller) }, { source: 'http', by: caller.name });
+  const signal = withSender({ ...given, by: formatAuthor(caller, given.by) }, { source: 'http', by: caller.name });
   const task = await state.reeve.submit(handler, payload, { ...options, signal });
   state.shared.forget('audit');
   return task;

@@ -15,7 +15,7 @@ import {
   requireQueueName,
   requireText,
 } from '../submit/argument-checks.ts';
-import { taskIdOf } from '../submit/task-request.ts';
+import { taskIdOf } from '../submit/task-id.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { changeTasks } from './change-tasks.ts';
 import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';

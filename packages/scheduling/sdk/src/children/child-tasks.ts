@@ -31,7 +31,8 @@ import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts'
 import type { TaskReport } from '../results/task-handle.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { Submitter } from '../submit/submitter.ts';
-import { buildSpec, type TaskRequest, taskIdOf } from '../submit/task-request.ts';
+import { taskIdOf } from '../submit/task-id.ts';
+import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { AttemptRecord } from './attempt-record.ts';
 import { selectHosts } from './broadcast-hosts.ts';

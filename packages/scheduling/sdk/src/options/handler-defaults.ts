@@ -6,10 +6,10 @@ import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
 import { parseKeepOrder } from './keep-order.ts';
+import { OPTION_NAMES } from './option-names.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { parseRetain } from './retain.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
-import { OPTION_NAMES } from './task-options.ts';
 import { warnUnknownOptions } from './warnings.ts';
 
 /** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */

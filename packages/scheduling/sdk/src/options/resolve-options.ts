@@ -1,17 +1,13 @@
 import { DURATION_MS_MAX, isNegativeDuration, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
 import { isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
+import { type AliasKind, CANONICAL_OPTIONS, isAlias, OPTION_ALIASES, OPTION_NAMES } from './option-names.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
-import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES, TASK_OPTIONS } from './task-options.ts';
 import { warnOnce } from './warnings.ts';
 
 export const WORK_FIELDS = { handler: ['handler', 'payload'], command: ['argv', 'shell', 'cwd', 'env'] } as const;
 
-const CANONICAL: ReadonlySet<string> = new Set([
-  ...Object.keys(TASK_OPTIONS),
-  ...WORK_FIELDS.handler,
-  ...WORK_FIELDS.command,
-]);
+const CANONICAL: ReadonlySet<string> = new Set([...CANONICAL_OPTIONS, ...WORK_FIELDS.handler, ...WORK_FIELDS.command]);
 
 /** What to use instead of BullMQ's job options. */
 const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([

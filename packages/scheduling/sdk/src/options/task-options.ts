@@ -4,15 +4,15 @@ import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
 import { toGivenResources } from '@reeve/tasks/memory-unit';
 import type * as zod from 'zod';
-import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
+import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES } from './option-names.ts';
+import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptions } from './submit-options.ts';
+
+export { isAlias, OPTION_ALIASES, OPTION_NAMES };
 
 type Zod = Pick<
   typeof zod,
   'array' | 'boolean' | 'enum' | 'int' | 'number' | 'record' | 'strictObject' | 'string' | 'union'
 >;
-
-/** How an alias is converted to the canonical option. */
-export type AliasKind = 'duration' | 'memory' | 'once';
 
 interface OptionDefinition<Name extends keyof TaskOptions> {
   readonly description: string;
@@ -238,28 +238,9 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   },
 };
 
-export const OPTION_ALIASES: Readonly<
-  Record<keyof TaskOptionAliases, { readonly of: keyof TaskOptions; readonly kind: AliasKind }>
-> = {
-  delay: { of: 'delayMs', kind: 'duration' },
-  timeout: { of: 'timeoutMs', kind: 'duration' },
-  startWithin: { of: 'startWithinMs', kind: 'duration' },
-  deadline: { of: 'deadlineMs', kind: 'duration' },
-  backoff: { of: 'backoffMs', kind: 'duration' },
-  backoffMax: { of: 'backoffMaxMs', kind: 'duration' },
-  once: { of: 'repeat', kind: 'once' },
-  memory: { of: 'memoryMb', kind: 'memory' },
-};
-
-export const OPTION_NAMES = Object.keys({ ...TASK_OPTIONS, ...OPTION_ALIASES }) as readonly (keyof SubmitOptions)[];
-
 /** The names, aliases included, that schedules (`submit`) or workflows (`retry`) do not accept. */
 export function listOptions(scope: 'submit' | 'retry'): readonly (keyof SubmitOptions)[] {
   return OPTION_NAMES.filter((name) => TASK_OPTIONS[isAlias(name) ? OPTION_ALIASES[name].of : name].scope === scope);
-}
-
-export function isAlias(name: string): name is keyof TaskOptionAliases {
-  return Object.hasOwn(OPTION_ALIASES, name);
 }
 
 export type OptionSchemas = {

@@ -1,5 +1,6 @@
 import { nearest } from '@reeve/base';
 import { quoteValue } from '../submit/argument-checks.ts';
+import { emitWarning } from './emit-warning.ts';
 
 /** Bounds the memory of a process that passes ever new names. */
 const WARNINGS_MAX = 100;
@@ -33,7 +34,7 @@ const BULLMQ_NAMES: Readonly<Record<string, ReadonlyMap<string, string>>> = {
 export function warnOnce(message: string, code = 'REEVE_OPTION_IGNORED'): void {
   if (warned.has(message) || warned.size === WARNINGS_MAX) return;
   warned.add(message);
-  process.emitWarning(message.trim(), { type: 'ReeveWarning', code });
+  emitWarning(message.trim(), code);
 }
 
 export interface KnownOptions {

@@ -3,7 +3,8 @@ import { ANY_SIGNAL, type FilterField, type IndexFilter, PHASES } from '@reeve/t
 import type { TaskDescription } from '@reeve/task-store';
 import { OUTCOMES } from '@reeve/tasks';
 import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
-import { parseTags, taskIdOf } from '../submit/task-request.ts';
+import { taskIdOf } from '../submit/task-id.ts';
+import { parseTags } from '../submit/task-request.ts';
 
 /** The state of a task: `waiting`, `running` (including about to start), or its outcome. */
 export type TaskState = TaskDescription['state'];

@@ -37,6 +37,8 @@ import { ReeveError } from '../reeve-error.ts';
 import { StreamReader, type StreamSource } from '../streams/stream-reader.ts';
 import { createStreamResponse } from '../streams/stream-response.ts';
 import type {
+  FollowedEvent,
+  StateEventOptions,
   StreamEvent,
   StreamOptions,
   StreamRequest,
@@ -47,6 +49,8 @@ import type {
 } from '../streams/stream-types.ts';
 import { requireBoolean, shortText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
+import { readTokenKey, sealToken } from '../tokens/task-token.ts';
+import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
 import { LargeValues } from '../values/large-values.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type { Wait } from './pending-waits.ts';
@@ -55,9 +59,9 @@ import type {
   RetryOptions,
   RetryPromise,
   RetryResult,
+  ShareableTaskHandle,
   SignalOptions,
   SignalReceipt,
-  StreamingTaskHandle,
   TaskHandle,
   TaskReport,
   TaskSteps,
@@ -76,7 +80,7 @@ export interface HandleContext {
 }
 
 /** The `TaskHandle` implementation of a connection. */
-export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Result> {
+export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
   readonly #origin: Wait['origin'];
@@ -205,14 +209,14 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
     };
   }
 
-  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & RetryResult> {
+  rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & RetryResult> {
     return this.#rerun(undefined, options);
   }
 
   async #rerun(
     change: RetryRequest['change'],
     { by, newTaskId, from, fromRelease, ...options }: RetryOptions = {},
-  ): Promise<StreamingTaskHandle<Result> & RetryResult> {
+  ): Promise<ShareableTaskHandle<Result> & RetryResult> {
     requireBoolean(options.fresh, 'fresh');
     const start = parseRetryStart({ from, fromRelease, fresh: options.fresh });
     const retried = { at: Date.now(), ...shortText(by, 'by') };
@@ -303,14 +307,26 @@ export class SubmittedTask<Result = unknown> implements StreamingTaskHandle<Resu
   }
 
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  async *events(options: WaitEventOptions = {}): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void> {
-    for await (const events of new StreamReader(this.#toStreamSource('value'), options).read())
-      yield* events as readonly (TaskEvent<Result> | WaitsEvent)[];
+  async *events(options: StateEventOptions = {}): AsyncGenerator<FollowedEvent<Result>, void> {
+    for await (const events of this.readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
   }
 
-  streamResponse(request: StreamRequest, options: WaitEventOptions = {}): Response {
-    return createStreamResponse(this.#toStreamSource('value'), request, options);
+  streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {
+    return createStreamResponse((given) => this.readEvents(given), request, options);
+  }
+
+  /** Like `events`, in batches, and only of the task that was submitted at this time. For Reeve's own processes. */
+  readEvents(options: StateEventOptions, submittedAt?: number): AsyncGenerator<readonly FollowedEvent[], void> {
+    return new StreamReader({ ...this.#toStreamSource('value'), submittedAt }, options).read();
+  }
+
+  async createToken(options: TokenOptions = {}): Promise<string> {
+    const { expiresMs, ...grant } = parseTokenOptions(options);
+    const call = { signal: options.signal, timeoutMs: options.timeoutMs };
+    const [{ taskId, spec }, key] = await Promise.all([this.#describe(call), readTokenKey(this.#context, call)]);
+    return sealToken(key, { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt: Date.now() + expiresMs });
   }
 
   #toStreamSource(result: 'value' | 'reference'): StreamSource {

@@ -2,6 +2,8 @@ import type { TaskDescription } from '@reeve/task-store';
 import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type {
+  FollowedEvent,
+  StateEventOptions,
   StreamEvent,
   StreamOptions,
   StreamRequest,
@@ -10,6 +12,7 @@ import type {
   WaitEventOptions,
   WaitsEvent,
 } from '../streams/stream-types.ts';
+import type { TokenOptions } from '../tokens/token-options.ts';
 
 /** The full state of a task. */
 export interface TaskReport extends TaskDescription {
@@ -218,4 +221,25 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
   /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & Partial<RetryResult>>;
+}
+
+/** A handle from a connection, which can also give a browser access to the task. */
+export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHandle<Result> {
+  /** Yields the chunks and resets of all streams, the published state and the outcome. */
+  events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  /** With `state: true`, it also yields whether the task is waiting or running. */
+  events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
+  /** With `waits: true`, it also yields the open signal waits. */
+  events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
+  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
+  streamResponse(request: StreamRequest, options?: StateEventOptions): Response;
+  /**
+   * Returns a token with which a browser can follow this task through a console, and do only what the options list.
+   * Check the user's access first. Rejects with `task_unknown`.
+   *
+   * @example
+   * const token = await task.createToken({ streams: ['answer'], signals: ['approve'], cancel: true, expires: '15m' });
+   */
+  createToken(options?: TokenOptions): Promise<string>;
+  rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & Partial<RetryResult>>;
 }

@@ -124,8 +124,8 @@ export class Schedules {
     { id, ...options }: CallOptions & { readonly id?: string } = {},
   ): Promise<{ readonly taskId: TaskId; readonly joined?: true }> {
     const at = Date.now();
-    const { newTaskId } = await import('../submit/task-id.ts');
-    const taskId = id === undefined ? newTaskId() : (await import('../submit/task-request.ts')).taskIdOf(id);
+    const { newTaskId, taskIdOf } = await import('../submit/task-id.ts');
+    const taskId = id === undefined ? newTaskId() : taskIdOf(id);
     return this.#run(options, async (store, { buildTickSpec }) => {
       const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
       const takenBy = await submitExtraTasks(store, { name }, ({ schedule }) => [

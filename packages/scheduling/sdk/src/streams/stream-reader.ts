@@ -2,13 +2,10 @@ import { deferred } from '@reeve/base';
 import type { Coordination, ReadResult, Znode } from '@reeve/client';
 import { decodeStatusEvent, readAll, StreamStore, toSpecResult, unwrapRecord } from '@reeve/task-store';
 import {
-  isStreamName,
   isWorkflow,
   LAST_EVENT_SUFFIX,
   type Layout,
   listStreamEvents,
-  parseEventId,
-  STREAM_NAME_RULE,
   STREAM_START,
   type StreamCursor,
   type TaskId,
@@ -20,17 +17,19 @@ import {
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
+import { checkEventOptions } from './event-options.ts';
 import { readBatched } from './read-batcher.ts';
-import type { TaskEvent, WaitEventOptions, WaitsEvent } from './stream-types.ts';
+import { StateFollower } from './state-follower.ts';
+import type { FollowedEvent, StateEventOptions, TaskEvent } from './stream-types.ts';
 import { WaitFollower } from './wait-follower.ts';
 
 export interface StreamSource {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
   readonly taskId: TaskId;
+  /** Binds the reader to one task among those that have had this id. Default: the first that it sees. */
+  readonly submittedAt?: number | undefined;
   readonly awaitStatus: (signal: AbortSignal) => Promise<TaskStatus>;
 }
 
@@ -46,7 +45,8 @@ interface Snapshot {
 /** Reads the events of one task. It reads only when its consumer asks, and its watch keeps at most one head. */
 export class StreamReader {
   readonly #source: StreamSource;
-  readonly #options: WaitEventOptions;
+  readonly #options: StateEventOptions;
+  readonly #state: StateFollower | undefined;
   readonly #waits: WaitFollower | undefined;
   readonly #store: StreamStore;
   readonly #closed = new AbortController();
@@ -62,19 +62,18 @@ export class StreamReader {
   #failure: unknown;
 
   /** @throws ReeveError `invalid_argument` */
-  constructor(source: StreamSource, options: WaitEventOptions) {
-    warnUnknownOptions(options, { of: 'a stream reader', known: ['after', 'streams', 'waits', 'signal', 'timeoutMs'] });
-    checkNames(options.streams ?? []);
-    requireBoolean(options.waits, 'waits');
+  constructor(source: StreamSource, options: StateEventOptions) {
+    this.#cursor = checkEventOptions(options);
+    this.#state = options.state ? new StateFollower(source, () => this.#mark('head')) : undefined;
     this.#waits = options.waits ? new WaitFollower(source, () => this.#mark('head')) : undefined;
     this.#source = source;
     this.#options = options;
     this.#store = new StreamStore(source.layout, source.taskId);
-    this.#cursor = toCursor(options.after || '0');
+    this.#submittedAt = source.submittedAt;
   }
 
   /** Yields the new events after each change. */
-  async *read(): AsyncGenerator<readonly (TaskEvent | WaitsEvent)[], void> {
+  async *read(): AsyncGenerator<readonly FollowedEvent[], void> {
     const { connection } = this.#source;
     const call = connection.call(this.#options);
     this.#awaitStatus();
@@ -90,7 +89,8 @@ export class StreamReader {
             throw error;
           }),
         );
-        const all = this.#waits === undefined ? events : await this.#addWaits(events, this.#waits, call);
+        const withWaits = this.#waits === undefined ? events : await this.#addWaits(events, this.#waits, call);
+        const all = this.#state === undefined ? withWaits : await this.#addState(withWaits, this.#state, call);
         if (all.length > 0) yield all;
         if (events.at(-1)?.type === 'finished') return;
       }
@@ -99,22 +99,31 @@ export class StreamReader {
       call.dispose();
       void this.#watch?.disarm();
       this.#waits?.close();
+      this.#state?.close();
     }
   }
 
-  async #addWaits(
-    events: readonly TaskEvent[],
-    follower: WaitFollower,
-    call: Call,
-  ): Promise<readonly (TaskEvent | WaitsEvent)[]> {
+  async #addWaits(events: readonly TaskEvent[], follower: WaitFollower, call: Call): Promise<readonly FollowedEvent[]> {
     if (this.#submittedAt === undefined) return events;
     const isFinished = events.at(-1)?.type === 'finished';
     const waits = isFinished
       ? follower.toChange([])
       : await this.#source.connection.repeat(call, (client) => follower.readChange(client, call.request));
     if (waits === undefined) return events;
-    const all: readonly (TaskEvent | WaitsEvent)[] = events;
+    const all: readonly FollowedEvent[] = events;
     return all.toSpliced(isFinished ? -1 : all.length, 0, { type: 'waits', id: toEventId(this.#cursor), waits });
+  }
+
+  async #addState(
+    events: readonly FollowedEvent[],
+    follower: StateFollower,
+    call: Call,
+  ): Promise<readonly FollowedEvent[]> {
+    // The first state tells the consumer that it has the whole backlog.
+    if (this.#submittedAt === undefined || this.#stale.has('task') || events.at(-1)?.type === 'finished') return events;
+    if (events.length > 0) follower.noteOutput();
+    const state = await this.#source.connection.repeat(call, (client) => follower.readChange(client, call.request));
+    return state === undefined ? events : [...events, { type: 'state', id: toEventId(this.#cursor), state }];
   }
 
   #awaitStatus(): void {
@@ -218,23 +227,6 @@ export class StreamReader {
 function toFinishedEvent({ outcome, result, error }: TaskStatus, id: string): TaskEvent {
   const details = { ...(result !== undefined && { result }), ...(error && { error: { code: error.code } }) };
   return { type: 'finished', id: `${id}${LAST_EVENT_SUFFIX}`, outcome, ...details };
-}
-
-function toCursor(after: unknown): StreamCursor {
-  const cursor = typeof after === 'string' ? parseEventId(after) : undefined;
-  if (cursor !== undefined) return cursor;
-  const message = `Invalid event id ${quoteValue(after)}: expected the id of an earlier event, such as "4294967310-17".`;
-  throw invalidArgument(message);
-}
-
-function checkNames(names: readonly unknown[]): void {
-  if (!Array.isArray(names)) {
-    throw invalidArgument(`\`streams\` must be an array of names; got ${quoteValue(names)}.`);
-  }
-  for (const name of names) {
-    const message = `Invalid stream name ${quoteValue(name)}: expected ${STREAM_NAME_RULE}.`;
-    if (!isStreamName(name)) throw invalidArgument(message);
-  }
 }
 
 function requireHandler(taskId: TaskId, spec: TaskSpec): void {

@@ -4,12 +4,11 @@ import { setTimeout } from '@reeve/base/timers';
 import { LAST_EVENT_SUFFIX } from '@reeve/tasks';
 import { findNextShutdown } from '../nextjs/next-server.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { invalidArgument } from '../submit/argument-checks.ts';
-import { StreamReader, type StreamSource } from './stream-reader.ts';
-import type { StreamRequest, TaskEvent, TaskEventOptions, WaitEventOptions, WaitsEvent } from './stream-types.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import type { FollowedEvent, StateEventOptions, StreamRequest, TaskEventOptions } from './stream-types.ts';
 
 /** Below the idle timeout of common proxies. */
-const HEARTBEAT_MS = 15_000;
+export const HEARTBEAT_MS = 15_000;
 const RECONNECT_MS = 1_000;
 /** The id of an `unavailable` event. */
 const UNAVAILABLE_ID = 'unavailable';
@@ -23,13 +22,14 @@ const HEADERS = {
   'x-accel-buffering': 'no',
 };
 
+/** Reads the events of a task in batches. @throws ReeveError at once for invalid options */
+export type ReadEvents = (options: StateEventOptions) => AsyncIterable<readonly FollowedEvent[]>;
+
 /** Answers a request with the events of a task. Nothing is read or held until the body is. */
-export function createStreamResponse(
-  source: StreamSource,
-  request: StreamRequest,
-  options: WaitEventOptions,
-): Response {
-  const lastId = readLastEventId(request);
+export function createStreamResponse(read: ReadEvents, request: StreamRequest, options: StateEventOptions): Response {
+  const query = new URLSearchParams(/\?([^#]*)/.exec(request?.url ?? '')?.[1]);
+  // A page cannot set the header of a new EventSource. Once that reconnects by itself, its header is the later position.
+  const lastId = readLastEventId(request) || query.get('lastEventId');
   // An EventSource reconnects whenever a response ends, until it gets this status.
   if (lastId === UNAVAILABLE_ID || lastId?.endsWith(LAST_EVENT_SUFFIX)) return new Response(null, { status: 204 });
   // A client that reconnects over a kept-alive connection would keep the server from closing.
@@ -37,8 +37,13 @@ export function createStreamResponse(
     return new Response(`retry: ${RECONNECT_MS}\n\n`, { headers: { ...HEADERS, connection: 'close' } });
   const left = new AbortController();
   try {
-    const reader = new StreamReader(source, { ...options, after: lastId || options.after, signal: left.signal });
-    return new Response(toBody(writeEvents(reader), { left, request, options }), { headers: HEADERS });
+    const pollMs = parsePollMs(query.get('pollMs'));
+    const { waits = query.get('waits') === 'true', state = query.get('state') === 'true' } = options;
+    const after = lastId || options.after;
+    const batches = read({ ...options, after, waits, state: state || pollMs !== undefined, signal: left.signal });
+    return new Response(toBody(writeEvents(batches, { left, pollMs }), { left, request, options }), {
+      headers: HEADERS,
+    });
   } catch (error) {
     if (!(error instanceof ReeveError)) throw error;
     return Response.json({ code: error.code, message: error.message }, { status: 400 });
@@ -52,24 +57,38 @@ function readLastEventId(request: StreamRequest): string | undefined {
     throw invalidArgument(message);
   }
   const name = 'last-event-id';
-  const header = (typeof headers.get === 'function' ? headers.get(name) : Reflect.get(headers, name))?.toString();
-  // A page cannot set the header of a new EventSource. Once that reconnects by itself, its header is the later position.
-  const [, query] = /\?([^#]*)/.exec(request.url ?? '') ?? [];
-  return header || (new URLSearchParams(query).get('lastEventId') ?? undefined);
+  return (typeof headers.get === 'function' ? headers.get(name) : Reflect.get(headers, name))?.toString();
 }
 
-async function* writeEvents(reader: StreamReader): AsyncGenerator<string, void> {
+function parsePollMs(text: string | null): number | undefined {
+  if (text === null) return undefined;
+  if (/^\d{1,5}$/.test(text)) return Number(text);
+  throw invalidArgument(`Invalid pollMs ${quoteValue(text)}: expected up to 99999 milliseconds.`);
+}
+
+async function* writeEvents(
+  batches: ReturnType<ReadEvents>,
+  { left, pollMs }: { readonly left: AbortController; readonly pollMs: number | undefined },
+): AsyncGenerator<string, void> {
   yield `retry: ${RECONNECT_MS}\n\n`;
+  let pollEnd: ReturnType<typeof setTimeout> | undefined;
   try {
-    for await (const events of reader.read()) yield events.map(formatEvent).join('');
+    for await (const events of batches) {
+      yield events.map(formatEvent).join('');
+      // The state follows the backlog, so every poll makes progress.
+      if (pollMs !== undefined && events.some(({ type }) => type === 'state'))
+        pollEnd ??= setTimeout(() => left.abort(), pollMs);
+    }
   } catch (error) {
     const code = codeOf(error) ?? 'refused';
     if (!RESUMABLE_CODES.has(code)) yield formatEvent({ type: 'unavailable', id: UNAVAILABLE_ID, code });
+  } finally {
+    clearTimeout(pollEnd);
   }
 }
 
 /** The events have no SSE name, so that `onmessage` gets them all. */
-function formatEvent(event: TaskEvent | WaitsEvent | { type: 'unavailable'; id: string; code: string }): string {
+function formatEvent(event: FollowedEvent | { type: 'unavailable'; id: string; code: string }): string {
   return `id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`;
 }
 

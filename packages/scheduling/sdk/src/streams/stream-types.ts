@@ -27,6 +27,16 @@ export interface WaitsEvent {
   readonly waits: readonly OpenWait[];
 }
 
+/** Whether an unfinished task is waiting or running. A reader with `state: true` gets it after the backlog, and then each change. */
+export interface StateEvent {
+  readonly type: 'state';
+  readonly id: string;
+  readonly state: 'waiting' | 'running';
+}
+
+/** Any event of a task, including those that a reader has to ask for. */
+export type FollowedEvent<Result = unknown> = TaskEvent<Result> | WaitsEvent | StateEvent;
+
 /** An event of any stream of a task, its published state, or its outcome. */
 export type TaskEvent<Result = unknown> = StreamEvent | PublishedEvent | FinishedEvent<Result>;
 
@@ -48,9 +58,15 @@ export interface WaitEventOptions extends TaskEventOptions {
   readonly waits?: boolean | undefined;
 }
 
+/** Options for reading the events of a task, with or without its state. */
+export interface StateEventOptions extends WaitEventOptions {
+  /** Adds `state` events. */
+  readonly state?: boolean | undefined;
+}
+
 /** A Fetch API `Request`, or a request of Node.js, Express or Fastify. */
 export interface StreamRequest {
   readonly headers: { get(name: string): string | null } | Readonly<Record<string, string | string[] | undefined>>;
-  /** Its query parameter `lastEventId` applies if the header `Last-Event-ID` is absent. */
+  /** Its query parameter `lastEventId` applies if the header `Last-Event-ID` is absent. It can also ask for `state` and `waits`. */
   readonly url?: string | undefined;
 }

@@ -1,3 +1,4 @@
+import { isDurable } from '../handlers/durable-mark.ts';
 import type { NamedHandler } from '../handlers/handler.ts';
 import { check, type Schema } from '../handlers/schema.ts';
 import { checkStored } from '../handlers/stored-value.ts';
@@ -26,6 +27,12 @@ export async function checkedName(handler: AnyNamedHandler, payload: unknown): P
   const name = requireName(handler);
   if (handler.payload !== undefined) await parseAsJson(handler.payload, payload, `payload for handler "${name}"`);
   return name;
+}
+
+/** @throws ReeveError `invalid_task` unless the handler can receive the signal of a submit */
+export function requireDurable(handler: AnyNamedHandler): void {
+  if (isDurable(handler)) return;
+  throw invalid(`The handler "${handler.name}" cannot receive a signal.`, 'Declare it with durableHandler().');
 }
 
 /** Validates a value after a JSON round trip, and returns the schema's output. @throws ReeveError `invalid_task` */

@@ -7,7 +7,6 @@ import {
   isLimitKey,
   isQueueName,
   isTag,
-  isTaskId,
   KEYS_MAX,
   LABEL_RULE,
   LABELS_MAX,
@@ -23,7 +22,6 @@ import {
   TAG_RULE,
   TAGS_MAX,
   type Tags,
-  type TaskId,
   type TaskSpec,
   validateSpec,
   type Work,
@@ -40,6 +38,7 @@ import { warnIfEmptied } from '../values/emptied-values.ts';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 import { parseNotify } from './notify-url.ts';
+import { taskIdOf } from './task-id.ts';
 import { DATE_MS_MAX, toTimestamp } from './timestamp.ts';
 import { parseUnique } from './unique-options.ts';
 
@@ -176,15 +175,6 @@ function validated(spec: TaskSpec): TaskSpec {
   const problem = validateSpec(spec);
   if (problem !== undefined) throw invalid(problem.replace(/^work\./, ''));
   return spec;
-}
-
-/** Validates a task id. @throws ReeveError `invalid_task` */
-export function taskIdOf(text: string): TaskId {
-  if (typeof text === 'string' && isTaskId(text)) return text;
-  throw invalid(
-    `Invalid task id ${quoteValue(text)}.`,
-    'Use a lowercase UUIDv7, as "submit" prints it. To deduplicate by your own key, use "unique".',
-  );
 }
 
 function parseWork(task: TaskRequest): Work {

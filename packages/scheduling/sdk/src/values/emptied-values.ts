@@ -1,4 +1,5 @@
 /* Finds the values whose content JSON drops, such as a `Map`. It is a warning, because released applications may pass one. */
+import { emitWarning } from '../options/emit-warning.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 
 /** Bounds the search, which also ends it in a value that contains itself. */
@@ -81,7 +82,7 @@ export function warnIfEmptied(value: unknown, { what, of, name, root = what }: V
   if (warned.has(subject) || warned.size === WARNINGS_MAX) return undefined;
   warned.add(subject);
   const message = `Data is lost in ${subject}: ${problem}`;
-  process.emitWarning(message, { type: 'ReeveWarning', code: 'REEVE_VALUE_EMPTIED' });
+  emitWarning(message, 'REEVE_VALUE_EMPTIED');
   return message;
 }
 

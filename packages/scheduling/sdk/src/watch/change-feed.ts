@@ -7,7 +7,7 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts';
-import { taskIdOf } from '../submit/task-request.ts';
+import { taskIdOf } from '../submit/task-id.ts';
 import {
   type BatchGiven,
   ChangeReader,

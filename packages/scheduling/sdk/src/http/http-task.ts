@@ -1,0 +1,139 @@
+import { codeOf } from '@reeve/base';
+import type { TaskId, TaskStatus } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import { ReeveError } from '../reeve-error.ts';
+import type {
+  CancelOptions,
+  ShareableTaskHandle,
+  SignalOptions,
+  SignalReceipt,
+  TaskReport,
+} from '../results/task-handle.ts';
+import { unwrapResult } from '../results/task-result.ts';
+import { checkEventOptions } from '../streams/event-options.ts';
+import { createStreamResponse } from '../streams/stream-response.ts';
+import type {
+  FollowedEvent,
+  StateEventOptions,
+  StreamEvent,
+  StreamOptions,
+  StreamRequest,
+  TaskEvent,
+  TaskEventOptions,
+  WaitEventOptions,
+  WaitsEvent,
+} from '../streams/stream-types.ts';
+import type { TokenOptions } from '../tokens/token-options.ts';
+import { Deadline } from './deadline.ts';
+import { withFacts } from './failure.ts';
+import { EventFollower } from './follow-events.ts';
+import { postCancel, postSignal, type TaskRoutes, toJson } from './task-writes.ts';
+import type { Transport } from './transport.ts';
+
+/** The members of the SDK's task handle that `reeve/http` has. */
+export type HttpTaskHandle<Result = unknown> = Omit<ShareableTaskHandle<Result>, 'start' | 'retry' | 'rerun' | 'steps'>;
+
+/** Below the idle timeout of common proxies. */
+const WAIT_MS = 20_000;
+/** As in the SDK, an id that is yet to be submitted is awaited for this long. */
+const GRACE_MS = 5_000;
+const GRACE_PAUSE_MS = 250;
+
+export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
+  readonly taskId: TaskId;
+  readonly joined: boolean;
+  readonly #routes: TaskRoutes;
+  readonly #graceMs: number;
+
+  /** @param placed the response to its submit, if this client has sent that */
+  constructor(transport: Transport, taskId: TaskId, placed?: { readonly joined?: boolean }) {
+    this.taskId = taskId;
+    this.joined = placed?.joined === true;
+    this.#routes = { transport, path: `/tasks/${taskId}` };
+    this.#graceMs = placed === undefined ? GRACE_MS : 0;
+  }
+
+  describe(options?: CallOptions): Promise<TaskReport> {
+    const { transport, path } = this.#routes;
+    return transport.call({ path }, options);
+  }
+
+  async finished(options: CallOptions = {}): Promise<TaskStatus> {
+    const { transport, path } = this.#routes;
+    const deadline = new Deadline(options);
+    const graceEnd = Date.now() + this.#graceMs;
+    const request = { path: `${path}?waitMs=${WAIT_MS}`, waitMs: WAIT_MS };
+    try {
+      for (;;) {
+        const report = await transport
+          .repeat<TaskReport & { readonly omitted?: unknown }>(request, deadline)
+          .catch((error: unknown) => {
+            const code = codeOf(error);
+            if (code !== 'history_unavailable' && (code !== 'task_unknown' || Date.now() >= graceEnd)) throw error;
+            deadline.obstacle = error as ReeveError;
+          });
+        if (report?.omitted !== undefined) throw redactedError(this.taskId);
+        if (report?.status !== undefined) return report.status;
+        if (report === undefined) await deadline.pause(GRACE_PAUSE_MS);
+        else deadline.obstacle = undefined;
+      }
+    } finally {
+      deadline.dispose();
+    }
+  }
+
+  async result(options?: CallOptions): Promise<Result> {
+    return unwrapResult(this.taskId, await this.finished(options)) as Result;
+  }
+
+  cancel(options: CancelOptions = {}): Promise<void> {
+    return postCancel(this.#routes, options).catch((error: unknown) => this.#addStatus(error, options));
+  }
+
+  sendSignal(name: string, payload?: unknown, options: SignalOptions = {}): Promise<SignalReceipt> {
+    return postSignal(this.#routes, { name, payload }, options).catch((error: unknown) =>
+      this.#addStatus(error, options),
+    );
+  }
+
+  async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+    for await (const event of this.events({ ...options, streams: [name] }))
+      if (event.type === 'chunk' || event.type === 'reset') yield event as StreamEvent<Value>;
+  }
+
+  events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
+  events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
+  events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
+  async *events(options: StateEventOptions = {}): AsyncGenerator<FollowedEvent<Result>, void> {
+    for await (const events of this.#readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
+  }
+
+  streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {
+    return createStreamResponse((given) => this.#readEvents(given), request, options);
+  }
+
+  async createToken({ signal, timeoutMs, ...grant }: TokenOptions = {}): Promise<string> {
+    const { transport, path } = this.#routes;
+    const request = { method: 'POST', path: `${path}/tokens`, body: toJson(grant, 'invalid_argument') } as const;
+    return (await transport.call<{ readonly token: string }>(request, { signal, timeoutMs })).token;
+  }
+
+  #readEvents(options: StateEventOptions): AsyncGenerator<readonly FollowedEvent[], void> {
+    checkEventOptions(options);
+    const { transport, path } = this.#routes;
+    return new EventFollower({ transport, path: `${path}/stream?`, graceMs: this.#graceMs }, options).read();
+  }
+
+  /** An error response lacks the final status, which not every API key may see. */
+  async #addStatus(error: unknown, options: CallOptions): Promise<never> {
+    if (!(error instanceof ReeveError) || !['task_finished', 'wait_closed'].includes(error.code)) throw error;
+    const status = (await this.describe(options).catch(() => undefined))?.status;
+    throw status === undefined ? error : withFacts(error, { status });
+  }
+}
+
+function redactedError(taskId: TaskId): ReeveError {
+  const advice = 'Use an API key with the "payloads" right.';
+  const message = `This API key cannot read the result of task ${taskId}.`;
+  return new ReeveError({ code: 'refused', reason: 'not_allowed', taskId, advice }, message);
+}

@@ -1,0 +1,56 @@
+/* The writes that an API key and a task token send in the same way. */
+import { messageOf } from '@reeve/base';
+import { isSignalName, SIGNAL_NAME_RULE } from '@reeve/tasks';
+import { ReeveError } from '../reeve-error.ts';
+import type { CancelOptions, SignalOptions, SignalReceipt } from '../results/task-handle.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { newTaskId } from '../submit/task-id.ts';
+import { warnIfEmptied } from '../values/emptied-values.ts';
+import type { Transport } from './transport.ts';
+
+/** The routes of one task. */
+export interface TaskRoutes {
+  readonly transport: Transport;
+  readonly path: string;
+}
+
+export async function postSignal(
+  { transport, path }: TaskRoutes,
+  { name, payload }: { readonly name: string; readonly payload: unknown },
+  { id, wait, by, ...options }: SignalOptions,
+): Promise<SignalReceipt> {
+  requireSignalName(name);
+  warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
+  const body = toJson({ payload, id: id ?? newTaskId(), wait, by }, 'invalid_argument');
+  const request = { method: 'POST', path: `${path}/signals/${name}`, body, isWrite: true } as const;
+  const { duplicate } = await transport.call<SignalReceipt>(request, options);
+  // Without an `id`, only this call's own try can have sent it, before a lost response.
+  return { duplicate: duplicate && id !== undefined };
+}
+
+export async function postCancel(
+  { transport, path }: TaskRoutes,
+  { by, reason, force, cascade, ...options }: CancelOptions,
+): Promise<void> {
+  const body = toJson({ by, reason, force, cascade }, 'invalid_argument');
+  const recover = ({ outcome }: { readonly outcome: string | undefined }) => (outcome === 'cancelled' ? {} : undefined);
+  await transport.call({ method: 'POST', path: `${path}/cancel`, body, isWrite: true, recover }, options);
+}
+
+/** @throws ReeveError `invalid_argument` */
+export function requireSignalName(name: unknown): void {
+  if (isSignalName(name)) return;
+  throw invalidArgument(`Invalid signal name ${quoteValue(name)}: expected ${SIGNAL_NAME_RULE}, such as "approve".`);
+}
+
+/** @throws ReeveError with this code if JSON cannot carry the fields */
+export function toJson(fields: object, code: 'invalid_task' | 'invalid_argument'): string {
+  const kind = typeof Reflect.get(fields, 'payload');
+  if (kind === 'function' || kind === 'symbol')
+    throw new ReeveError({ code }, `The payload must be a JSON value; got a ${kind}.`);
+  try {
+    return JSON.stringify(fields);
+  } catch (cause) {
+    throw new ReeveError({ code }, `The request is not JSON-serializable: ${messageOf(cause)}`, { cause });
+  }
+}

@@ -1,0 +1,63 @@
+import { parseDurationMs } from '@reeve/base';
+import { isSignalName, isStreamName, SIGNAL_NAME_RULE, STREAM_NAME_RULE } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { Duration } from '../options/submit-options.ts';
+import { invalidArgument, quoteValue, requireBoolean, shortText } from '../submit/argument-checks.ts';
+
+/** What a task token allows, besides following the state, the published state and the result of its task. */
+export interface TokenOptions extends CallOptions {
+  /** Up to 16 streams that its holder may read. Default: none. */
+  readonly streams?: readonly string[] | undefined;
+  /** Up to 16 signals that its holder may send, and whose open waits it sees. Default: none. */
+  readonly signals?: readonly string[] | undefined;
+  /** Lets its holder cancel the task. */
+  readonly cancel?: boolean | undefined;
+  /** How long it is valid, up to 24 hours. Default: 15 minutes. */
+  readonly expires?: Duration | undefined;
+  /** The user that it is for. Recorded with the signals and the cancellation that it sends. */
+  readonly by?: string | undefined;
+}
+
+/** The validated options of a token. */
+export interface TokenGrant {
+  readonly streams: readonly string[];
+  readonly signals: readonly string[];
+  readonly cancel: boolean;
+  readonly by?: string;
+}
+
+/** Keeps a token within the header size of common proxies. */
+const NAMES_MAX = 16;
+const EXPIRES_MS_MAX = 24 * 3_600_000;
+
+/** @throws ReeveError `invalid_argument` */
+export function parseTokenOptions(options: TokenOptions): TokenGrant & { readonly expiresMs: number } {
+  const { streams = [], signals = [], cancel = false, expires = '15m', by, signal, timeoutMs, ...rest } = options;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) {
+    const advice = 'Use streams, signals, cancel, expires and by.';
+    throw invalidArgument(`Unknown option ${quoteValue(unknown)} of createToken().`, { advice });
+  }
+  requireNames(streams, { of: 'stream', isName: isStreamName, rule: STREAM_NAME_RULE });
+  requireNames(signals, { of: 'signal', isName: isSignalName, rule: SIGNAL_NAME_RULE });
+  requireBoolean(cancel, 'cancel');
+  const expiresMs = typeof expires === 'string' ? parseDurationMs(expires) : expires;
+  if (typeof expiresMs !== 'number' || !(expiresMs > 0 && expiresMs <= EXPIRES_MS_MAX)) {
+    const advice = "Use a duration of at most 24 hours, such as '15m'.";
+    throw invalidArgument(`Invalid \`expires\` ${quoteValue(expires)}.`, { advice });
+  }
+  return { streams, signals, cancel, expiresMs: Math.ceil(expiresMs), ...shortText(by, 'by') };
+}
+
+interface NameRule {
+  readonly of: string;
+  readonly isName: (name: unknown) => boolean;
+  readonly rule: string;
+}
+
+function requireNames(names: unknown, { of, isName, rule }: NameRule): void {
+  if (!Array.isArray(names) || names.length > NAMES_MAX)
+    throw invalidArgument(`\`${of}s\` must be an array of up to ${NAMES_MAX} names; got ${quoteValue(names)}.`);
+  for (const name of names)
+    if (!isName(name)) throw invalidArgument(`Invalid ${of} name ${quoteValue(name)}: expected ${rule}.`);
+}

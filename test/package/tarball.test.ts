@@ -11,6 +11,7 @@ jest.setTimeout(120_000);
 const entries = [
   'reeve',
   'reeve/handlers',
+  'reeve/http',
   'reeve/testing',
   'reeve/client',
   'reeve/recipes',

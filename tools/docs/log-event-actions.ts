@@ -168,6 +168,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   soft_quota_exceeded: RAISE_QUOTA,
   start_not_announced: CHECK_COORDINATOR,
   journal_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
+  permit_unavailable: 'Check the connection to the coordinator. With roles, start a master of this release once.',
   step_retrying: 'See `reason`. `reeve tasks get ID` lists the failed tries of each step.',
   state_not_saved: CHECK_COORDINATOR,
   streams_not_stored: CHECK_COORDINATOR,

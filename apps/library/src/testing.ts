@@ -14,6 +14,7 @@ export type {
   RejectedSignal,
   RunDurableOptions,
   ScriptedSignal,
+  StepCharge,
 } from './testing/durable-run-types.ts';
 export { runHandler } from './testing/run-handler.ts';
 export type { HandlerRun, RunHandlerOptions } from './testing/run-handler-types.ts';

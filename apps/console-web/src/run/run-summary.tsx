@@ -104,20 +104,20 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
     );
   }
   const startsAt = earliestStart(task);
-  if ((status === 'sleeping' || status === 'signal') && reason?.code !== 'awaiting_blob')
-    return <Callout status={status} title={<Suspension of={retry?.suspended ?? {}} now={now} />} />;
-  const isExplained = reason !== undefined && reason.code !== 'not_due';
-  const title =
-    startsAt > now ? (
-      <>
-        Attempt {splitAttempts(task).attempts + 1} starts at <Deadline at={startsAt} now={now} />
-      </>
-    ) : (
-      'Waiting to start'
-    );
+  const isSuspended = (status === 'sleeping' || status === 'signal') && reason?.code !== 'awaiting_blob';
+  const isExplained = isSuspended ? retry?.suspended?.steps !== undefined : reason?.code !== 'not_due';
+  const title = isSuspended ? (
+    <Suspension of={retry?.suspended ?? {}} now={now} />
+  ) : startsAt > now ? (
+    <>
+      Attempt {splitAttempts(task).attempts + 1} starts at <Deadline at={startsAt} now={now} />
+    </>
+  ) : (
+    'Waiting to start'
+  );
   return (
     <Callout status={status} title={title}>
-      {isExplained && (
+      {isExplained && reason !== undefined && (
         <p class="message">
           Reason: <TextWithTasks text={reason.message} />
         </p>
@@ -127,8 +127,10 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
 }
 
 function Suspension({ of, now }: { readonly of: WakeConditions; readonly now: number }) {
-  const { until, signals = [], anyOf = [], allOf = [] } = of;
+  const { until, signals = [], anyOf = [], allOf = [], steps = [] } = of;
   const awaited = [
+    steps.length > 0 &&
+      `the limits of ${steps.length > 1 ? countText(steps.length, 'step') : `step "${steps[0]?.step}"`}`,
     signals.length > 0 && `the signal ${signals.map((name) => `"${name}"`).join(' or ')}`,
     anyOf.length > 0 && `${anyOf.length > 1 ? 'any of ' : ''}${countText(anyOf.length, 'child task')}`,
     allOf.length > 0 && countText(allOf.length, 'child task'),

@@ -17,6 +17,14 @@ export interface RejectedSignal {
   readonly wait: string;
 }
 
+/** What one try of a step with `keys` would have taken from their limits. */
+export interface StepCharge {
+  readonly step: string;
+  readonly keys: readonly string[];
+  /** The cost for each key. */
+  readonly cost: Readonly<Record<string, number>>;
+}
+
 /** Callbacks around each run of a crash test. */
 export interface CrashTestOptions<Result = unknown> {
   /** Resets the fakes that the steps use. */
@@ -50,6 +58,8 @@ export interface DurableRun<Result = unknown> extends Omit<HandlerRun<Result>, '
   readonly steps: readonly JournalEntry[];
   /** The payload of each `context.restart()`. `steps` are those after the last. Absent if there is none. */
   readonly restarts?: readonly unknown[];
+  /** The tries of the steps with `keys`, which never wait in a test. Absent if there is none. */
+  readonly charges?: readonly StepCharge[];
   /** The virtual time that the run took. */
   readonly elapsedMs: number;
   /** The conditions that a suspended task waits for. */

@@ -51,7 +51,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
   const task = new VirtualTask(options);
   const { taskId, childAnswers } = options;
   const { saved: _, ...ended } = await new TestRun(definition, options, { taskId, childAnswers, task }).run(payload);
-  const { steps, now, waitingFor, isCancelled, rejectedSignals, restarts } = task;
+  const { steps, now, waitingFor, isCancelled, rejectedSignals, restarts, charges } = task;
   const suspension = waitingFor && ({ outcome: 'suspended', waitingFor } as const);
   const replayOptions = { steps, startedAt: now, stopAfter: 0, signals: [], cancelAfter: undefined, crash: undefined };
   return {
@@ -61,6 +61,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
       elapsedMs: now - options.startedAt,
       ...suspension,
       ...(restarts.length > 0 && { restarts }),
+      ...(charges.length > 0 && { charges }),
       ...(rejectedSignals.length > 0 && { rejectedSignals }),
     },
     writes: task.writes,

@@ -3,7 +3,7 @@ import type { Journal, LoadedJournal, Pace, ReplayHooks, RunningAttempt } from '
 import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeConditions } from '@reeve/sdk';
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
-import type { RejectedSignal, RunDurableOptions } from './durable-run-types.ts';
+import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
 import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
@@ -39,6 +39,7 @@ export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'>
 /** The journal of a durable handler under test, in memory and in virtual time. */
 export class VirtualTask implements ReplayHooks {
   readonly writes: JournalWrite[] = [];
+  readonly charges: StepCharge[] = [];
   /** For each attempt since the last restart, the steps, waits and children that the handler reached. */
   calls: string[][] = [];
   /** The `calls` of each run that has ended with a restart. */
@@ -149,6 +150,11 @@ export class VirtualTask implements ReplayHooks {
         return (answer ?? pending[0])?.sentAt;
       },
       wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
+      permits: {
+        request: (limits) => ({ id: this.charges.push(limits), granted: Promise.resolve(), release: () => {} }),
+        pause: async () => undefined,
+        resume: () => {},
+      },
       prepareRestart: async (payload) => {
         this.#next = { payload };
       },

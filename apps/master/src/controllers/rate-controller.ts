@@ -11,8 +11,11 @@ const DELETES_PER_TURN = 500;
 
 type Refusals = readonly (Refusal | undefined)[];
 
+/** The assignment of a task, or the grant of a step. */
+type Charged = Pick<Decision, 'charges'>;
+
 /** Writes assignments, each in one transaction with the operations that `extraParts` returns for it. */
-type WriteAssignments = (extraParts?: (decision: Decision) => readonly TransactionPart[]) => Promise<Refusals>;
+type WriteAssignments = (extraParts?: (decision: Charged) => readonly TransactionPart[]) => Promise<Refusals>;
 
 export interface RateControllerOptions {
   readonly client: Coordination;
@@ -21,11 +24,12 @@ export interface RateControllerOptions {
   readonly clock: Clock;
   readonly gate: RateGate;
   readonly holds: HoldController;
+  readonly permits: { restore(): Promise<void> };
 }
 
 /**
  * Keeps rate limits exact across terms. It stores the usage of slow token buckets together with the assignments that cause
- * it, restores usage and holds at the start of a term, and deletes the records of buckets that are full again.
+ * it, restores usage, holds and permits at the start of a term, and deletes the records of buckets that are full again.
  */
 export class RateController implements Controller {
   /** The scheduler's periodic pass is often enough. */
@@ -52,7 +56,7 @@ export class RateController implements Controller {
   }
 
   /** Writes assignments with the usage that they cause, and then confirms or refunds their charges. */
-  async assign(decisions: readonly Decision[], write: WriteAssignments): Promise<Refusals> {
+  async assign(decisions: readonly Charged[], write: WriteAssignments): Promise<Refusals> {
     if (decisions.every(({ charges }) => charges === undefined)) return write();
     const { gate, clock } = this.#options;
     const isStored = this.#buildRecords(decisions).size > 0;
@@ -67,7 +71,7 @@ export class RateController implements Controller {
     return refusals;
   }
 
-  async #writeWithRecords(decisions: readonly Decision[], write: WriteAssignments): Promise<Refusals> {
+  async #writeWithRecords(decisions: readonly Charged[], write: WriteAssignments): Promise<Refusals> {
     const records = this.#buildRecords(decisions);
     // Created beforehand, because any of the assignments may be refused.
     const missing = [...records].filter(([id]) => !this.#stored.has(id));
@@ -86,7 +90,7 @@ export class RateController implements Controller {
     return refusals;
   }
 
-  #buildRecords(decisions: readonly Decision[]): ReadonlyMap<string, { path: string; data: Buffer }> {
+  #buildRecords(decisions: readonly Charged[]): ReadonlyMap<string, { path: string; data: Buffer }> {
     const { gate, clock, layout } = this.#options;
     const now = clock.now();
     const records = new Map<string, { path: string; data: Buffer }>();
@@ -98,9 +102,9 @@ export class RateController implements Controller {
   }
 
   async #restore(): Promise<void> {
-    const { gate, holds, clock } = this.#options;
+    const { gate, holds, permits, clock } = this.#options;
     const reader = this.#reader();
-    const [found, ids] = await Promise.all([reader.readHolds(), reader.listBuckets()]);
+    const [found, ids] = await Promise.all([reader.readHolds(), reader.listBuckets(), permits.restore()]);
     for (const hold of found) holds.add(hold);
     const usages = await reader.readUsage(ids);
     const now = clock.now();

@@ -44,7 +44,8 @@ import { HistoryFollower } from '../controllers/history-follower.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
-import { RateController } from '../controllers/rate-controller.ts';
+import { PermitReader, PermitWriter } from '../controllers/permit-controllers.ts';
+import { RateController, type RateControllerOptions } from '../controllers/rate-controller.ts';
 import { RetryController, type RetryControllerOptions } from '../controllers/retry-controller.ts';
 import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
 import { SignalAuditController } from '../controllers/signal-audit-controller.ts';
@@ -228,6 +229,7 @@ export class MasterSession {
       ...new FleetPaths(this.#settings.root).folders,
       this.#layout.steps,
       this.#layout.streams,
+      this.#layout.permits,
       this.#layout.signals,
       ...this.#layout.signalAuditFolders,
     ]);
@@ -375,8 +377,7 @@ export class MasterSession {
     const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
     const masters = new MastersFollower(this.#client, this.#layout);
     const audit = new SignalAuditController({ ...parts, logger });
-    const holds = new HoldController({ ...parts, gate: state.rates });
-    const rates = new RateController({ ...parts, gate: state.rates, holds });
+    const { rates, all: limiting } = createLimitControllers({ ...parts, state, limits: this.#limits });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: new BatchStore(parts) });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
@@ -387,7 +388,7 @@ export class MasterSession {
       specs: this.#specs,
       reader: this.#reader,
       limitsFollower: this.#limits,
-      controllers: [rates, holds, ...families, schedules, drains, fleets, masters, notices, audit, ...accounting],
+      controllers: [...limiting, ...families, schedules, drains, fleets, masters, notices, audit, ...accounting],
       keys,
       beforeDelete,
       settings: { ...this.#settings, ...retention, clock },
@@ -517,6 +518,19 @@ function isUnfinished(view: TaskView | undefined): boolean {
 function errorFacts(error: unknown): object {
   const facts = typeof error === 'object' && error !== null && 'facts' in error ? error.facts : undefined;
   return { ...(facts as object | undefined), reason: messageOf(error) };
+}
+
+function createLimitControllers(
+  options: Pick<RateControllerOptions, 'client' | 'layout' | 'store' | 'clock'> & {
+    readonly state: SchedulerState;
+    readonly limits: LimitsFollower;
+  },
+): { readonly rates: RateController; readonly all: readonly Controller[] } {
+  const { rates: gate, steps } = options.state;
+  const holds = new HoldController({ ...options, gate });
+  const permits = new PermitReader({ ...options, steps, catchUp: () => options.limits.catchUp() });
+  const rates = new RateController({ ...options, gate, holds, permits });
+  return { rates, all: [rates, holds, permits, new PermitWriter({ ...options, steps, rates, reader: permits })] };
 }
 
 function createFamilyControllers(options: RetryControllerOptions): readonly Controller[] {

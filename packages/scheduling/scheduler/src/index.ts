@@ -25,3 +25,4 @@ export type { QueueBacklog } from './statistics/queue-backlog.ts';
 export type { QueueSurvey } from './statistics/queue-survey.ts';
 export type { CensusRound, UncountedTask } from './statistics/task-census.ts';
 export { surveyTenants, type TenantSurvey } from './statistics/tenant-survey.ts';
+export type { Grant, LimitedSteps } from './steps/limited-steps.ts';

@@ -45,6 +45,7 @@ import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
 import { TaskCensus } from './statistics/task-census.ts';
+import { LimitedSteps } from './steps/limited-steps.ts';
 
 export type { QueueBacklog, Repair };
 
@@ -92,6 +93,8 @@ export class SchedulerState implements ClusterStateListener {
     find: (taskId) => this.#cluster.task(taskId),
     onWake: (view) => this.#onWaiting(view),
   });
+  /** The steps that wait for the limits of their keys, or use them. */
+  readonly steps: LimitedSteps;
   readonly #repairs: PendingRepairs;
   /** Live workers whose record must be read. */
   readonly #newcomers = new Set<WorkerView>();
@@ -128,6 +131,14 @@ export class SchedulerState implements ClusterStateListener {
       mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
     this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
+    this.steps = new LimitedSteps({
+      awake: this.#readyQueues.awake,
+      gates: this.#gates,
+      shares: this.shares,
+      find: (taskId) => cluster.task(taskId),
+      findReadyQueue: (task) => this.#readyQueues.ofTask(task),
+      onKeys: () => this.#gates.concurrency.keysSeen(this.#adoptedTasks()),
+    });
     for (const worker of cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
     for (const view of cluster.tasks()) this.#adopt(view);
     cluster.listener = this;
@@ -187,6 +198,7 @@ export class SchedulerState implements ClusterStateListener {
       this.#backlog.dueAt ?? Infinity,
       this.#gates.dueAt,
       this.#suspended.dueAt ?? Infinity,
+      this.steps.dueAt ?? Infinity,
       this.#deadlines.dueAt ?? Infinity,
     );
     return dueAt === Infinity ? undefined : dueAt;
@@ -210,6 +222,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#now = now;
     this.#adoptAll(this.#preloaded.takeRequested());
     this.#suspended.wakeDue(now);
+    for (const taskId of this.steps.takeWoken()) this.#suspended.wake(this.#cluster.task(taskId)?.pending);
     this.#backlog.wake(now);
     for (let task = this.#deadlines.takeDue(now); task !== undefined; task = this.#deadlines.takeDue(now))
       this.#checkDeadlines(task);
@@ -224,6 +237,7 @@ export class SchedulerState implements ClusterStateListener {
       shares,
       resources,
       lastStarts: this.#lastStarts,
+      steps: this.steps,
       holdBack: this.#holdBack,
     };
     const decided = plan(input, limits, now);
@@ -272,6 +286,7 @@ export class SchedulerState implements ClusterStateListener {
     // It may have lost its worker meanwhile.
     if (view.phase === 'waiting') this.#gates.serial.add(task);
     this.#gates.concurrency.learned(view);
+    this.steps.taskChanged(view);
     // The resources of its worker may be known now.
     this.#workerLoads.get(view.workerId)?.markChanged();
   }
@@ -349,9 +364,12 @@ export class SchedulerState implements ClusterStateListener {
     const current = retry?.kind === 'found' && !task.retryUnread ? retry.value : undefined;
     if (view !== undefined && current !== undefined) this.census.offerRetry(view, current, this.#now);
     const suspended = current && toTaskProgress(current).wake;
+    if (view !== undefined && !task.retryUnread) this.steps.learnWaits(view, suspended?.steps);
     if (suspended === undefined) this.#enter(task);
     else {
       this.#backlog.leave(task);
+      // Whether a step gets an offer depends on the workers that can resume its task.
+      if (view !== undefined && suspended.steps !== undefined) this.#backlog.requireResumer(task, view);
       this.#suspended.add(task, suspended, found.signals ?? []);
     }
     this.#checkDeadlines(task);
@@ -494,6 +512,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#suspended.taskChanged(view);
     this.requests.taskChanged(view, before);
     this.#onPhaseChange(view, before);
+    this.steps.taskChanged(view);
     this.cancellations.taskChanged(view);
     for (const successor of this.#successors.takeReleased(view)) this.#onWaiting(successor);
     this.#updateConcurrency(view);
@@ -670,6 +689,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #forget(view: TaskView): void {
+    this.steps.forget(view.taskId);
     const task = view.pending;
     if (task === undefined) return;
     task.unreserve();

@@ -2,6 +2,8 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { type Completion, type Layout, toHoldPath } from '@reeve/tasks';
 import { writeMulti } from './multi-write.ts';
 
+type Holder = Pick<Completion, 'taskId' | 'holds'>;
+
 /**
  * Creates the holds of completions. Call it before writing the completions, which free the keys for other tasks.
  * Refusals are harmless: either an earlier try created the hold, or the folder is missing because only masters of
@@ -9,7 +11,7 @@ import { writeMulti } from './multi-write.ts';
  */
 export async function writeHolds(
   client: Coordination,
-  { layout, completions }: { readonly layout: Layout; readonly completions: readonly Completion[] },
+  { layout, completions }: { readonly layout: Layout; readonly completions: readonly Holder[] },
   options?: RequestOptions,
 ): Promise<void> {
   const items = completions.flatMap(({ taskId, holds = [] }) => holds.map((hold) => toHoldPath(hold, taskId)));

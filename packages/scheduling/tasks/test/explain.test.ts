@@ -29,6 +29,8 @@ const fullOf = (limit: number) => ({
   holders: Array.from({ length: limit }, (_, at) => `task-${at}` as TaskId),
 });
 
+const ASK = { step: 'ask', keys: ['customer:42'], cost: {}, since: NOW };
+
 const LACKS_TAX = `the code of the last worker lacked the task's branch of changed("tax"); deploy code that has it, with no new step in front of the call`;
 
 describe('explainWaiting()', () => {
@@ -47,6 +49,19 @@ describe('explainWaiting()', () => {
     ['awaiting_blob', { ...suspended({ until: NOW + 3_000 }), taskId: idOf(1) }, [idle, stalled], BLOB_WAIT.message],
     ['sleeping', { ...suspended({ until: NOW + 60_000 }), taskId: idOf(1) }, [stalled], 'sleep ends in 60 s'],
     ['awaiting_signal', { ...suspended({ signals: ['yes'] }), taskId: idOf(1) }, [stalled], 'awaiting signal yes'],
+    [
+      'step_limited',
+      { ...suspended({ steps: [ASK, ASK], signals: ['stop'] }), stepLimits: { fullKey: fullOf(2) } },
+      [busy],
+      'step "ask" and 1 more wait: customer:42 is limited to 2 at a time: 2 running',
+    ],
+    ['no_worker', { ...suspended({ steps: [ASK] }), stepLimits: { fullKey: fullOf(2) } }, [], 'no worker is running'],
+    [
+      'primary_outdated',
+      { ...suspended({ steps: [ASK] }), primary: { features: ['durable'] } },
+      [idle],
+      'step "ask" has keys, and the primary master runs an earlier release, which admits no such step; upgrade the masters',
+    ],
     ['awaiting_signal', suspended({ signals: ['yes'] }), [idle], 'awaiting signal yes'],
     [
       'awaiting_signal',

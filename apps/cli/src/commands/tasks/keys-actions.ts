@@ -1,6 +1,6 @@
 import { checkRateTarget, getSession, limitKeys, readKeyLimits, readRateLimits } from '@reeve/sdk/following';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
-import { findNamedKeys, type KeyLimits, toLimitSetting } from '@reeve/tasks';
+import { findNamedKeys, flattenKeyLimits, toLimitSetting } from '@reeve/tasks';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -37,7 +37,7 @@ export async function listKeys(context: Context): Promise<ExitCode> {
     );
   });
   const now = Date.now();
-  const limits = flattenLimits(families);
+  const limits = flattenKeyLimits(families);
   const current = holds.filter(({ until }) => until > now).sort((a, b) => a.until - b.until);
   const held = new Map(current.map(({ key, until }) => [key, until]));
   const keys = [...new Set([...limits.keys(), ...rates.key.keys(), ...held.keys()])].sort().map((key): Key => {
@@ -103,15 +103,4 @@ function requireLimitSetting(name: string): string {
     `Cannot set a concurrency limit for ${quote(name)}`,
     'Use a name made of letters, digits, ".", "_" and "-". The limit of "serial" keys is always 1.',
   );
-}
-
-/** Returns the concurrency limits by family or key. */
-function flattenLimits(families: KeyLimits): ReadonlyMap<string, number> {
-  const limits = new Map<string, number>();
-  for (const [family, { atOnce, of = {} }] of families) {
-    if (atOnce !== undefined) limits.set(family, atOnce);
-    for (const [value, own] of Object.entries(of))
-      if (own.atOnce !== undefined) limits.set(`${family}:${value}`, own.atOnce);
-  }
-  return limits;
 }

@@ -1,12 +1,13 @@
 import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { JournalEntry, StepWait, WaitTerms, WakeConditions } from '@reeve/tasks';
 import {
   type CleanUpStep,
   type Journal,
   type JournalAuthor,
   type LoadedJournal,
+  type Permits,
   StoreOutageError,
   type WaitConditions,
 } from '../durable/journal.ts';
@@ -29,6 +30,22 @@ export class DurableClient implements Journal {
   /** The coordinators' clock minus `performance.now()`. */
   #offsetMs = Date.now() - performance.now();
   #waits = 0;
+  #permits = 0;
+
+  readonly permits: Permits = {
+    request: (limits) => {
+      this.#permits += 1;
+      const id = this.#permits;
+      return {
+        id,
+        granted: this.#call({ do: 'acquire', id, ...limits }) as Promise<void>,
+        release: (hold) => void this.#options.ask({ do: 'release', id, hold }),
+      };
+    },
+    pause: (waiting) =>
+      this.#call({ do: 'pause_permits', ids: waiting.map(({ id }) => id) }) as Promise<readonly StepWait[] | undefined>,
+    resume: () => void this.#options.ask({ do: 'resume_permits' }),
+  };
 
   constructor(options: DurableClientOptions) {
     this.#options = options;

@@ -1,5 +1,6 @@
-import type { JournalEntry, WaitTerms } from '@reeve/tasks';
-import type { CleanUpStep, JournalAuthor, LoadedJournal, WaitConditions } from '../durable/journal.ts';
+import type { StepOptions } from '@reeve/sdk/handlers';
+import type { JournalEntry, StepWait, WaitTerms } from '@reeve/tasks';
+import type { CleanUpStep, JournalAuthor, LoadedJournal, StepHold, WaitConditions } from '../durable/journal.ts';
 
 /** A durable attempt's request to its worker. Plain data, because it may cross a process boundary. */
 export type DurableRequest =
@@ -11,6 +12,12 @@ export type DurableRequest =
   /** `id` numbers the waits of the attempt. */
   | { readonly do: 'wait'; readonly id: number; readonly conditions: WaitConditions }
   | { readonly do: 'stop_wait'; readonly id: number }
+  /** Answered when the step may be tried. `id` numbers the permits of the attempt. */
+  | ({ readonly do: 'acquire'; readonly id: number; readonly step: string } & Pick<StepOptions, 'keys' | 'cost'>)
+  | { readonly do: 'release'; readonly id: number; readonly hold?: StepHold | undefined }
+  /** See `Permits`. */
+  | { readonly do: 'pause_permits'; readonly ids: readonly number[] }
+  | { readonly do: 'resume_permits' }
   | { readonly do: 'clean_up'; readonly step?: CleanUpStep | undefined }
   | { readonly do: 'prepare_restart'; readonly payload: unknown }
   /** Answered when the task is cancelled. */
@@ -25,13 +32,13 @@ export interface LoadAnswer extends LoadedJournal {
 
 /** `taken`: the attempt no longer owns the task. `unreadable`: the stored journal is invalid. */
 export type DurableAnswer =
-  | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | undefined }
+  | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | readonly StepWait[] | undefined }
   | { readonly kind: 'taken' }
   /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. */
   | { readonly kind: 'suspend'; readonly until: number }
   | {
       readonly kind: 'refused';
-      readonly code: 'step_limit' | 'blob_missing' | 'payload_invalid' | 'restart_refused';
+      readonly code: 'step_invalid' | 'step_limit' | 'blob_missing' | 'payload_invalid' | 'restart_refused';
       readonly message: string;
     }
   | { readonly kind: 'unreadable'; readonly message: string };

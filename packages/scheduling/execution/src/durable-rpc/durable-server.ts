@@ -18,6 +18,7 @@ import { UndoTracker } from '../durable/undo-tracker.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { JournalValues } from '../values/journal-values.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
+import { PermitServer, type PermitServerOptions } from './permit-server.ts';
 import type { WakeWaiter } from './wake-waiter.ts';
 
 const DONE: DurableAnswer = { kind: 'done' };
@@ -38,13 +39,15 @@ export interface DurableServerOptions {
     readonly signal: AbortSignal;
   }) => Promise<RestartRequest | DurableAnswer>;
   readonly waiter: WakeWaiter;
+  /** Called for the first step with keys. */
+  readonly toPermitOptions: () => PermitServerOptions;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Reads the task's cancellation request, which the primary may not have relayed yet. */
   readonly readCancellation: () => Promise<Cancellation | undefined>;
 }
 
-/** Serves one attempt of a durable handler or workflow on the worker's side: its journal, its waits and its cancellation. */
+/** Serves one attempt of a durable handler or workflow on the worker's side: its journal, waits, permits and cancellation. */
 export class DurableServer {
   /** The run that began the journal, once it is loaded. */
   firstRun: number | undefined;
@@ -63,6 +66,7 @@ export class DurableServer {
   readonly #incompleteSteps = new Map<string, CleanUpStep>();
   /** The last write that waits for an upload, its own or an earlier one. Entries must be written in order. */
   #delayed: Promise<DurableAnswer> | undefined;
+  #permits: PermitServer | undefined;
 
   constructor(options: DurableServerOptions) {
     this.#options = options;
@@ -73,6 +77,7 @@ export class DurableServer {
     const { clock, store } = this.#options;
     switch (request.do) {
       case 'load':
+        this.#permits?.reset();
         // An attempt whose process has crashed starts again, and must see what that process has sent.
         return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load(request.author)));
       case 'now':
@@ -87,6 +92,18 @@ export class DurableServer {
         return this.#wait(request.id, request.conditions);
       case 'stop_wait':
         this.#waits.get(request.id)?.abort();
+        return Promise.resolve(DONE);
+      case 'acquire':
+        if (this.#closed.aborted) return Promise.resolve(TAKEN);
+        this.#permits ??= new PermitServer(this.#options.toPermitOptions());
+        return this.#permits.acquire(request);
+      case 'release':
+        this.#permits?.release(request.id, request.hold);
+        return Promise.resolve(DONE);
+      case 'pause_permits':
+        return Promise.resolve(this.#permits?.pause(request.ids)).then((value) => ({ kind: 'done', value }));
+      case 'resume_permits':
+        this.#permits?.resume();
         return Promise.resolve(DONE);
       case 'clean_up':
         this.#onCleanUp(request.step);
@@ -105,14 +122,20 @@ export class DurableServer {
     return this.#incompleteSteps.values().next().value;
   }
 
+  /** The keys of steps that a `RetryAfter` has named. */
+  get heldKeys(): readonly string[] | undefined {
+    return this.#permits && [...this.#permits.heldKeys];
+  }
+
   /** Notifies the attempt that its task is cancelled. */
   cancel(): void {
     this.#cancelled.resolve(DONE);
   }
 
-  /** Stops the attempt's waits and retries. */
+  /** Stops the attempt's waits and retries, and releases its permits. */
   close(): void {
     this.#closed.abort();
+    this.#permits?.reset();
     for (const wait of this.#waits.values()) wait.abort();
   }
 

@@ -9,6 +9,9 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import type { WaitConditions } from '../durable/journal.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 
+/** Only the primary knows when a step has room, so a task that it cannot wake asks again after this time. */
+const STEP_RECHECK_MS = 2_000;
+
 export interface WakeWaiterOptions {
   readonly client: Coordination;
   readonly layout: Layout;
@@ -41,6 +44,7 @@ export class WakeWaiter {
       ...(signals.length === 0 && answerTo === undefined
         ? []
         : [this.#watchUntil(layout.signalsOf(taskId), hasSignal, signal)]),
+      ...(conditions.steps === undefined ? [] : [sleep(STEP_RECHECK_MS, { signal })]),
       ...anyOf.map((child) => awaitChild(taskId, child, signal)),
       ...(allOf.length === 0 ? [] : [awaitAll()]),
     ];

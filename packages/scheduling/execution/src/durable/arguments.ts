@@ -5,7 +5,20 @@ import { isNegativeDuration, isNestedDeeper, messageOf, NESTING_MAX, nearest, pa
 import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue, toTimestamp } from '@reeve/sdk/in-handler';
 import type { RetryPolicy } from '@reeve/tasks';
-import { isSignalName, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import {
+  costOfKey,
+  findNamedKeys,
+  isLimitKey,
+  isSerialKey,
+  isSignalName,
+  KEYS_MAX,
+  LIMIT_KEY_RULE,
+  RATE_AMOUNT_MAX,
+  SIGNAL_NAME_RULE,
+  SIGNALS_PENDING_MAX,
+  type StepLimits,
+  WAIT_MS_MAX,
+} from '@reeve/tasks/journal';
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { WaitRequest } from './durable-waits.ts';
 import { parseMeasured } from './entry-size.ts';
@@ -21,6 +34,8 @@ export interface StepPolicy extends RetryPolicy {
   readonly cancellable: boolean;
   /** 0 means no timeout. */
   readonly timeoutMs: number;
+  /** Undefined without keys. */
+  readonly limits: Omit<StepLimits, 'step'> | undefined;
 }
 
 /** @param example a valid call, for the error message */
@@ -42,7 +57,7 @@ export function isRetired(name: string, options: unknown = {}): boolean {
 }
 
 export function toStepPolicy(name: string, options: StepOptions, task: RetryPolicy): StepPolicy {
-  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable', 'undo']);
+  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable', 'undo', 'keys', 'cost']);
   const { retries = task.attemptsMax - 1, backoff, backoffMax, timeout = 0, cancellable = true } = options;
   if (!Number.isInteger(retries) || retries < 0 || retries > RETRIES_MAX) {
     throw invalid(name, `retries ${describe(retries)}`, `Use a whole number from 0 to ${RETRIES_MAX}.`);
@@ -54,7 +69,44 @@ export function toStepPolicy(name: string, options: StepOptions, task: RetryPoli
   const backoffMs = backoff === undefined ? task.backoffMs : toMs(name, 'backoff', backoff);
   const backoffMaxMs =
     backoffMax === undefined ? Math.max(task.backoffMaxMs, backoffMs) : toMs(name, 'backoffMax', backoffMax);
-  return { attemptsMax: retries + 1, backoffMs, backoffMaxMs, cancellable, timeoutMs: toMs(name, 'timeout', timeout) };
+  const timeoutMs = toMs(name, 'timeout', timeout);
+  const limits = toStepLimits(name, options);
+  return { attemptsMax: retries + 1, backoffMs, backoffMaxMs, cancellable, timeoutMs, limits };
+}
+
+/** Returns the distinct keys of a step, and the cost of each. @throws MisuseError */
+export function toStepLimits(name: string, options: Pick<StepOptions, 'keys' | 'cost'>): StepPolicy['limits'] {
+  if (options.keys === undefined && options.cost === undefined) return undefined;
+  const keys = toKeys(name, options.keys ?? []);
+  const { cost = {} } = options;
+  if (keys.length === 0 && options.cost === undefined) return undefined;
+  if (keys.length === 0)
+    throw invalid(name, `cost ${describe(cost)}`, "A cost applies to the rate limit of a key. Add keys: ['llm:acme'].");
+  const isMap = typeof cost === 'object' && cost !== null && !(Symbol.iterator in cost);
+  const given = isMap ? Object.entries(cost) : keys.map((key) => [key, cost] as const);
+  for (const [key, amount] of given) {
+    if (findNamedKeys(key, keys).length === 0)
+      throw invalid(name, `cost for ${quoteValue(key)}`, 'Name one of the keys of the step, or the family of one.');
+    if (typeof amount !== 'number' || !(amount >= 0 && amount <= RATE_AMOUNT_MAX)) {
+      const advice = `Use a number from 0 to ${RATE_AMOUNT_MAX}, or one for each key, as in { llm: 1800 }.`;
+      throw invalid(name, `cost ${describe(amount)}`, advice);
+    }
+  }
+  const amounts = Object.fromEntries(given) as Record<string, number>;
+  return { keys, cost: Object.fromEntries(keys.map((key) => [key, Math.ceil(costOfKey(amounts, key))])) };
+}
+
+function toKeys(name: string, given: unknown): readonly string[] {
+  if (!Array.isArray(given)) throw invalid(name, `keys ${describe(given)}`, "Pass a list, as in ['llm:acme'].");
+  for (const key of given) {
+    if (!isLimitKey(key)) throw invalid(name, `key ${describe(key)}`, `Use ${LIMIT_KEY_RULE}.`);
+    if (!isSerialKey(key)) continue;
+    const advice = 'A serial key orders whole tasks. For one step at a time, use another key with a limit of 1.';
+    throw invalid(name, `key ${describe(key)}`, advice);
+  }
+  const keys = [...new Set<string>(given)];
+  if (keys.length > KEYS_MAX) throw invalid(name, `keys ${describe(keys)}`, `A step can have at most ${KEYS_MAX}.`);
+  return keys;
 }
 
 export function toSleepRequest(name: string, duration: unknown): WaitRequest {

@@ -16,6 +16,7 @@ import type { Call } from './call.ts';
 import type { PastCall } from './call-history.ts';
 import { dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
+import type { StepHold } from './journal.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { toHash } from './order-log.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
@@ -130,7 +131,9 @@ export class DurableSteps {
   /** @throws MisuseError */
   findUndo(name: string): Undo | undefined {
     const options = this.#undoable.get(name);
-    return options?.undo && { run: options.undo, policy: toStepPolicy(name, options, this.#options.retry) };
+    // The cost of the step says nothing about that of its undo.
+    const toPolicy = () => toStepPolicy(name, { ...options, cost: undefined }, this.#options.retry);
+    return options?.undo && { run: options.undo, policy: toPolicy() };
   }
 
   /** Runs the undo of a step until it has succeeded or used up its retries. Its result is not stored. */
@@ -198,19 +201,58 @@ export class DurableSteps {
     const { journal, suspender } = replay;
     const stop = step.isCancellable ? replay.overOrCancelled : replay.over;
     if (!step.isCancellable) replay.protectedSteps.add(first.name);
-    // A quick retry would otherwise overtake what occurred during its backoff.
-    if (first.wakeAt !== undefined) await replay.order.catchUp();
+    const { limits } = step.policy;
+    // A quick try would otherwise overtake what occurred during its backoff, or while it waited for its limits.
+    if (first.wakeAt !== undefined || limits !== undefined) await replay.order.catchUp();
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
       if ((entry.wakeAt ?? 0) > journal.now())
         await replay.waits.idle({ until: entry.wakeAt, retriesStep: true }, stop.signal);
-      else if (!replay.isHandingOver) tried = await suspender.work(() => this.#advance(step, entry));
-      else
+      else if (replay.isHandingOver)
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
+      else if (limits === undefined) tried = await suspender.work(() => this.#advance(step, entry));
+      else tried = await this.#advanceWithin(limits, { step, entry, stop: stop.signal });
     }
     replay.protectedSteps.delete(first.name);
     return tried;
+  }
+
+  /** Waits for the step's limits, and keeps its room until its function has ended, even if that was abandoned. */
+  async #advanceWithin(
+    limits: NonNullable<StepPolicy['limits']>,
+    { step, entry, stop }: { step: Step; entry: JournalEntry; stop: AbortSignal },
+  ): Promise<Tried> {
+    const { admission, suspender } = this.#replay;
+    const permit = await admission.acquire({ step: entry.name, ...limits }, stop);
+    if (permit === undefined) return { entry };
+    let hasBegun = false;
+    const run = async (context: StepContext) => {
+      hasBegun = true;
+      let hold: StepHold | undefined;
+      try {
+        return await step.run(context);
+      } catch (error) {
+        hold = this.#findHold(error);
+        throw error;
+      } finally {
+        permit.release(hold);
+      }
+    };
+    try {
+      return stop.aborted ? { entry } : await suspender.work(() => this.#advance({ ...step, run }, entry));
+    } finally {
+      if (!hasBegun) permit.release();
+    }
+  }
+
+  /** The deferral of the task holds the key too, but only after the other running steps have ended. */
+  #findHold(thrown: unknown): StepHold | undefined {
+    const { holdKey: key, tryAfterMs } = toHandlerFailure(thrown);
+    const { retry, attempt } = this.#options;
+    if (key === undefined) return undefined;
+    const deferrals = (attempt.message.deferrals ?? 0) + 1;
+    return { key, delayMs: tryAfterMs ?? backoffMs(toBackoff(retry), deferrals, Math.random) };
   }
 
   /**

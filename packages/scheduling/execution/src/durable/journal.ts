@@ -1,6 +1,6 @@
 import { CodedError } from '@reeve/base';
 import type { JournalEntry, RetryPolicy, WaitTerms, WakeConditions } from '@reeve/tasks';
-import type { CodeStamp } from '@reeve/tasks/journal';
+import type { CodeStamp, StepLimits, StepWait } from '@reeve/tasks/journal';
 
 /** The state of a durable task at the start of an attempt. */
 export interface LoadedJournal {
@@ -35,6 +35,32 @@ export class StoreOutageError extends CodedError<{ readonly code: 'blob_store_un
 
 export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
 
+/** The key or key family that a step has named in `RetryAfter`. */
+export interface StepHold {
+  readonly key: string;
+  readonly delayMs: number;
+}
+
+/** The right to try a step once. */
+export interface Permit {
+  readonly id: number;
+  /** Resolves when the try may start. Rejects with a `MisuseError`. */
+  readonly granted: Promise<void>;
+  /** Frees its room, or ends its wait. */
+  release(hold?: StepHold): void;
+}
+
+/** Admits the steps that have keys. All permits end with the attempt. */
+export interface Permits {
+  request(limits: StepLimits): Permit;
+  /**
+   * Keeps all waiting permits from being granted, so that a suspension wastes none. Returns the `steps` of its wake
+   * conditions, or undefined if one of `waiting` has been granted.
+   */
+  pause(waiting: readonly Permit[]): Promise<readonly StepWait[] | undefined>;
+  resume(): void;
+}
+
 /**
  * The storage behind a durable handler or workflow, for one attempt. The caller enforces the limits on entries. Calls
  * are retried until they succeed, and never settle once the attempt has finished or no longer owns the task.
@@ -66,6 +92,8 @@ export interface Journal {
   findSignalTime(entry: JournalEntry): Promise<number | undefined>;
   /** Resolves when one of the conditions may hold, or when `signal` is aborted. Writes nothing. */
   wait(conditions: WaitConditions, signal?: AbortSignal): Promise<void>;
+  /** Absent if no step really runs. */
+  readonly permits?: Permits;
   /** Makes the next `suspend` end the run, and begin another with this payload. @throws MisuseError */
   prepareRestart?(payload: unknown): Promise<void>;
   /**

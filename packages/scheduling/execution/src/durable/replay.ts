@@ -24,6 +24,7 @@ import { Rejections, WatchedPromise } from './rejections.ts';
 import { RepeatedCleanUps } from './repeated-clean-ups.ts';
 import { runThen } from './run-then.ts';
 import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
+import { StepAdmission } from './step-admission.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
 import type { Interest } from './wait-promise.ts';
@@ -90,6 +91,7 @@ export class Replay {
   readonly repeatedCleanUps: RepeatedCleanUps | undefined;
   readonly history = new CallHistory();
   readonly interruption: Interruption = new Interruption(this);
+  readonly admission: StepAdmission = new StepAdmission(this);
   readonly openBlock: OpenBlock = new OpenBlock(this);
   readonly runningSteps = new Set<StepExecution>();
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
@@ -136,7 +138,14 @@ export class Replay {
       if (this.#isHandingOver && this.gate?.isOpen === false) this.stop();
       else this.#finish({ kind: 'suspended', conditions });
     };
-    this.suspender = new Suspender({ journal, timeoutAt, onSuspend, runsUserCode: true, onIdle });
+    this.suspender = new Suspender({
+      journal,
+      timeoutAt,
+      onSuspend,
+      runsUserCode: true,
+      onIdle,
+      permits: this.admission,
+    });
     this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
     this.earlierRuns = findEarlierRuns(entries.all);
@@ -448,6 +457,7 @@ export class Replay {
   /** Starts no further step, and suspends the task as soon as the running ones are recorded. */
   handOver(): void {
     this.#isHandingOver = true;
+    this.admission.handOver();
     this.suspender.hurry();
   }
 

@@ -1,6 +1,6 @@
 import { type Deferred, deferred } from '@reeve/base';
 import type { TaskId, WakeConditions } from '@reeve/tasks';
-import { AWAITED_TASKS_MAX } from '@reeve/tasks/journal';
+import { AWAITED_TASKS_MAX, type StepWait } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
 import { runThen } from './run-then.ts';
 
@@ -19,6 +19,8 @@ export interface Wait {
   readonly retriesStep?: true;
   /** Waits for tasks in the same group are of use only when all of them have ended. */
   readonly group?: object | undefined;
+  /** Set for a step that waits for its limits. Most such waits are brief. */
+  readonly permit?: 'brief' | 'long';
 }
 
 export interface SuspenderOptions {
@@ -29,6 +31,8 @@ export interface SuspenderOptions {
   readonly runsUserCode?: boolean;
   /** Frees the attempt's slot while it lingers beside a long timer, until the returned function is called. */
   readonly onIdle?: (() => () => void) | undefined;
+  /** Needed for waits with `permit`. See `Permits`. */
+  readonly permits?: { pause(): Promise<readonly StepWait[] | undefined>; resume(): void };
   readonly onSuspend: (conditions: WakeConditions) => void;
 }
 
@@ -48,6 +52,7 @@ export class Suspender {
   #timer: Timer | undefined;
   #endIdle: (() => void) | undefined;
   #isHurried = false;
+  #isPausing = false;
   #isClosed = false;
 
   constructor(options: SuspenderOptions) {
@@ -131,7 +136,8 @@ export class Suspender {
   }
 
   #mayEndBy(time: number): boolean {
-    for (const { until, signals, taskId } of this.#waits) {
+    for (const { until, signals, taskId, permit } of this.#waits) {
+      if (permit === 'brief') return true;
       if (signals !== undefined || taskId !== undefined || (until !== undefined && until <= time)) return true;
     }
     return false;
@@ -149,14 +155,33 @@ export class Suspender {
     const timer = { at: this.#suspendAt, controller: new AbortController() };
     this.#timer = timer;
     void this.#options.journal.wait({ until: timer.at }, timer.controller.signal).then(() => {
-      if (this.#timer !== timer) return;
-      this.#timer = undefined;
+      if (this.#timer !== timer || this.#isPausing) return;
       if (this.#suspendAt > timer.at) return this.#setTimer();
       const conditions = toWakeConditions(this.#waits);
-      if (conditions === undefined) return;
-      this.#isClosed = true;
-      this.#options.onSuspend(conditions);
+      if (conditions === undefined) this.#timer = undefined;
+      else if ([...this.#waits].some(({ permit }) => permit !== undefined)) void this.#pauseAndSuspend(conditions);
+      else this.#suspend(conditions);
     });
+  }
+
+  /** A step that was granted during the suspension would have paid for nothing, so its request is paused first. */
+  async #pauseAndSuspend(conditions: WakeConditions): Promise<void> {
+    const { permits } = this.#options;
+    const changed = this.#nextChange();
+    this.#isPausing = true;
+    const steps = await permits?.pause();
+    this.#isPausing = false;
+    const hasChanged = this.#changed?.promise !== changed;
+    if (steps !== undefined && !hasChanged && this.#isOnlyWaiting) return this.#suspend({ ...conditions, steps });
+    permits?.resume();
+    this.#clearTimer();
+    this.#onChange();
+  }
+
+  #suspend(conditions: WakeConditions): void {
+    this.#timer = undefined;
+    this.#isClosed = true;
+    this.#options.onSuspend(conditions);
   }
 }
 

@@ -1,6 +1,7 @@
+import { setMaxListeners } from 'node:events';
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type BlobClient, JournalStore, readCancellation } from '@reeve/task-store';
+import { type BlobClient, JournalStore, PermitStore, readCancellation } from '@reeve/task-store';
 import {
   type Attempt,
   type AttemptResult,
@@ -20,6 +21,7 @@ import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.t
 import type { WorkerPool } from '../pool/worker-pool.ts';
 import { JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
+import { Lateness } from './lateness.ts';
 import { prepareRestart } from './prepare-restart.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
 
@@ -56,10 +58,13 @@ export class DurableAssignments {
   readonly #waiter: WakeWaiter;
   readonly #gate: SuspensionGate;
   readonly #tasks = new Map<ActiveAssignment, DurableTask>();
+  readonly #lateGrants = new Lateness();
+  readonly #over = new AbortController();
   #isDraining = false;
 
   constructor(options: DurableAssignmentsOptions) {
     this.#options = options;
+    setMaxListeners(0, this.#over.signal);
     this.#waiter = new WakeWaiter(options);
     this.#gate = new SuspensionGate({ ...options, waiter: this.#waiter });
   }
@@ -188,7 +193,7 @@ export class DurableAssignments {
   describe(
     active: ActiveAssignment,
     result: AttemptResult,
-  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp' | 'restart'> | undefined {
+  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp' | 'restart' | 'stepKeys'> | undefined {
     const task = this.#tasks.get(active);
     if (task === undefined) return undefined;
     const { cancellation, server } = task;
@@ -204,6 +209,7 @@ export class DurableAssignments {
       isCleaningUp: isCleaningUp(task),
       cleanUp: mustCleanUp ? { step } : undefined,
       restart: server?.restart,
+      stepKeys: server?.heldKeys,
     };
   }
 
@@ -226,7 +232,9 @@ export class DurableAssignments {
     task.server?.close();
   }
 
+  /** Steps may still be running, so their permits stay until the session is closed. */
   close(): void {
+    this.#over.abort();
     for (const active of this.#tasks.keys()) this.release(active);
   }
 
@@ -283,6 +291,15 @@ export class DurableAssignments {
       restarts: attemptSpec?.restarts,
       prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),
       waiter: this.#waiter,
+      toPermitOptions: () => ({
+        ...this.#options,
+        taskId,
+        fence: active.fence,
+        resumed: active.resumed?.steps,
+        store: new PermitStore(client, layout),
+        lateness: this.#lateGrants,
+        sessionOver: this.#over.signal,
+      }),
       clock,
       logger,
       readCancellation: async () => {

@@ -2,6 +2,7 @@ import {
   type Assignment,
   addOrderedKeys,
   findKeepableKeys,
+  findNextCost,
   isDebounced,
   isTurnedOff,
   NOT_STARTED,
@@ -60,6 +61,8 @@ interface AttemptHistory {
   readonly next: Assignment | undefined;
   readonly keptKeys: readonly string[];
   readonly isCleaningUp: boolean;
+  /** Replaces the cost in its spec. */
+  readonly cost?: TaskSpec['cost'];
   /** Retry record writes seen so far, and that count at the start of the last finished read and of the current one. */
   readonly writes: number;
   readonly readAt: number;
@@ -232,9 +235,9 @@ export class PendingTask {
     return this.#details.isOnceOff;
   }
 
-  /** What it takes from the rate limits of its keys. */
+  /** What its next start takes from the rate limits of its keys. */
   get cost(): TaskSpec['cost'] {
-    return this.#details.cost;
+    return this.#details.history.cost ?? this.#details.cost;
   }
 
   /** Known only for tasks with keys. */
@@ -385,7 +388,8 @@ export class PendingTask {
     const { keptKeys: recorded, lastEnd, isCleaningUp } = toTaskProgress(record);
     // The record lacks the keys of `keepOrder` if the worker was lost, or is of an earlier release.
     const keptKeys = lastEnd === undefined ? recorded : addOrderedKeys(recorded, details);
-    details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp };
+    const cost = findNextCost(details, record);
+    details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp, cost };
     if (record === undefined) return;
     details.time = this.time;
     details.history = { ...details.history, attempts: record.attempts, next: toNextAssignment(record, 'repeatable') };

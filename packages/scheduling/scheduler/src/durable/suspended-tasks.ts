@@ -71,6 +71,11 @@ export class SuspendedTasks {
     for (let task = this.#timers.takeDue(now); task !== undefined; task = this.#timers.takeDue(now)) this.#wake(task);
   }
 
+  /** Wakes a task, if it is suspended. */
+  wake(task: PendingTask | undefined): void {
+    if (task !== undefined && this.#tasks.has(task)) this.#wake(task);
+  }
+
   signalSent({ pending: task }: TaskView, name: string): void {
     // The read in flight may have listed the signals already, so it has to be repeated.
     if (task?.stage === 'reading' && !task.isUntried) task.retryWritten();

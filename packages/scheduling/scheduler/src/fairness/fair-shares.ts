@@ -44,7 +44,7 @@ export class FairShares {
   }
 
   /** Adds a task whose spec was read to its tenant. */
-  enrol(task: PendingTask, { queue, fairnessKey: key }: TaskSpec): void {
+  enrol(task: PendingTask, { queue, fairnessKey: key }: Pick<TaskSpec, 'queue' | 'fairnessKey'>): void {
     const tenant = this.#tenants.get(queue)?.get(key) ?? this.#addTenant(queue, key);
     tenant.members += 1;
     task.tenant = tenant;

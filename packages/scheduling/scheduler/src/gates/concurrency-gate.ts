@@ -29,7 +29,7 @@ export interface ConcurrencyGateOptions {
 
 /**
  * Enforces concurrency limits. It counts the assigned and reserved tasks per queue and per key, and the waiting tasks per key
- * that they keep. It is idle until a queue has a limit or a task has keys.
+ * that they keep. Steps count towards their keys like tasks. It is idle until a queue has a limit or a task has keys.
  */
 export class ConcurrencyGate implements Gate {
   readonly #options: ConcurrencyGateOptions;
@@ -38,6 +38,8 @@ export class ConcurrencyGate implements Gate {
   #hasSeenKeys = false;
   /** The queue and keys that each task counts towards. They cannot collide: keys contain a colon, and queues do not. */
   readonly #counted = new Map<TaskView, readonly string[]>();
+  /** The keys that the steps of each task count towards, once for each step. */
+  readonly #countedSteps = new Map<TaskId, readonly string[]>();
   readonly #loads = new Map<string, number>();
   /** Tasks, usually from an earlier term, that may count towards a limit and whose spec is not known yet. */
   readonly #unknown = new Set<TaskView>();
@@ -113,6 +115,20 @@ export class ConcurrencyGate implements Gate {
     if (!this.#reading.has(view)) this.#unknown.add(view);
     if (isTaken) this.#unknownWaiting.delete(view);
     else this.#unknownWaiting.add(view);
+  }
+
+  /** Replaces the keys that the steps of a task use. */
+  countSteps(taskId: TaskId, keys: readonly string[]): void {
+    const before = this.#countedSteps.get(taskId) ?? NONE;
+    if (keys.length === 0) this.#countedSteps.delete(taskId);
+    else this.#countedSteps.set(taskId, keys);
+    const changes = new Map<string, number>();
+    for (const key of before) changes.set(key, (changes.get(key) ?? 0) - 1);
+    for (const key of keys) changes.set(key, (changes.get(key) ?? 0) + 1);
+    for (const [key, change] of changes) {
+      this.#addLoad(key, change);
+      if (change < 0) this.#options.blocked.open(key);
+    }
   }
 
   /** Returns the remaining capacity of a key; infinite without a limit. */
@@ -232,14 +248,18 @@ export class ConcurrencyGate implements Gate {
       }
     }
     for (const name of this.#counted.get(view) ?? NONE) {
-      const load = (this.#loads.get(name) ?? 1) - 1;
-      if (load === 0) this.#loads.delete(name);
-      else this.#loads.set(name, load);
+      this.#addLoad(name, -1);
       if (names?.includes(name) !== true) this.#options.blocked.open(name);
     }
     if (names === undefined) this.#counted.delete(view);
     else this.#counted.set(view, names);
-    for (const name of names ?? NONE) this.#loads.set(name, (this.#loads.get(name) ?? 0) + 1);
+    for (const name of names ?? NONE) this.#addLoad(name, 1);
+  }
+
+  #addLoad(name: string, change: number): void {
+    const load = (this.#loads.get(name) ?? 0) + change;
+    if (load > 0) this.#loads.set(name, load);
+    else this.#loads.delete(name);
   }
 
   #clear(): void {

@@ -2,6 +2,7 @@ import type { TaskId } from '@reeve/tasks';
 import type { PendingTask, Stage } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
+import { PendingStep } from '../steps/pending-step.ts';
 import { BlockedTasks } from './blocked-tasks.ts';
 import { ConcurrencyGate } from './concurrency-gate.ts';
 import { type Allowance, type Gate, isBlocking, type KeyBlock, NONE } from './gate.ts';
@@ -24,7 +25,7 @@ export interface GatesOptions {
   readonly listAncestors: (taskId: TaskId) => readonly TaskId[];
 }
 
-/** The admission path: a task starts only if no gate blocks it, and then takes its room from all of them at once. */
+/** The admission path: a task or step starts only if no gate blocks it, and then takes its room from all of them at once. */
 export class Gates {
   readonly blocked: BlockedTasks;
   readonly pauses: PauseGate;
@@ -32,17 +33,23 @@ export class Gates {
   readonly concurrency: ConcurrencyGate;
   readonly rates: RateGate;
   readonly reservations: Reservations;
+  /** Whether a task has a worker and is not paused. Neither matters to a step. */
+  readonly isRunnable: (task: PendingTask) => boolean;
   /** A task that several gates block waits for the first of them. */
   readonly #all: readonly Gate[];
 
   constructor({ now, findView, isServed, mayWaitForParents, listAncestors }: GatesOptions) {
-    const isRunnable = (task: PendingTask): boolean => isServed(task) && this.pauses.ofQueue(task).length === 0;
+    const isRunnable = (task: PendingTask): boolean =>
+      task instanceof PendingStep || (isServed(task) && this.pauses.ofQueue(task).length === 0);
+    this.isRunnable = isRunnable;
+    const listHolders = (task: PendingTask) =>
+      task instanceof PendingStep ? [task.taskId, ...listAncestors(task.taskId)] : listAncestors(task.taskId);
     const blocked = new BlockedTasks(isRunnable);
     this.blocked = blocked;
     this.pauses = new PauseGate(blocked);
     const reservations = new Reservations({
       blocked,
-      dependsOn: (task, other) => listAncestors(other.taskId).some((id) => this.concurrency.holdsBack(id, task)),
+      dependsOn: (task, other) => listHolders(other).some((id) => this.concurrency.holdsBack(id, task)),
       canStart: (task) => DUE_STAGES.has(task.stage) && isRunnable(task) && !mayWaitForParents(task),
     });
     this.reservations = reservations;
@@ -76,6 +83,8 @@ export class Gates {
 
   /** Returns the limit that blocks a ready queue, given its first task. */
   findQueueBlock(head: PendingTask): Allowance | undefined {
+    // The task of a step has passed the pauses and limits of its queue. The step only waits for the restore of the rates.
+    if (head instanceof PendingStep) return this.rates.ofQueue(head)[0];
     for (const gate of this.#all) {
       const allowances = gate.ofQueue?.(head) ?? NONE;
       const block = allowances.length === 0 ? undefined : allowances.reduce(pickLongerBlock, undefined);

@@ -72,6 +72,10 @@ export class RateGate implements Gate {
     this.#options.blocked.open(key);
   }
 
+  isHeld(key: string): boolean {
+    return (this.#holds.get(key) ?? 0) > this.#now;
+  }
+
   /** Applies the usage that an earlier term stored. */
   restore(bucketId: string, usage: RateUsage, now: number): void {
     const target = parseBucketId(bucketId);

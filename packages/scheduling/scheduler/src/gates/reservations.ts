@@ -1,6 +1,7 @@
 import { costOfKey, isSerialKey, type RateBucket, type RateTarget, toBucketId } from '@reeve/tasks';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
+import { PendingStep } from '../steps/pending-step.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
 import { type Allowance, type Gate, NONE, RECHECK_MS } from './gate.ts';
 
@@ -198,12 +199,15 @@ function isInLine({ stage, line }: PendingTask, gate: Gate, key: string): boolea
   return stage === 'parked' && line?.gate === gate && line.key === key;
 }
 
-function listLimits({ requirements, keys }: PendingTask): readonly RateTarget[] {
+function listLimits(task: PendingTask): readonly RateTarget[] {
+  const { requirements, keys } = task;
+  // A serial key has its own order.
+  const ofKeys = keys.filter((key) => !isSerialKey(key)).map((name) => ({ kind: 'key' as const, name }));
+  if (task instanceof PendingStep) return ofKeys;
   return [
     { kind: 'queue', name: requirements?.queue ?? '' },
     { kind: 'handler', name: requirements?.handler ?? '' },
-    // A serial key has its own order.
-    ...keys.filter((key) => !isSerialKey(key)).map((name) => ({ kind: 'key' as const, name })),
+    ...ofKeys,
   ];
 }
 

@@ -27,6 +27,14 @@ export interface Charge {
   readonly refillMs: number;
 }
 
+/** Ordinary latency must not make a worker hand back a rate-limited task or step. */
+const START_WITHIN_MS_MIN = 250;
+
+/** A delay of one refill adds at most one start to a window, and is not worth the loss of a token. */
+export function toStartWithinMs(charges: readonly Charge[]): number {
+  return Math.max(START_WITHIN_MS_MIN, Math.min(...charges.map(({ refillMs }) => refillMs)));
+}
+
 interface Bucket extends RateTarget {
   readonly id: string;
   used: number;

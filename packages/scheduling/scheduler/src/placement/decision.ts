@@ -1,6 +1,6 @@
 import { type Assignment, findNewPin, hasFeature, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
-import type { Charge } from '../gates/token-buckets.ts';
+import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
 
 /** A task and the worker that is to run it. */
@@ -49,14 +49,10 @@ function withAnnouncement(assignment: Assignment, { record }: WorkerLoad): Assig
   return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
 }
 
-/** Ordinary latency must not make a worker hand back a rate-limited task. */
-const START_WITHIN_MS_MIN = 250;
-
 /** A charged task gets an assignment of its own, because the usage of its buckets is written with it. */
 function withCharges(decision: Decision, charges: readonly Charge[]): Decision {
   if (charges.length === 0) return decision;
   const { batch: _, ...single } = decision;
-  // A delay of one refill adds at most one start to a window, and is not worth the loss of a token.
-  const startWithinMs = Math.max(START_WITHIN_MS_MIN, Math.min(...charges.map(({ refillMs }) => refillMs)));
+  const startWithinMs = toStartWithinMs(charges);
   return { ...single, assignment: { ...single.assignment, startWithinMs }, charges };
 }

@@ -6,6 +6,8 @@ import type { FairShares } from '../fairness/fair-shares.ts';
 import type { Account, Pool, Tenant } from '../fairness/pool.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { Turn } from '../gates/reservations.ts';
+import type { LimitedSteps } from '../steps/limited-steps.ts';
+import { PendingStep } from '../steps/pending-step.ts';
 import { type Decision, toDecision } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
@@ -31,6 +33,7 @@ export interface PlacementInput {
   readonly shares: FairShares;
   readonly resources: ResourceLedger;
   readonly lastStarts: LastStarts;
+  readonly steps: LimitedSteps;
   /** Removes a task from its ready queue if it may be about to be cancelled. Returns whether it has done so. */
   readonly holdBack: (task: PendingTask) => boolean;
 }
@@ -44,13 +47,14 @@ export interface Plan {
 /**
  * Assigns ready tasks to workers, and reserves capacity for them. Fairness orders the tasks, the gates admit them, and each
  * goes to the worker with the fewest tasks per slot. Only awake ready queues are visited: one that cannot proceed sleeps until
- * its tasks, its limit or its workers change. Deterministic.
+ * its tasks, its limit or its workers change. Steps take their turns among the tasks, and need no worker. Deterministic.
  */
 export function plan(input: PlacementInput, { decisionsMax, prefetch }: PlanLimits, now: number): Plan {
   const { awake, workers, gates, shares } = input;
   shares.prepare(workers, now);
   workers.wake(now, prefetch);
   gates.wake(now);
+  input.steps.wake(now);
   gates.blocked.release();
   const decisions = awake.size === 0 ? [] : new Placement(input, now).run(decisionsMax);
   return { decisions, room: decisions.length < decisionsMax && workers.hasRoom ? 'left' : 'none' };
@@ -92,7 +96,8 @@ class Placement {
       awake.delete(readyQueue);
       const head = readyQueue.peek();
       if (head === undefined) continue;
-      if (!readyQueue.isServed) workers.awaitRoom(readyQueue);
+      if (head instanceof PendingStep) this.#contenders.add(readyQueue);
+      else if (!readyQueue.isServed) workers.awaitRoom(readyQueue);
       else if (this.#passesQueueLimits(readyQueue, head)) this.#enter(readyQueue, (head.tenant as Tenant).account.pool);
     }
   }
@@ -110,6 +115,7 @@ class Placement {
   /** Starts or parks the first task of a ready queue, or puts the ready queue to sleep. */
   #visit(readyQueue: ReadyQueue, head: PendingTask): void {
     if (!this.#passesQueueLimits(readyQueue, head)) return;
+    if (head instanceof PendingStep) return this.#visitStep(readyQueue, head);
     const { gates } = this.#input;
     const { needs } = readyQueue.requirements;
     const load = needs ? this.#resources.pick(readyQueue, needs) : this.#pickLeastLoaded(readyQueue, head);
@@ -118,6 +124,13 @@ class Placement {
     if (block !== undefined) gates.park(readyQueue, block);
     else if (load === undefined) this.#awaitWorker(readyQueue, head);
     else if (!this.#input.holdBack(head)) this.#start(readyQueue, load);
+  }
+
+  #visitStep(readyQueue: ReadyQueue, step: PendingStep): void {
+    const { gates, steps } = this.#input;
+    const block = gates.findKeyBlock(step);
+    if (block === undefined) steps.admit(readyQueue);
+    else gates.park(readyQueue, block);
   }
 
   /** Puts the ready queue to sleep if the limit of its queue or handler blocks it. */

@@ -4,8 +4,10 @@ import {
   type BusyWorker,
   bucketOf,
   explainWaiting,
+  findNextCost,
   hasFeature,
   type TaskId,
+  type TaskSpec,
   type WaitingReason,
   type WaitingTask,
 } from '@reeve/tasks';
@@ -60,10 +62,11 @@ export async function readWaitingFacts(
 ): Promise<WaitingFacts> {
   const { layout, request } = scan;
   const specs = tasks.map(({ spec }) => spec);
+  const limited = [...specs, ...tasks.flatMap((task) => toStepSpec(task) ?? [])];
   const settings = await readPausesAndLimits(client, layout, request);
   const [keys, throttles, held, woken, recorded] = await Promise.all([
-    KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request }),
-    Throttles.read(client, layout, { specs, primary: known.primary, request }),
+    KeyLoads.read(client, layout, { specs: limited, queueLimits: settings.limits, request }),
+    Throttles.read(client, layout, { specs: limited, primary: known.primary, request }),
     readHeldResources(client, scan, { specs, workers: known.workers }),
     findWoken(client, scan, tasks),
     findRecorded(client, scan, { tasks, workers: known.workers }),
@@ -78,17 +81,25 @@ export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnReco
     record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
   );
   return (task) => {
+    const step = toStepSpec(task);
     // Required, so that a new fact does not compile until it is gathered here.
     const found: Required<Omit<WaitingTask, keyof OwnRecords>> = {
       primary,
       ...findPausesAndLimits(settings, task.spec),
       ...keys.findLimits(task.spec, task.retry),
-      throttle: throttles.find(task.spec, now),
+      throttle: throttles.find(task.spec, now, findNextCost(task.spec, task.retry)),
+      stepLimits: step && { ...keys.findLimits(step, task.retry), throttle: throttles.findOfKeys(step, now) },
       isWoken: woken.has(task),
       hasLinks: recorded.has(task),
     };
     return explainWaiting({ ...task, ...found }, workers, now);
   };
+}
+
+/** Returns the spec of a task with the limits of the first step for which this one is suspended. */
+function toStepSpec({ spec, retry }: OwnRecords): TaskSpec | undefined {
+  const step = retry?.suspended?.steps?.[0];
+  return step && { ...spec, keys: step.keys, cost: step.cost };
 }
 
 /** Lists buckets instead of probing each task, because most waiting tasks have no record. */

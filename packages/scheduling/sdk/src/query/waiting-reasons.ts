@@ -15,6 +15,7 @@ const GROUP_PREFIXES: Readonly<Record<string, string>> = {
   sleeping: 'sleeping; earliest',
   awaiting_signal: 'waiting for a signal; for example',
   awaiting_children: 'waiting for child tasks; for example',
+  step_limited: 'waiting for the limits of their steps; for example',
 };
 
 export interface Waiting {

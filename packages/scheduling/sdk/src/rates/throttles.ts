@@ -27,6 +27,12 @@ interface ThrottlesQuery {
   readonly request: RequestOptions;
 }
 
+interface Payer {
+  readonly keys: TaskSpec['keys'];
+  readonly cost: TaskSpec['cost'];
+  readonly buckets: readonly RateBucket[];
+}
+
 /** The state of the rate limits and holds that may delay some tasks. */
 export class Throttles {
   readonly #limits: RateLimits;
@@ -65,13 +71,23 @@ export class Throttles {
   }
 
   /** Returns the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
-  find(spec: TaskSpec, now: number): Throttle | undefined {
-    const held = (spec.keys ?? []).flatMap((name): Throttle[] => {
+  find(spec: TaskSpec, now: number, cost = spec.cost): Throttle | undefined {
+    return this.#findLongest({ keys: spec.keys, cost, buckets: this.#findBuckets(spec) }, now);
+  }
+
+  /** Like `find`, without the limits of the queue and the handler. */
+  findOfKeys(spec: TaskSpec, now: number): Throttle | undefined {
+    const buckets = this.#findBuckets(spec).filter(({ kind }) => kind === 'key');
+    return this.#findLongest({ keys: spec.keys, cost: spec.cost, buckets }, now);
+  }
+
+  #findLongest({ keys = [], cost: costs, buckets }: Payer, now: number): Throttle | undefined {
+    const held = keys.flatMap((name): Throttle[] => {
       const nextAt = this.#holds.get(name) ?? 0;
       return nextAt > now ? [{ kind: 'key', name, isHold: true, nextAt }] : [];
     });
-    const limited = this.#findBuckets(spec)
-      .map((bucket) => ({ ...bucket, cost: bucket.kind === 'key' ? costOfKey(spec.cost, bucket.name) : 1 }))
+    const limited = buckets
+      .map((bucket) => ({ ...bucket, cost: bucket.kind === 'key' ? costOfKey(costs, bucket.name) : 1 }))
       .filter(({ cost }) => cost > 0)
       .sort((a, b) => intervalMs(b) - intervalMs(a))
       .map(({ kind, name, rate, cost }): Throttle => {

@@ -184,7 +184,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     if (state === 'running') return;
     if (retry?.suspended !== undefined) {
       if (retry.notBefore <= Date.now()) return;
-      const advice = 'Send it the signal that it waits for, or cancel it.';
+      const isLimited = retry.suspended.steps !== undefined;
+      const advice = `${isLimited ? 'Raise the limits of its step' : 'Send it the signal that it waits for'}, or cancel it.`;
       const message = `Task ${this.taskId} is suspended, and its recorded waits cannot be skipped.`;
       throw new ReeveError({ code: 'invalid_argument', taskId: this.taskId, advice }, message);
     }

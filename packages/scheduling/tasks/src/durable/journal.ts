@@ -1,6 +1,9 @@
 import type { ReplayPosition } from '../records/task.ts';
 
-export type { CodeStamp } from '../records/journal-records.ts';
+export { findNamedKeys } from '../limits/key-holds.ts';
+export { isLimitKey, isSerialKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/limit-key.ts';
+export { costOfKey, RATE_AMOUNT_MAX } from '../limits/rate.ts';
+export type { CodeStamp, StepLimits, StepWait } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './change-answers.ts';
 export * from './clean-up.ts';

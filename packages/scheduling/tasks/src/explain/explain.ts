@@ -6,7 +6,7 @@ import { RELEASE_LABEL } from '../names/release-name.ts';
 import { describeUnservedPin } from '../placement/pins.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from '../placement/task-requirements.ts';
 import { hasLabels, readLabel } from '../placement/worker-demands.ts';
-import { toSpecVersion, toSpecVersionMax } from '../records/features.ts';
+import { hasFeature, toSpecVersion, toSpecVersionMax } from '../records/features.ts';
 import type {
   PrimaryRecord,
   Resources,
@@ -69,6 +69,8 @@ export interface WaitingTask {
   readonly share?: HeldShare | undefined;
   /** Present if a rate limit or hold applies to it. */
   readonly throttle?: Throttle | undefined;
+  /** The limits on the first step for which it is suspended. */
+  readonly stepLimits?: Pick<WaitingTask, 'fullKey' | 'heldByAncestors' | 'throttle'> | undefined;
 }
 
 /** Why a task is waiting: a stable code and a readable message. */
@@ -80,6 +82,7 @@ export interface WaitingReason {
     | 'awaiting_signal'
     | 'awaiting_children'
     | 'awaiting_blob'
+    | 'step_limited'
     | 'queue_paused'
     | 'handler_paused'
     | 'no_worker'
@@ -159,10 +162,30 @@ function describeWait(task: WaitingTask, workers: readonly BusyWorker[], now: nu
   const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
   if (notBefore <= now || isWoken === true) return undefined;
   const { wake } = toTaskProgress(retry);
+  if (wake?.steps?.[0] !== undefined) return describeStepWait(task, workers, now);
   if (wake === undefined) return describeDeferral(retry) ?? notDue(notBefore, retry, now);
   // Any other suspension has followed a transfer that succeeded, maybe on another worker.
   const isPause = (wake.signals ?? wake.anyOf ?? wake.allOf) === undefined && notBefore <= now + BLOB_WAIT_KEEP_MS;
   return (isPause ? describeBlobWait(task, workers) : undefined) ?? describeSuspension(wake, now);
+}
+
+/** Returns undefined if no limit is known to block the step, so that the task only has to resume. */
+function describeStepWait(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason | undefined {
+  const { primary, retry, stepLimits: { fullKey, heldByAncestors, throttle } = {} } = task;
+  const [first, ...others] = toTaskProgress(retry).wake?.steps ?? [];
+  const subject = `step ${JSON.stringify(first?.step)}`;
+  if (primary !== undefined && !hasFeature(primary, 'step_limits')) {
+    const message = `${subject} has keys, and the primary master runs an earlier release, which admits no such step; upgrade the masters`;
+    return { code: 'primary_outdated', message };
+  }
+  if (describeStandstill(task, workers) !== undefined) return undefined;
+  if (heldByAncestors !== undefined) {
+    const message = `parent tasks use the whole concurrency limit of key ${heldByAncestors}, which is a deadlock if they wait for ${subject}; give the step another key, or raise the limit`;
+    return { code: 'limit_held_by_parents', message };
+  }
+  const cause = fullKey === undefined ? throttle && describeThrottle(throttle, now).message : keyMessage(fullKey);
+  const waits = others.length === 0 ? 'waits' : `and ${others.length} more wait`;
+  return cause === undefined ? undefined : { code: 'step_limited', message: `${subject} ${waits}: ${cause}` };
 }
 
 /** A durable task or workflow that has begun runs once more to clean up, and every limit applies to that run. */
@@ -186,6 +209,11 @@ const FEATURE_NAMES = {
 } as const;
 
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
+  return describeStandstill(task, workers) ?? describeRateOrCapacity(task, workers, now);
+}
+
+/** Explains why a task would not start although all its limits had room. */
+function describeStandstill(task: WaitingTask, workers: readonly BusyWorker[]): WaitingReason | undefined {
   const { work, queue } = task.spec;
   if (task.primary !== undefined && toSpecVersion(task.spec) > toSpecVersionMax(task.primary))
     return {
@@ -195,9 +223,7 @@ function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: num
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return (
-    describeMissingWorker(toCurrentRequirements(task, workers), workers) ?? describeRateOrCapacity(task, workers, now)
-  );
+  return describeMissingWorker(toCurrentRequirements(task, workers), workers);
 }
 
 /** Includes what a worker needs to continue a task that has begun. */

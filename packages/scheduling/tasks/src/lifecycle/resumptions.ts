@@ -1,4 +1,12 @@
-import type { LoggedOutput, LogSegment, PastAttempt, RetryRecord, TaskStatus } from '../records/task.ts';
+import type {
+  LoggedOutput,
+  LogSegment,
+  PastAttempt,
+  RetryRecord,
+  StepWait,
+  TaskSpec,
+  TaskStatus,
+} from '../records/task.ts';
 
 /** The suspensions that precede an attempt. */
 export interface Resumed {
@@ -7,6 +15,8 @@ export interface Resumed {
   /** If this attempt is a resumption: the start of the attempt that it continues. */
   readonly startedAt?: number | undefined;
   readonly logSegments?: readonly LogSegment[] | undefined;
+  /** If this attempt is a resumption: the steps that wait for their limits. */
+  readonly steps?: readonly StepWait[] | undefined;
   /** If this attempt is a resumption: the output of the attempt that it continues. */
   readonly output?:
     | { readonly tail: string; readonly bytes: number; readonly logged: LoggedOutput | undefined }
@@ -19,7 +29,16 @@ export function toResumed(retry: RetryRecord | undefined): Resumed | undefined {
   if (suspended === undefined) return resumptions === undefined ? undefined : { resumptions, logSegments };
   const last = logSegments?.at(-1);
   const output = last && log !== undefined ? { tail: log, bytes: last.from + last.bytes, logged } : undefined;
-  return { resumptions: (resumptions ?? 0) + 1, startedAt, logSegments, output };
+  return { resumptions: (resumptions ?? 0) + 1, startedAt, logSegments, output, steps: suspended.steps };
+}
+
+/** Returns what a task's next start takes from the rate limits of its keys. An attempt pays once, however often it resumes. */
+export function findNextCost(
+  { keys = [], cost }: Pick<TaskSpec, 'keys'> & { readonly cost?: TaskSpec['cost'] | undefined },
+  retry: RetryRecord | undefined,
+): TaskSpec['cost'] {
+  const hasPaid = keys.length > 0 && retry?.suspended !== undefined && retry.beginsRun !== true;
+  return hasPaid ? Object.fromEntries(keys.map((key) => [key, 0])) : cost;
 }
 
 interface AttemptRecords {

@@ -96,6 +96,8 @@ export interface Attempt extends KeyKeeper {
   readonly cleanUp?: CleanUp | undefined;
   /** Present if the handler has returned a restart, which the attempt's suspension then requests. */
   readonly restart?: RestartRequest | undefined;
+  /** The keys of its steps that a `RetryAfter` has named. */
+  readonly stepKeys?: readonly string[] | undefined;
 }
 
 /**
@@ -191,8 +193,8 @@ function buildInterrupted(ended: Attempt, now: number): Completion {
 
 /** A suspension that nothing would end gets a timer, so that its task is delayed rather than lost. */
 function toWakeable(wake: WakeConditions, now: number): WakeConditions {
-  const { until, signals = [], anyOf = [], allOf = [] } = wake;
-  const canWake = until !== undefined || signals.length + anyOf.length + allOf.length > 0;
+  const { until, signals = [], anyOf = [], allOf = [], steps = [] } = wake;
+  const canWake = until !== undefined || signals.length + anyOf.length + allOf.length + steps.length > 0;
   return canWake ? wake : { ...wake, until: now + UNCONDITIONAL_SUSPENSION_MS };
 }
 
@@ -204,6 +206,7 @@ function buildSuspension(ended: Attempt, wake: WakeConditions, now: number): Com
   return buildRequeue(ended, 'suspension', {
     notBefore,
     suspended,
+    ...(ended.restart && { beginsRun: true }),
     ...(startedAt !== undefined && { startedAt }),
     ...(history && { history }),
     ...(logged && { logged }),
@@ -279,7 +282,7 @@ function completeFailedCleanUp(ended: Attempt, result: Failed, context: Completi
 }
 
 function completeFailure(ended: Attempt, requested: Failed, context: CompletionContext): Completion {
-  const { assignment, deferrals = 0, keys } = ended;
+  const { assignment, deferrals = 0, keys = [], stepKeys = [] } = ended;
   const { now, random, policy } = context;
   const result = limitDeferral(requested, { repeat: assignment.repeat, deferrals });
   const { error, retry, holdKey } = result;
@@ -299,7 +302,8 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   if (holdKey === undefined) return completion;
   // The hold also applies if this task fails for good: the service that it called is still overloaded.
   const until = Math.ceil(Math.min(notBefore, from + DEFERRAL_MS_MAX));
-  return { ...completion, holds: findNamedKeys(holdKey, keys).map((key) => ({ key, until })) };
+  const held = findNamedKeys(holdKey, [...new Set([...keys, ...stepKeys])]);
+  return { ...completion, holds: held.map((key) => ({ key, until })) };
 }
 
 /** Turns a deferral into a final failure if the task may not be deferred. Returns any other result unchanged. */

@@ -55,3 +55,14 @@ export function isSerialKey(key: string): boolean {
 export function hasSerialKey({ keys }: { readonly keys?: readonly string[] }): boolean {
   return keys?.some(isSerialKey) === true;
 }
+
+/** Returns the concurrency limits by family or key. */
+export function flattenKeyLimits(families: KeyLimits): ReadonlyMap<string, number> {
+  const limits = new Map<string, number>();
+  for (const [family, { atOnce, of = {} }] of families) {
+    if (atOnce !== undefined) limits.set(family, atOnce);
+    for (const [value, own] of Object.entries(of))
+      if (own.atOnce !== undefined) limits.set(`${family}:${value}`, own.atOnce);
+  }
+  return limits;
+}

@@ -46,13 +46,6 @@ export function findKeyBucket(limits: RateLimits, key: string): RateBucket | und
   return rate && { kind: 'key', name: key, rate };
 }
 
-/** Returns what a task pays to the bucket of one of its keys. */
-export function costOfKey(cost: Readonly<Record<string, number>> | undefined, key: string): number {
-  if (cost === undefined) return 1;
-  const family = key.slice(0, key.indexOf(':'));
-  return cost[key] ?? (Object.hasOwn(cost, family) ? cost[family] : undefined) ?? 1;
-}
-
 /** Whether the name is valid for its kind. */
 export function isRateTarget({ kind, name }: RateTarget): boolean {
   if (kind === 'key') return isLimitKey(name.includes(':') ? name : `${name}:any`);

@@ -50,6 +50,13 @@ export function formatRate({ limit, periodMs }: Omit<Rate, 'burst'>): string {
   return `${limit}/${periodMs === ms ? '' : periodMs / ms}${unit}`;
 }
 
+/** Returns what a task or step pays to the bucket of one of its keys. */
+export function costOfKey(cost: Readonly<Record<string, number>> | undefined, key: string): number {
+  if (cost === undefined) return 1;
+  const family = key.slice(0, key.indexOf(':'));
+  return cost[key] ?? (Object.hasOwn(cost, family) ? cost[family] : undefined) ?? 1;
+}
+
 /** The tokens that were missing from a bucket at one time, and the rate that applied then. */
 export interface RateUsage {
   /** More than the burst if a large cost has left debt. */

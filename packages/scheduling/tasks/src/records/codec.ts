@@ -18,6 +18,7 @@ import {
   type JournalEntry,
   type JournalRecord,
   type NamespaceRecord,
+  type PermitRecord,
   PRIORITY_MAX,
   type PrimaryRecord,
   type ProgressRecord,
@@ -252,6 +253,14 @@ export function dueRetry(data: Uint8Array | null): Buffer {
 
 export function decodeRetry(data: Uint8Array | null): RetryRecord {
   return validate('retry', open('retry', data));
+}
+
+export function encodePermit(record: PermitRecord): Buffer {
+  return encode(record);
+}
+
+export function decodePermit(data: Uint8Array | null): PermitRecord {
+  return validate('permit', open('permit', data));
 }
 
 export function encodeWorker(record: WorkerRecord): Buffer {

@@ -22,6 +22,7 @@ export type Feature =
   | 'restarts'
   | 'shards'
   | 'signal_starts'
+  | 'step_limits'
   | 'streams'
   | 'undo_steps';
 
@@ -43,6 +44,7 @@ export const MASTER_FEATURES: readonly Feature[] = [
   'restarts',
   'shards',
   'signal_starts',
+  'step_limits',
   'streams',
 ];
 

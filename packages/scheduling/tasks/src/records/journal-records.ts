@@ -92,6 +92,30 @@ export interface JournalEntry extends CodeStamp {
   readonly finishedAt?: number;
 }
 
+/** The limits that one try of a step has to pass. */
+export interface StepLimits {
+  /** The name of the step. */
+  readonly step: string;
+  readonly keys: readonly string[];
+  /** What it takes from the rate limit of each key. */
+  readonly cost: Readonly<Record<string, number>>;
+}
+
+/** A step that waits for its limits. */
+export interface StepWait extends StepLimits {
+  /** Its place in the start order: when it began to wait, on the coordinators' clock. */
+  readonly since: number;
+}
+
+/** A request of a running attempt to try a step, stored in the ephemeral znode `permits/<bucket>/<taskId>~<id>`. */
+export interface PermitRecord extends StepWait {
+  readonly workerId: string;
+  /** Only the primary writes `granted`, and only over `waiting`. `paused`: the attempt is about to be suspended. */
+  readonly state: 'waiting' | 'paused' | 'granted';
+  /** Set if the grant took tokens from a rate limit. A worker that gets it later than this asks again. */
+  readonly startWithinMs?: number;
+}
+
 /** What a suspended task waits for. It resumes when any one condition holds, or to receive its cancellation. */
 export interface WakeConditions {
   /** The earliest timer, on the coordinators' clock. */
@@ -102,6 +126,8 @@ export interface WakeConditions {
   readonly anyOf?: readonly TaskId[];
   /** All of these tasks have finished. */
   readonly allOf?: readonly TaskId[];
+  /** The limits of one of these steps have room for it. */
+  readonly steps?: readonly StepWait[];
   /** The task waits only for `until`, because the code of its last worker lacked its branch of this `changed()` call. */
   readonly missingChange?: string;
   /** Set if a step has failed, and waits for its retry. */

@@ -79,6 +79,8 @@ export class Layout {
   readonly notices: string;
   /** Pauses of keys that handlers requested. */
   readonly holds: string;
+  /** The requests of running attempts to try a step that has keys. Its buckets are created on first use. */
+  readonly permits: string;
   /** The usage of rate limits that a new primary must know. */
   readonly throttles: string;
   /** Holds the reason why a namespace rejects tasks. Empty or missing while it accepts them. */
@@ -115,6 +117,7 @@ export class Layout {
     this.uniques = `${root}/uniques`;
     this.notices = `${root}/notices`;
     this.holds = `${root}/holds`;
+    this.permits = `${root}/permits`;
     this.throttles = `${root}/throttles`;
     this.full = `${root}/full`;
     this.fullQueues = `${root}/full-queues`;
@@ -192,6 +195,18 @@ export class Layout {
   /** Parents first. */
   get signalAuditFolders(): readonly string[] {
     return [this.signalAudit, ...SIGNAL_AUDIT_INBOXES.map((inbox) => this.signalAuditInbox(inbox))];
+  }
+
+  /** `id` is unique among all attempts of the task. */
+  permit(taskId: TaskId, id: string): string {
+    return `${this.permits}/${bucketOf(taskId)}/${taskId}~${id}`;
+  }
+
+  /** Returns the task of the permit at `path`, or undefined if the path is not a permit. */
+  ownerOfPermit(path: string): TaskId | undefined {
+    if (!path.startsWith(this.permits)) return undefined;
+    const [rest, , name] = path.slice(this.permits.length).split('/');
+    return rest === '' ? (name?.split('~')[0] as TaskId | undefined) : undefined;
   }
 
   /** The progress of a worker's tasks. */

@@ -15,6 +15,7 @@ import {
   MEMORY_MB_MAX,
   type NamespaceRecord,
   OUTCOMES,
+  type PermitRecord,
   PRIORITY_MAX,
   type PrimaryRecord,
   type ProgressRecord,
@@ -230,11 +231,25 @@ const status = z.object({
 
 const taskIds = z.array(z.string().refine(isTaskId));
 
+const stepWait = z.object({
+  step: z.string(),
+  keys: z.array(z.string()),
+  cost: z.record(z.string(), z.number().min(0)),
+  since: z.number(),
+});
+
+const permit = stepWait.extend({
+  workerId: z.string(),
+  state: z.enum(['waiting', 'paused', 'granted']),
+  startWithinMs: count.exactOptional(),
+});
+
 const wakeConditions = z.object({
   until: z.number().exactOptional(),
   signals: z.array(z.string()).exactOptional(),
   anyOf: taskIds.exactOptional(),
   allOf: taskIds.exactOptional(),
+  steps: z.array(stepWait).exactOptional(),
   missingChange: z.string().exactOptional(),
   retriesStep: z.literal(true).exactOptional(),
 });
@@ -249,6 +264,7 @@ const retry = z.object({
   suspended: wakeConditions.exactOptional(),
   keeps: z.array(z.string()).exactOptional(),
   cleaningUp: z.literal(true).exactOptional(),
+  beginsRun: z.literal(true).exactOptional(),
   startedAt: z.number().exactOptional(),
   lastError: error.exactOptional(),
   log: z.string().exactOptional(),
@@ -431,6 +447,7 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
     }),
   ),
   progress: exactly<ProgressRecord>()(progress),
+  permit: exactly<PermitRecord>()(permit),
   cancellation: exactly<CancellationRequest>()(
     cancellation.extend({ replacedBy: z.string().refine(isTaskId).exactOptional() }),
   ),

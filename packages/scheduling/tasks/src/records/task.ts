@@ -2,7 +2,7 @@
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import type { Assignment, BatchRecord, CheckpointRecord, ProgressRecord, RetryRecord } from './attempt-records.ts';
 import type { Fullness, NamespaceRecord, PrimaryRecord, WorkerRecord } from './cluster-records.ts';
-import type { JournalEntry, JournalRecord, SignalRecord } from './journal-records.ts';
+import type { JournalEntry, JournalRecord, PermitRecord, SignalRecord } from './journal-records.ts';
 import type { TaskSpec } from './task-spec.ts';
 import type { CancellationRequest, TaskStatus } from './task-status.ts';
 
@@ -38,6 +38,7 @@ export interface Records {
   readonly step: JournalEntry;
   readonly signal: SignalRecord;
   readonly progress: ProgressRecord;
+  readonly permit: PermitRecord;
   readonly cancellation: CancellationRequest;
 }
 

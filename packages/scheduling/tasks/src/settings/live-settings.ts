@@ -4,7 +4,7 @@ import type { FamilyLimit } from '../limits/limit-key.ts';
 import { queueName } from '../records/schemas.ts';
 
 /** The highest configurable concurrency limit. */
-const AT_ONCE_MAX = 1_000_000;
+export const AT_ONCE_MAX = 1_000_000;
 const SLOTS_MAX = 10_000;
 
 const queue = z.strictObject({

@@ -1,0 +1,136 @@
+import { type Deferred, deferred } from '@reeve/base';
+import { DEFERRAL_MS_MAX, findNamedKeys, type Layout, type StepLimits, type StepWait } from '@reeve/tasks';
+import { toStepLimits } from '../durable/arguments.ts';
+import type { StepHold } from '../durable/journal.ts';
+import { MisuseError } from '../durable/misuse-error.ts';
+import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
+import { PermitRequest, type PermitRequestOptions } from './permit-request.ts';
+
+/** The most steps of a task that wait in line at once, and the most with the same keys. Others wait for a place. */
+const IN_LINE_MAX = 64;
+const IN_LINE_PER_KEYS_MAX = 8;
+
+export interface PermitServerOptions extends PermitRequestOptions {
+  readonly layout: Layout;
+  /** The fencing token of the attempt. */
+  readonly fence: number;
+  /** The steps for which the task was suspended. */
+  readonly resumed: readonly StepWait[] | undefined;
+}
+
+interface Ticket {
+  readonly limits: StepLimits;
+  /** The same for all steps with the same keys. */
+  readonly line: string;
+  readonly answer: Deferred<DurableAnswer>;
+  /** Absent until the step has a place in line. */
+  request?: PermitRequest;
+}
+
+/** Serves the permits of one attempt's steps. */
+export class PermitServer {
+  /** The keys of steps that a `RetryAfter` has named. */
+  readonly heldKeys = new Set<string>();
+  readonly #options: PermitServerOptions;
+  readonly #tickets = new Map<number, Ticket>();
+  /** When the steps began to wait that the attempt has not asked for yet. */
+  readonly #earlier: Map<string, number>;
+  /** Keeps paths unique if the attempt starts again in another process, which repeats the ids. */
+  #resets = 0;
+  #isPaused = false;
+
+  constructor(options: PermitServerOptions) {
+    this.#options = options;
+    this.#earlier = new Map(options.resumed?.map(({ step, since }) => [step, since]));
+  }
+
+  acquire({ id, step, ...options }: Extract<DurableRequest, { do: 'acquire' }>): Promise<DurableAnswer> {
+    const known = this.#tickets.get(id);
+    if (known !== undefined) return known.answer.promise;
+    try {
+      const limits = toStepLimits(step, options);
+      if (limits === undefined) return Promise.resolve({ kind: 'done' });
+      const answer = deferred<DurableAnswer>();
+      this.#tickets.set(id, { limits: { step, ...limits }, line: limits.keys.join('\n'), answer });
+      this.#fillLines();
+      return answer.promise;
+    } catch (error) {
+      if (!(error instanceof MisuseError)) throw error;
+      return Promise.resolve({ kind: 'refused', code: 'step_invalid', message: error.message });
+    }
+  }
+
+  release(id: number, hold?: StepHold): void {
+    const ticket = this.#tickets.get(id);
+    if (ticket === undefined) return;
+    this.#tickets.delete(id);
+    const keys = hold === undefined ? [] : findNamedKeys(hold.key, ticket.limits.keys);
+    const until = Math.ceil(this.#options.clock.now() + Math.min(hold?.delayMs ?? 0, DEFERRAL_MS_MAX));
+    for (const key of keys) this.heldKeys.add(key);
+    ticket.request?.release(keys.map((key) => ({ key, until })));
+    ticket.answer.resolve({ kind: 'taken' });
+    if (ticket.request?.isGranted === false) this.#fillLines();
+  }
+
+  /** See `Permits`. */
+  async pause(ids: readonly number[]): Promise<readonly StepWait[] | undefined> {
+    this.#isPaused = true;
+    await Promise.all(this.#listWaiting().map((request) => request.pause()));
+    if (!this.#isPaused || ids.some((id) => this.#tickets.get(id)?.request?.isGranted)) return undefined;
+    return this.#listWaiting().map(({ wait }) => wait);
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    for (const request of this.#listWaiting()) request.resume();
+  }
+
+  /** Releases all permits, because the process that used them has ended, or the attempt has. */
+  reset(): void {
+    const tickets = [...this.#tickets.values()];
+    this.#tickets.clear();
+    for (const { request, answer } of tickets) {
+      request?.release();
+      answer.resolve({ kind: 'taken' });
+    }
+    this.#resets += 1;
+    this.#isPaused = false;
+  }
+
+  #listWaiting(): readonly PermitRequest[] {
+    return [...this.#tickets.values()].flatMap(({ request }) => (request?.isGranted === false ? request : []));
+  }
+
+  /** A step that was in line before the suspension returns to it at once, because its room may be kept for it. */
+  #fillLines(): void {
+    const lengths = new Map<string, number>();
+    let total = 0;
+    const count = ({ line }: Ticket) => {
+      lengths.set(line, (lengths.get(line) ?? 0) + 1);
+      total += 1;
+    };
+    for (const ticket of this.#tickets.values()) if (ticket.request?.isGranted === false) count(ticket);
+    for (const [id, ticket] of this.#tickets) {
+      if (total >= IN_LINE_MAX) return;
+      const isFull = (lengths.get(ticket.line) ?? 0) >= IN_LINE_PER_KEYS_MAX && !this.#earlier.has(ticket.limits.step);
+      if (ticket.request !== undefined || isFull) continue;
+      ticket.request = this.#request(id, ticket);
+      count(ticket);
+    }
+  }
+
+  #request(id: number, { limits, answer }: Ticket): PermitRequest {
+    const { layout, taskId, fence, clock } = this.#options;
+    const since = this.#earlier.get(limits.step) ?? Math.round(clock.now());
+    this.#earlier.delete(limits.step);
+    return new PermitRequest(this.#options, {
+      path: layout.permit(taskId, `${fence}-${this.#resets}-${id}`),
+      wait: { ...limits, since },
+      goal: this.#isPaused ? 'paused' : 'waiting',
+      onGrant: () => {
+        answer.resolve({ kind: 'done' });
+        this.#fillLines();
+      },
+    });
+  }
+}

@@ -19,6 +19,7 @@ import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
+import { createCallerHandler } from './workloads/limited-steps.ts';
 import { createLoopHandlers } from './workloads/loops.ts';
 import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
 
@@ -238,6 +239,7 @@ export class Cluster {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];
       const handlers = {
         ...createLoopHandlers(this.#recorder),
+        caller: createCallerHandler(this.#recorder),
         ...this.handlers.bind(process),
         ...this.#generated.bind(process, this.#setup),
       };

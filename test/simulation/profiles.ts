@@ -43,6 +43,7 @@ const ALL_STORIES = {
   release: 0,
   loop: 0,
   conversation: 0,
+  'limited-steps': 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -243,6 +244,22 @@ const STORY_PROFILES = {
       { everyMs: 200, untilMs: 500, isPrompt: true, weights: { conversation: 1 } },
       { everyMs: 80, weights: LINKS },
       { everyMs: 500, weights: EXITS, on: /^(w|primary)/ },
+    ],
+  },
+  /** Steps and tasks compete for keys without faults, so that order and charges are checked throughout. */
+  steps: {
+    durationMs: 2_500,
+    streams: [{ everyMs: 900, isPrompt: true, weights: { 'limited-steps': 1 } }],
+  },
+  /** Steps wait for keys and hold them while workers, primaries and coordinators fail. */
+  'steps-failover': {
+    durationMs: 7_000,
+    setup: { coordinators: 3 },
+    streams: [
+      { everyMs: 1_200, untilMs: 2_500, isPrompt: true, weights: { 'limited-steps': 1 } },
+      { everyMs: 500, weights: LINKS, on: /^(w|primary)/ },
+      { everyMs: 1_500, weights: { ...EXITS, 'kill-after': 1 }, on: /^(w|primary)/ },
+      { everyMs: 5_000, weights: { crash: 2, 'crash-after': 1, freeze: 1 } },
     ],
   },
 } as const satisfies Record<string, Profile>;

@@ -7,6 +7,7 @@ import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Conversation, Loop } from './checkers/loops.ts';
 import type { PinRecords } from './checkers/pins.ts';
+import type { StepTry } from './checkers/step-limits.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
@@ -38,6 +39,7 @@ export class Recorder {
   readonly pins: PinRecords = { passes: [], moves: [], newest: 1 };
   readonly loops = new Map<string, Loop>();
   readonly conversations: Conversation[] = [];
+  readonly stepTries: StepTry[] = [];
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

@@ -488,4 +488,77 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'two-rate-limits.plan',
     rules: ['starvation'],
   },
+  'steps-not-counted': {
+    bug: 'running steps do not count towards the concurrency limits of their keys',
+    patches: [remove('this.#options.gates.concurrency.countSteps(taskId, listUsedKeys(steps, own));')],
+    profile: 'steps',
+    rules: ['step-concurrency'],
+  },
+  'permits-not-restored': {
+    bug: 'a new primary does not count the steps that an earlier one has granted',
+    patches: [remove('for (const path of await this.#store.list()) this.#unread.add(path);')],
+    profile: 'steps-failover',
+    rules: ['step-concurrency'],
+  },
+  'abandoned-step-not-counted': {
+    bug: 'a step that has timed out frees its room although it still runs',
+    patches: [{ find: 'if (!hasBegun) permit.release();', replace: 'permit.release();' }],
+    profile: 'steps',
+    rules: ['step-concurrency'],
+  },
+  'offered-tokens-not-taken': {
+    bug: 'the tokens that were kept for a suspended task are returned when its step is granted',
+    patches: [
+      {
+        find: 'this.#grant(step, step.room.charges);',
+        replace: '{ this.#withdrawOffer(step); this.#grant(step, []); }',
+      },
+    ],
+    profile: 'steps',
+    rules: ['rate-limit'],
+  },
+  'recorded-step-charged': {
+    bug: 'a replay pays again for a step that is recorded',
+    patches: [
+      {
+        find: "const step = first.state === 'pending' ?",
+        replace: `if (first.state === 'succeeded' && request.options?.keys) {
+          const limits = { step: name, keys: request.options.keys, cost: {} };
+          (await replay.admission.acquire(limits, replay.over.signal))?.release();
+        }
+        const step = first.state === 'pending' ?`,
+      },
+    ],
+    profile: 'steps',
+    rules: ['step-charged-twice'],
+  },
+  'failed-step-keeps-permit': {
+    bug: 'a step that throws keeps its room until its attempt ends',
+    patches: [
+      {
+        find: 'hold = this.#findHold(error);',
+        replace: 'hold = this.#findHold(error); if (!hold) permit.release = () => {};',
+      },
+    ],
+    profile: 'steps',
+    rules: ['permit-leaked'],
+  },
+  'suspended-step-gets-no-offer': {
+    bug: 'a task is only woken when its step has room, and later steps take that room before it has resumed',
+    patches: [{ find: 'this.#startOffer(owner, isHopeless ? 0 : undefined);', replace: 'owner.getsNoOffers = true;' }],
+    profile: 'steps',
+    rules: ['step-starved'],
+  },
+  'step-holds-no-key': {
+    bug: 'RetryAfter in a step does not hold the keys of that step',
+    patches: [{ find: 'hold === undefined ? [] : findNamedKeys', replace: 'true ? [] : findNamedKeys' }],
+    profile: 'steps',
+    rules: ['step-held'],
+  },
+  'resumption-charged': {
+    bug: 'a task pays its cost again at every resumption',
+    patches: [{ find: 'return hasPaid ? Object.fromEntries', replace: 'return false ? Object.fromEntries' }],
+    plan: 'resumption-pays-nothing.plan',
+    rules: ['stalled'],
+  },
 };

@@ -14,6 +14,7 @@ import { checkHandlerStarts, checkRates } from './checkers/rates.ts';
 import { checkRepairs } from './checkers/repairs.ts';
 import { checkRetain } from './checkers/retain.ts';
 import { checkSignalAudit } from './checkers/signal-audit.ts';
+import { checkStepLimits } from './checkers/step-limits.ts';
 import { checkStops } from './checkers/stops.ts';
 import { checkSwarm } from './checkers/swarm/check-swarm.ts';
 import { listPairs } from './checkers/swarm/coverage.ts';
@@ -98,6 +99,14 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   }
   const evidence = run.collectEvidence(plan.steps);
   for (const violation of checkSwarm(evidence)) recorder.report(violation);
+  const { clockSkewMs } = plan.setup;
+  for (const violation of checkStepLimits({
+    ...evidence,
+    tries: recorder.stepTries,
+    commits: history.commits,
+    clockSkewMs,
+  }))
+    recorder.report(violation);
   if (plan.setup.blobs === 1) {
     await runUntil(world, () => false, COLLECTION_MS);
     recorder.blobs.checkLeftovers();
@@ -181,6 +190,7 @@ class Run {
     // A story that retries a slow workflow several times begins new work after its step.
     const isProgressing = () =>
       recorder.observations.passes.some((pass) => isRecent(pass.executions.at(-1) ?? pass)) ||
+      recorder.stepTries.some(isRecent) ||
       history.calls.some((call) => call.method === 'retry' && call.error === undefined && isRecent(call));
     for (let round = 1; result === 'timeout' && round < RECOVERY_ROUNDS_MAX && isProgressing(); round += 1)
       result = await runUntil(world, isIdle, RECOVERY_MS);

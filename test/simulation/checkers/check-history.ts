@@ -24,7 +24,7 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   );
   for (const task of tasks.values()) {
     // The passes of this durable handler are not recorded. `checkGraphs` checks its children.
-    if (!['stages', 'checkout', 'repair'].includes(readHandler(task) ?? ''))
+    if (!['stages', 'checkout', 'repair', 'caller'].includes(readHandler(task) ?? ''))
       yield* checkAttempts(task, attempts.get(task.id) ?? []);
   }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {

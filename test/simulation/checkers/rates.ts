@@ -2,7 +2,8 @@ import type { Commit, Violation } from '../history.ts';
 import { findKeyRate, RATES, type Rate } from '../settings.ts';
 import type { Pass } from '../swarm/observations.ts';
 import { groupBy } from './groups.ts';
-import { isFanOut, type Task } from './task.ts';
+import { listPermits } from './permits.ts';
+import { isFanOut, isResumption, type StoredSpec, type Task } from './task.ts';
 
 /** An assignment may be committed this much later than the time at which it counts. */
 const WRITE_SLACK_MS = 50;
@@ -18,9 +19,15 @@ interface Start {
 
 /** Checks the rate limits against the commit log, whichever primary wrote it. */
 export function* checkRates(tasks: ReadonlyMap<string, Task>, commits: readonly Commit[]): Generator<Violation> {
-  const payments = listStarts(tasks, commits).flatMap((start) =>
+  const ofTasks = listStarts(tasks, commits).flatMap((start) =>
     listBuckets(start).map((bucket) => ({ ...start, ...bucket })),
   );
+  const ofSteps = listPermits(commits).flatMap(({ taskId, record, grants }) =>
+    grants.flatMap(({ from: commit }) =>
+      listKeyBuckets(record).map((bucket) => ({ task: tasks.get(taskId) as Task, commit, ...bucket })),
+    ),
+  );
+  const payments = [...ofTasks, ...ofSteps].sort((a, b) => a.commit.position - b.commit.position);
   for (const paid of groupBy(payments, ({ name }) => name).values()) yield* checkWindows(paid);
 }
 
@@ -57,16 +64,19 @@ function listStarts(tasks: ReadonlyMap<string, Task>, commits: readonly Commit[]
 function listBuckets({ task, commit }: Start): readonly { name: string; rate: Rate; cost: number }[] {
   const spec = task.runs.flatMap(({ specs }) => specs).findLast((one) => one.commit.zxid < commit.zxid)?.spec ?? {};
   const handler = RATES.handlers.names.find((name) => spec.work?.kind === 'handler' && spec.work.handler === name);
-  const ofKeys = Object.entries(RATES.families).flatMap(([family, rate]) =>
-    (spec.keys ?? [])
-      .filter((key) => key.startsWith(`${family}:`))
-      .map((name) => ({ name, rate: findKeyRate(name, rate), cost: spec.cost?.[name] ?? spec.cost?.[family] ?? 1 })),
-  );
   return [
-    ...ofKeys,
+    ...(isResumption(task, commit) ? [] : listKeyBuckets(spec)),
     ...(handler === undefined ? [] : [{ name: handler, rate: RATES.handlers, cost: 1 }]),
     ...(spec.queue === RATES.queue.name && !isFanOut(task) ? [{ name: spec.queue, rate: RATES.queue, cost: 1 }] : []),
   ];
+}
+
+function listKeyBuckets({ keys = [], cost }: Pick<StoredSpec, 'keys' | 'cost'>): ReturnType<typeof listBuckets> {
+  return Object.entries(RATES.families).flatMap(([family, rate]) =>
+    keys
+      .filter((key) => key.startsWith(`${family}:`))
+      .map((name) => ({ name, rate: findKeyRate(name, rate), cost: cost?.[name] ?? cost?.[family] ?? 1 })),
+  );
 }
 
 /** The reference model: in every window, the assigned cost is at most max(burst, largest cost) + rate × window. */

@@ -2,7 +2,7 @@ import type { Change, Commit, Violation } from '../history.ts';
 
 const PRIMARY = '/reeve/primary';
 /** A master may change these only as the primary of the current term. */
-const FENCED_PATH = /^\/reeve\/(tasks|statuses|retries|cancels|checkpoints|assignments|batches)\/[^/]+\/./;
+const FENCED_PATH = /^\/reeve\/(tasks|statuses|retries|cancels|checkpoints|assignments|batches|permits)\/[^/]+\/./;
 
 /** Knows which session belongs to which master or worker, and which master is primary. */
 export class Sessions {

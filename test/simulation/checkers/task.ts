@@ -28,6 +28,7 @@ export interface RetryWrite {
   readonly commit: Commit;
   readonly lastError?: TaskStatus['error'];
   readonly suspended?: object;
+  readonly beginsRun?: true;
 }
 
 /** A worker's claim on a task: an assignment, or a place in a batch. */
@@ -70,6 +71,13 @@ export const RIVAL_PREFIX = 'rival ';
 export function isAuthorOf({ by }: Call, { specs: [first] }: Run): boolean {
   const author = (first?.spec as { readonly retried?: { readonly by?: string } } | undefined)?.retried?.by;
   return by === (author?.startsWith(RIVAL_PREFIX) ? author : undefined);
+}
+
+/** Whether an assignment at this moment continues an attempt, which has paid the rate limits of its keys already. */
+export function isResumption({ runs }: Task, { atMs }: { readonly atMs: number }): boolean {
+  const run = runs.findLast(({ start }) => start.atMs <= atMs);
+  const last = run?.retryWrites.findLast(({ commit }) => commit.atMs <= atMs);
+  return last?.suspended !== undefined && last.beginsRun !== true;
 }
 
 export function isUnfinished(task: Task): boolean {

@@ -7,6 +7,7 @@ import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
+import { limitedStepsStory } from './limited-steps.ts';
 import { conversationStory, loopStory } from './loops.ts';
 import { releaseStory } from './releases.ts';
 import { repairStory } from './repairs.ts';
@@ -246,6 +247,8 @@ export const STORIES = {
   }),
 
   release: releaseStory,
+
+  'limited-steps': limitedStepsStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

@@ -1,5 +1,6 @@
 /* The reference model of limits: what may keep a due task from starting. A task holds only what the guides say. */
 import { findKeyRate, LIMITS, OFFER, OWN_LIMIT, RATES, type Rate, TUNED } from '../../settings.ts';
+import { isResumption } from '../task.ts';
 import { listWaits, type Wait } from './due.ts';
 import { type Evidence, findCancellation, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, overlap, type Period, timeOf } from './timing.ts';
@@ -36,12 +37,12 @@ export function listSerialKeys({ keys, args, handler, job }: Subject): string[] 
 
 export function listBuckets(subject: Subject, atMs: number): Bucket[] {
   const { keys, args, handler, kind } = subject;
+  const toCost = (family: string) => (family === 'tokens' ? (args.cost ?? 1) : 1);
+  const hasPaid = isResumption(subject.task, { atMs });
   const buckets = Object.entries(RATES.families).flatMap(([family, rate]) =>
     keys
       .filter((key) => key.startsWith(`${family}:`))
-      .map(
-        (name): Bucket => ({ name, rate: findKeyRate(name, rate), cost: family === 'tokens' ? (args.cost ?? 1) : 1 }),
-      ),
+      .map((name): Bucket => ({ name, rate: findKeyRate(name, rate), cost: hasPaid ? 0 : toCost(family) })),
   );
   if (kind === 'fan-out') return [];
   if (args.metered) buckets.push({ name: handler, rate: RATES.handlers, cost: 1 });

@@ -31,6 +31,7 @@ export type {
   WorkerRecord,
 } from '@reeve/tasks';
 export type { Reference, StepSummary } from '@reeve/workflows';
+export type { KeyLimit, KeyLimitOptions, Keys, SetKeyLimitOptions } from './admin/key-limits.ts';
 export type { QueueOptions, QueueReport, QueueSettings, Queues } from './admin/queues.ts';
 export type { RepinOptions } from './admin/repin-tasks.ts';
 export type {

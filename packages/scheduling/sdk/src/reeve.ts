@@ -3,6 +3,7 @@ import { type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { Keys } from './admin/key-limits.ts';
 import { Queues } from './admin/queues.ts';
 import { Tasks } from './admin/tasks.ts';
 import { TenantWeights } from './admin/weights.ts';
@@ -98,6 +99,8 @@ export class Reeve {
   readonly schedules: Schedules;
   /** Manages the rate limits of queues, handlers and keys. */
   readonly rates: Rates;
+  /** Manages the concurrency limits of keys. */
+  readonly keys: Keys;
   /** Submits and inspects workflows: tasks with dependencies between them. */
   readonly workflows: Workflows;
   /** Manages the weights of tenants for fair scheduling. */
@@ -122,6 +125,7 @@ export class Reeve {
     this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
     this.schedules = new Schedules(connection, layout);
     this.rates = new Rates(connection, layout);
+    this.keys = new Keys(connection, layout);
     this.workflows = new Workflows({
       connection,
       layout,

@@ -1,0 +1,93 @@
+import { describe, expect, test } from '@jest/globals';
+import { durableHandler, RetryAfter, type StepOptions } from '@reeve/sdk/handlers';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { runHandler } from '../src/testing/run-handler.ts';
+import { startReeve } from '../src/testing/start-reeve.ts';
+
+const withOptions = (options: unknown) =>
+  durableHandler({ run: (_: null, { step }) => step('ask', () => 1, options as StepOptions) });
+
+describe('runHandler()', () => {
+  test.each([
+    [{ keys: ['llm:a'] }, { 'llm:a': 1 }],
+    [
+      { keys: ['llm:a', 'api:a', 'llm:a'], cost: 2.5 },
+      { 'llm:a': 3, 'api:a': 3 },
+    ],
+    [
+      { keys: ['llm:a', 'api:a', 'gpu:a'], cost: { llm: 40, 'api:a': 0 } },
+      { 'llm:a': 40, 'api:a': 0, 'gpu:a': 1 },
+    ],
+  ])('charges a step with %j', async (options, cost) => {
+    expect((await runHandler(withOptions(options), null)).charges).toEqual([
+      { step: 'ask', keys: Object.keys(cost), cost },
+    ]);
+  });
+
+  test.each([
+    { keys: 'llm:a' },
+    { keys: ['llm'] },
+    { keys: ['serial:a'] },
+    { keys: ['a:1', 'a:2', 'a:3', 'a:4', 'a:5'] },
+    { cost: 5 },
+    { keys: ['llm:a'], cost: { api: 5 } },
+    { keys: ['llm:a'], cost: Number.NaN },
+    { keys: ['llm:a'], cost: -1 },
+    { keys: ['llm:a'], cost: '5' },
+    { keys: ['llm:a'], cost: null },
+  ])('fails a step with %p', async (options) => {
+    expect(await runHandler(withOptions(options), null)).toMatchObject({ error: { code: 'step_invalid' } });
+  });
+
+  test('charges each try and an undo, and no replay', async () => {
+    const handler = durableHandler({
+      run: async (_: null, { step, sleep }) => {
+        const ask = ({ attempt }: { readonly attempt: number }) => attempt > 1 || Promise.reject(new Error('flaky'));
+        await step('ask', ask, { keys: ['llm:a'], cost: 7, retries: 1, undo: () => {} });
+        await sleep('pause', '1d');
+        throw new Error('broken');
+      },
+    });
+    const { charges = [] } = await runHandler(handler, null);
+    expect(charges.map(({ cost }) => cost['llm:a'])).toEqual([7, 7, 1]);
+  });
+});
+
+test('a step waits for its limit with a reason, and RetryAfter holds the steps of other tasks', async () => {
+  const ask = durableHandler({
+    run: (isRefused: boolean, { step }) => {
+      const call = () => (isRefused ? Promise.reject(new RetryAfter('1h', { key: 'llm' })) : 'answer');
+      return step('ask', call, { keys: ['llm:acme'] });
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { ask } });
+  atTestEnd(stop);
+  const readReason = (task: Awaited<ReturnType<typeof reeve.submit>>) =>
+    eventually(
+      async () => {
+        const { reason } = await task.describe();
+        return reason?.code === 'step_limited' && reason.message;
+      },
+      { what: 'the step waits', deadlineMs: 30_000 },
+    );
+  await reeve.keys.set('llm', { limit: 3 });
+  await reeve.keys.set('llm:acme', { limit: 0 });
+  expect(await reeve.keys.list()).toEqual([
+    { key: 'llm', limit: 3 },
+    { key: 'llm:acme', limit: 0 },
+  ]);
+  await expect(reeve.keys.set('serial', { limit: 2 })).rejects.toMatchObject({ code: 'invalid_argument' });
+
+  const blocked = await reeve.submit('ask', false);
+  expect(await readReason(blocked)).toBe('step "ask" waits: llm:acme is blocked: its concurrency limit is 0');
+  expect((await reeve.status()).reasons).toMatchObject([{ code: 'step_limited', tasks: 1 }]);
+  expect([await reeve.keys.remove('llm:acme'), await reeve.keys.get('llm:acme')]).toEqual([true, 3]);
+  expect(await blocked.result()).toBe('answer');
+
+  const refused = await reeve.submit('ask', true);
+  await eventually(async () => (await refused.describe()).retry?.deferrals, { what: 'the deferral' });
+  const held = await reeve.submit('ask', false);
+  expect(await readReason(held)).toContain('key llm:acme is held after a RetryAfter');
+  await held.cancel();
+  expect(await held.finished()).toMatchObject({ outcome: 'cancelled' });
+});

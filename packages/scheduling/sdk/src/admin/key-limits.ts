@@ -1,0 +1,135 @@
+import { codeOf } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import {
+  AT_ONCE_MAX,
+  configPath,
+  familySettings,
+  findKeyLimit,
+  flattenKeyLimits,
+  isRateTarget,
+  type KeyLimits,
+  type Layout,
+  toLimitSetting,
+} from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { warnUnknownOptions } from '../options/warnings.ts';
+import { invalidArgument, quoteValue, requireOptions } from '../submit/argument-checks.ts';
+import { removeSetting, setSetting } from './queue-changes.ts';
+
+/** The concurrency limit of a key, or of each key of a family. */
+export interface KeyLimit {
+  /** A key such as `api:acme`, or a key family such as `api`. */
+  readonly key: string;
+  /** The maximum number of tasks and steps at a time. */
+  readonly limit: number;
+}
+
+/** Options for changing a concurrency limit. */
+export interface KeyLimitOptions extends CallOptions {
+  /** The author, for the configuration history. Default: `sdk`. */
+  readonly by?: string | undefined;
+}
+
+/** Options of `keys.set()`. */
+export interface SetKeyLimitOptions extends KeyLimitOptions {
+  /** The maximum number of tasks and steps at a time. 0 blocks them. */
+  readonly limit: number;
+}
+
+const SET_OPTIONS = {
+  of: 'keys.set()',
+  known: ['limit', 'by', 'signal', 'timeoutMs'] satisfies (keyof SetKeyLimitOptions)[],
+};
+
+/** Manages the concurrency limits of keys. They apply to all workers together. All methods are idempotent. */
+export class Keys {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /**
+   * Sets the concurrency limit of a key, or of each key of a family. Running tasks and steps are not affected.
+   *
+   * @example
+   * await reeve.keys.set('openai', { limit: 5 }); // Each `openai:…` key separately.
+   * await reeve.keys.set('openai:acme', { limit: 20 });
+   */
+  async set(key: string, options: SetKeyLimitOptions): Promise<KeyLimit> {
+    const setting = requireSetting(key);
+    requireOptions(options, "Example: keys.set('api', { limit: 5 }).");
+    warnUnknownOptions(options, SET_OPTIONS);
+    const { limit, by = 'sdk' } = options;
+    if (!Number.isInteger(limit) || limit < 0 || limit > AT_ONCE_MAX) {
+      const advice = `Use a whole number from 0 to ${AT_ONCE_MAX}. To remove the limit, call keys.remove().`;
+      throw invalidArgument(`Invalid limit ${quoteValue(limit)}.`, { advice });
+    }
+    await this.#connection.run(async (client, request) => {
+      // Applications set their limits on every start, which must not fill the history.
+      if (flattenKeyLimits(await this.#read(client, request)).get(key) === limit) return;
+      await setSetting(client, this.#layout, { key: setting, value: limit, by, ...request });
+    }, options);
+    return { key, limit };
+  }
+
+  /** Returns the limit that applies to a key, which may be that of its family. Undefined if it is unlimited. */
+  async get(key: string, options?: CallOptions): Promise<number | undefined> {
+    if (!isName(key)) throw invalidName(key);
+    const limits = await this.#connection.run((client, request) => this.#read(client, request), options);
+    return findKeyLimit(key.includes(':') ? key : `${key}:`, limits);
+  }
+
+  /** Lists the limits that are set, sorted by key. */
+  async list(options?: CallOptions): Promise<readonly KeyLimit[]> {
+    const limits = await this.#connection.run((client, request) => this.#read(client, request), options);
+    return [...flattenKeyLimits(limits)]
+      .map(([key, limit]) => ({ key, limit }))
+      .sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  /** Removes a limit, and resolves to whether it existed. A key then has the limit of its family. */
+  async remove(key: string, options?: KeyLimitOptions): Promise<boolean> {
+    const change = { key: requireSetting(key), by: options?.by ?? 'sdk' };
+    return this.#connection.run(
+      (client, request) => removeSetting(client, this.#layout, { ...change, ...request }),
+      options,
+    );
+  }
+
+  async #read(client: Coordination, request: RequestOptions): Promise<KeyLimits> {
+    const { ConfigReader, documentAt } = await import('@reeve/configuration');
+    // A lagging server may not show the latest change.
+    await client.sync(this.#layout.root, request);
+    const reader = new ConfigReader(client, { path: configPath(this.#layout.root) });
+    const found = await reader.read('limits', request).catch((error: unknown) => {
+      if (codeOf(error) === 'key_unknown') return [];
+      throw error;
+    });
+    const document = documentAt(
+      found.map(({ key, value }) => [key, value] as const),
+      'limits',
+    );
+    return new Map(Object.entries(familySettings.safeParse(document ?? {}).data ?? {}));
+  }
+}
+
+function isName(name: unknown): name is string {
+  return typeof name === 'string' && isRateTarget({ kind: 'key', name });
+}
+
+/** @throws ReeveError `invalid_argument` */
+function requireSetting(name: string): string {
+  const setting = isName(name) ? toLimitSetting(name) : undefined;
+  if (setting === undefined) throw invalidName(name);
+  return setting;
+}
+
+function invalidName(name: unknown): Error {
+  const advice =
+    'Use a family such as customer, or a key such as customer:42, made of letters, digits, ".", "_" and "-". The limit of "serial" keys is always 1.';
+  return invalidArgument(`Invalid concurrency key ${quoteValue(name)}.`, { advice });
+}

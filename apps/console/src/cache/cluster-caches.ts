@@ -10,16 +10,16 @@ import {
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
-import { type HistoryState, HistoryStore, readBackupRecord } from '@reeve/task-store';
+import { type HistoryState, HistoryStore, PermitStore, readBackupRecord } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
-import type { BackupRecord, FailingHandler } from '@reeve/tasks';
+import type { BackupRecord, FailingHandler, TaskId } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
 import type { HeldCertificate } from '../ensemble/expiring-certificates.ts';
 import { parseAddresses, queryMember } from '../ensemble/query-member.ts';
 import { CachedValue } from './cached-value.ts';
-import { summarizeLimitedKeys } from './limited-keys.ts';
+import { addSteps, summarizeLimitedKeys } from './limited-keys.ts';
 
 /** Cluster membership, pauses and limits. */
 export interface ClusterMembership extends PausesAndLimits {
@@ -110,16 +110,19 @@ export class ClusterCaches {
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.keys,
       read: async () => {
-        const [limits] = await connection.run(
-          // Unreadable limits count as no limits, so the second read is what detects an outage.
+        const findKeys = (taskId: TaskId) =>
+          index.has(taskId) ? index.rows.keys.at(index.rows.columns.keys[index.rows.find(taskId)] as number) : [];
+        const [limits, slots] = await connection.run(
+          // Unreadable limits count as no limits, so the last read is what detects an outage.
           (client, request) =>
             Promise.all([
               readKeyLimits(client, layout, request),
+              new PermitStore(client, layout, request).listSlots(findKeys),
               new MembershipReader(client, layout, request).primary(),
             ]),
           deadline,
         );
-        return summarizeLimitedKeys(countKeyLoads(index.rows, Date.now()), limits);
+        return summarizeLimitedKeys(addSteps(countKeyLoads(index.rows, Date.now()), slots), limits);
       },
     });
     let since: number | undefined;

@@ -20,6 +20,17 @@ export function summarizeLimitedKeys({ keys, uncounted }: KeyLoads, limits: KeyL
   };
 }
 
+/** Counts the slots of running steps as running tasks. */
+export function addSteps(loads: KeyLoads, slots: readonly { readonly key: string }[]): KeyLoads {
+  if (slots.length === 0) return loads;
+  const byKey = new Map(loads.keys.map((load) => [load.key, load]));
+  for (const { key } of slots) {
+    const { running = 0, ready = 0 } = byKey.get(key) ?? {};
+    byKey.set(key, { key, running: running + 1, ready });
+  }
+  return { ...loads, keys: [...byKey.values()] };
+}
+
 function withLimit({ key, running, ready }: KeyLoad, limits: KeyLimits): readonly LimitedKey[] {
   const limit = findKeyLimit(key, limits);
   if (limit === undefined) return [];

@@ -14,6 +14,14 @@ import { addBucket, listFolders } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
 import { readAll, toRecordResult } from './read-records.ts';
 
+const SLOTS_READ_MAX = 10_000;
+
+/** A concurrency slot that a running step of this task uses. */
+interface StepSlot {
+  readonly taskId: TaskId;
+  readonly key: string;
+}
+
 /** A permit and its znode. */
 export interface StoredPermit {
   readonly path: string;
@@ -48,6 +56,22 @@ export class PermitStore {
     return results.flatMap((result, at) => {
       const record = findValue(toRecordResult('permit', result, decodePermit));
       return record && 'stat' in result ? [{ path: paths[at] as string, version: result.stat.version, record }] : [];
+    });
+  }
+
+  /**
+   * Lists the concurrency slots that up to 10,000 steps use. One step of a task uses that task's own slot of a key, which is
+   * left out.
+   */
+  async listSlots(findKeys: (taskId: TaskId) => readonly string[] | undefined): Promise<readonly StepSlot[]> {
+    const unlent = new Map<TaskId, Set<string>>();
+    const permits = await this.read((await this.list()).slice(0, SLOTS_READ_MAX));
+    return permits.flatMap(({ path, record }) => {
+      const taskId = this.#layout.ownerOfPermit(path) as TaskId;
+      const own = unlent.get(taskId) ?? new Set(findKeys(taskId));
+      unlent.set(taskId, own);
+      const keys = record.state === 'granted' ? record.keys : [];
+      return keys.filter((key) => !own.delete(key)).map((key) => ({ taskId, key }));
     });
   }
 

@@ -64,7 +64,9 @@ export class KeyLoads {
     const running = await readSpecs(client, { layout, request }, taskIds);
     for (const [taskId, spec] of running) loads.#addHolder(taskId, listLimitNames(spec));
     const hasRoom = () => specs.some(({ keys = [] }) => keys.some((key) => loads.#hasRoom(key)));
-    if (hasRoom()) await loads.#addSteps(client, { layout, request }, running);
+    const permits = new PermitStore(client, layout, request);
+    const slots = hasRoom() ? await permits.listSlots((taskId) => running.get(taskId)?.keys) : [];
+    for (const { taskId, key } of slots) loads.#addHolder(taskId, [key]);
     if (hasRoom()) await loads.#addKeepers(client, { layout, request }, assigned);
     const blocked = specs.filter((spec) => listLimitNames(spec).some((name) => loads.#holders.has(name)));
     const ancestors = await readAncestors(client, { layout, request }, { specs: blocked, running });
@@ -98,26 +100,6 @@ export class KeyLoads {
   /** Whether the key has a limit that its known holders do not reach. */
   #hasRoom(key: string): boolean {
     return (this.#holders.get(key)?.length ?? 0) < (findKeyLimit(key, this.#limits) ?? 0);
-  }
-
-  /** Adds the running steps. One step of a task uses that task's own slot of a key. */
-  async #addSteps(
-    client: Coordination,
-    { layout, request }: ScanOptions,
-    running: ReadonlyMap<TaskId, TaskSpec>,
-  ): Promise<void> {
-    const store = new PermitStore(client, layout, request);
-    const unlent = new Map<TaskId, Set<string>>();
-    for (const { path, record } of await store.read((await store.list()).slice(0, RUNNING_READ_MAX))) {
-      if (record.state !== 'granted') continue;
-      const taskId = layout.ownerOfPermit(path) as TaskId;
-      const own = unlent.get(taskId) ?? new Set(running.get(taskId)?.keys);
-      unlent.set(taskId, own);
-      this.#addHolder(
-        taskId,
-        record.keys.filter((key) => !own.delete(key)),
-      );
-    }
   }
 
   /** Adds the waiting tasks that keep keys, such as suspended workflows. */

@@ -11,6 +11,7 @@ const HANDLERS = fileURLToPath(new URL('../../bench/fixtures/durable.mjs', impor
 /** Short, alternating rounds expose both sides to the same background load. */
 const STEPS = 200;
 const STEP_ROUNDS = 40;
+const LIMIT_ROUNDS = 9;
 const LISTENERS = 50;
 const CHILDREN = 10_000;
 /** Time for idle processes to collect garbage and return memory. */
@@ -29,6 +30,33 @@ export async function benchDurable(sleepers: number, say: Say): Promise<void> {
     await measureSignals(reeve, say);
     const attempts = (await (await reeve.submit('parent', { count: CHILDREN })).result()) as number;
     say(`${CHILDREN} children under all(): ${attempts - 1} replays`);
+  } finally {
+    await reeve.close();
+    await fleet.stop();
+  }
+}
+
+/** Measures consecutive steps whose limits have room, beside steps without keys. */
+export async function benchStepLimits(say: Say): Promise<void> {
+  const fleet = await Fleet.start({ masters: 1, slots: 200 });
+  const reeve = await connect({ connect: fleet.connect });
+  try {
+    await fleet.addWorker(['--handlers', HANDLERS, '--concurrency', '200']);
+    await reeve.keys.set('slots', { limit: 10 });
+    await reeve.rates.set({ key: 'tokens' }, '1000000/d', { burst: 1_000_000 });
+    const kinds = [
+      { name: 'without keys', options: {} },
+      { name: 'with a concurrency limit', options: { keys: ['slots:a'] } },
+      { name: 'with a rate limit whose usage is stored', options: { keys: ['tokens:a'], cost: 100 } },
+    ].map((kind) => ({ ...kind, stepMs: [] as number[] }));
+    for (let round = 0; round < LIMIT_ROUNDS; round += 1) {
+      for (const { options, stepMs } of kinds) {
+        const task = await reeve.submit('steps', { count: STEPS, options });
+        stepMs.push(((await task.result()) as number) / STEPS);
+      }
+    }
+    for (const { name, stepMs } of kinds)
+      say(`a step ${name}: median ${median(stepMs).toFixed(2)} ms, slowest round ${Math.max(...stepMs).toFixed(2)} ms`);
   } finally {
     await reeve.close();
     await fleet.stop();

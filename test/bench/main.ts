@@ -4,7 +4,7 @@ import { benchBacklog } from './backlog.ts';
 import { benchConsole } from './console.ts';
 import { benchCrash } from './crash.ts';
 import { drain } from './drain.ts';
-import { benchDurable, benchReleaseCheck } from './durable.ts';
+import { benchDurable, benchReleaseCheck, benchStepLimits } from './durable.ts';
 import { compareDurablePeers } from './durable-peers/compare.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
@@ -43,6 +43,7 @@ npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
+npm run bench -- step-limits
 npm run bench -- check-release [--tasks 100000]
 npm run bench -- streams [--rounds 9]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
@@ -87,6 +88,7 @@ console measures the web console's memory use, response times, and recovery afte
 streams has 200 tasks write 50 chunks a second each, and prints the readers' delay and the memory after each round of 10 s.
 
 durable compares steps with save(), and measures the memory of sleeping tasks, signal latency and the replays of a fan-out.
+step-limits compares steps with and without keys, while their limits have room.
 
 check-release times that command on tasks that sleep after three steps.
 
@@ -161,6 +163,7 @@ else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'streams') await benchStreams(Number(options.rounds), say);
 else if (what === 'durable') await benchDurable(Number(options.tasks), say);
+else if (what === 'step-limits') await benchStepLimits(say);
 else if (what === 'check-release') await benchReleaseCheck(Number(options.tasks), say);
 else if (what === 'history') {
   const sizes = { tasks: Number(options.tasks), rows: Number(options.rows), reps: Number(options.reps) };

@@ -32,7 +32,7 @@ interface Calls {
 export function createCallerHandler(recorder: Recorder) {
   return durableHandler({
     run: async ({ keys, cost, width, rounds, ms, twist }: Calls, context) => {
-      const { taskId, fence, deferrals } = context;
+      const { taskId, fence, deferrals = 0 } = context;
       const call = async (step: string, own: Calls['twist'], { attempt, signal }: StepContext) => {
         const tried: StepTry = { taskId, fence, step, keys, start: recorder.now() };
         recorder.stepTries.push(tried);

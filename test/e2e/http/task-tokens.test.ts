@@ -1,4 +1,7 @@
+import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { AccessStore } from '@reeve/access';
+import { startReeve } from '@reeve/library/testing';
 import { connect as connectSdk } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { connect, type FollowedEvent, newTaskId, openTask, type TokenOptions } from '@reeve/sdk/http';
@@ -50,8 +53,9 @@ describe('a task token', () => {
     expect(routes.size).toBeGreaterThan(80);
     const main = `http://127.0.0.1:${stage.console.port}`;
     for (const route of routes) {
-      const body = route === 'POST /api/v1/session' ? { key: token } : {};
-      expect([route, (await send(token, route, { body, url: main })).status]).toEqual([route, 401]);
+      // As the key of a sign-in, a token is too long.
+      const [body, expected] = route === 'POST /api/v1/session' ? [{ key: token }, 400] : [{}, 401];
+      expect([route, (await send(token, route, { body, url: main })).status]).toEqual([route, expected]);
       const { status } = await send(token, route, { body });
       expect([route, [401, 404, 405].includes(status)]).toEqual([route, true]);
     }
@@ -178,9 +182,10 @@ test('the port with the API alone serves no pages, sign-in or administration, ev
     if (!/"(not_found|method_not_allowed)"/.test((await send('', route, { body: [] })).text)) served.push(route);
   const tasks = ['POST ', 'GET /ID', 'PUT /ID', 'GET /find', 'POST /batch', 'GET /ID/value', 'GET /ID/steps'];
   const more = ['GET /ID/stream', 'POST /ID/cancel', 'POST /ID/signals/approve', 'POST /ID/tokens'];
-  // "groups" is taken for a task id.
-  const expected = [...tasks, ...more, 'GET /groups'].map((route) => route.replace(' ', ' /api/v1/tasks'));
+  const takenForIds = ['GET /groups', 'GET /counts', 'GET /previews'];
+  const expected = [...tasks, ...more, ...takenForIds].map((route) => route.replace(' ', ' /api/v1/tasks'));
   expect(served.filter((route) => !route.includes('/workers')).sort()).toEqual(expected.sort());
+  expect((await send(stage.console.key, 'GET /api/v1/tasks/groups')).text).toContain('invalid_task');
   expect((await send(stage.console.key, 'GET /api/v1/tokens')).status).toBe(404);
   const session = await stage.console.send('/api/v1/session', {
     method: 'POST',
@@ -191,4 +196,33 @@ test('the port with the API alone serves no pages, sign-in or administration, ev
   const read = async (port?: number) =>
     (await fetch(`http://127.0.0.1:${port}/api/v1/tasks/${newTaskId()}`, { headers: { cookie } })).status;
   expect([await read(stage.console.port), await read(stage.console.apiPort)]).toEqual([404, 401]);
+});
+
+test('with roles, only a submitter or operator creates tokens, and they end when a submitter is removed', async () => {
+  const cluster = await startReeve();
+  atTestEnd(cluster.stop);
+  const { taskId } = await cluster.reeve.submit('idle');
+  const authOf = (role: string) => [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}`) }];
+  const holding = (role: string) => [`digest:${role}:${createHash('sha1').update(`${role}:${role}`).digest('base64')}`];
+  const open = async (role: string) => {
+    const reeve = await connectSdk({ connect: cluster.connect, auth: authOf(role) });
+    atTestEnd(() => reeve.close());
+    return reeve;
+  };
+  const operator = getSession(await open('operator')).connection;
+  const apply = (submitter: string) =>
+    operator.run(async (client) => {
+      const store = new AccessStore(client, '/reeve');
+      await store.assign({ operator: holding('operator'), viewer: holding('viewer'), submitter: holding(submitter) });
+      await store.apply();
+    });
+  await apply('app');
+  const task = (await open('app')).task(taskId);
+  await expect(task.createToken()).rejects.toMatchObject({ facts: { advice: expect.stringContaining('console') } });
+  const { port } = await startConsole(cluster.connect, { auth: authOf('operator') });
+  const events = follow(await task.createToken(), `http://127.0.0.1:${port}`);
+  expect((await events.next()).done).toBe(false);
+  await expect((await open('viewer')).task(taskId).createToken()).rejects.toMatchObject({ code: 'refused' });
+  await apply('successor');
+  await expect(readUntil(events)).rejects.toMatchObject(refused('no_key'));
 });

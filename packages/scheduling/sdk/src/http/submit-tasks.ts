@@ -57,7 +57,7 @@ export async function submitAll(
     }
   });
   const batches = toBatches(texts, Math.min(batchMax, BATCH_MAX));
-  const send = async ({ first, tasks }: Batch, dryRun: boolean) => {
+  const send = async ({ first, tasks }: Batch, { dryRun }: { readonly dryRun: boolean }) => {
     const body = `${toJson({ dryRun, by }, 'invalid_argument').slice(0, -1)},"tasks":[${tasks.join()}]}`;
     const request = { method: 'POST', path: '/tasks/batch', body, isWrite: !dryRun } as const;
     try {
@@ -70,9 +70,9 @@ export async function submitAll(
     }
   };
   // The console checks a batch before it submits any of it, so the first needs no dry run.
-  for (const batch of batches.slice(1)) await send(batch, true);
+  for (const batch of batches.slice(1)) await send(batch, { dryRun: true });
   const submitted: Submitted[] = [];
-  for (const batch of batches) submitted.push(...(await send(batch, false)));
+  for (const batch of batches) submitted.push(...(await send(batch, { dryRun: false })));
   return submitted;
 }
 

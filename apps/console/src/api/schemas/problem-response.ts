@@ -8,10 +8,6 @@ export const problemDetails = z
     detail: z.string(),
     code: z.string().describe('Stable error code for programs.'),
     advice: z.string().optional().describe('Suggested fix.'),
-    taskId: z.string().optional().describe('The task that it concerns.'),
-    index: z.int().optional().describe('The position of an invalid task in a batch, from 0.'),
-    reason: z.string().optional().describe('The underlying code, for `refused`.'),
-    outcome: z.string().optional().describe('The outcome of the task, if the error is that it has finished.'),
   })
   .meta({ id: 'Problem', description: 'An error in the format of RFC 9457.' });
 export type ProblemDetails = z.infer<typeof problemDetails>;

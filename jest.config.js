@@ -50,6 +50,7 @@ const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
   'backup-stores',
+  'http-runtimes',
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
@@ -73,6 +74,7 @@ const DETAILS = Object.entries({
   ],
   'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
   'e2e/history': ['archived-tasks', 'history-process'],
+  'e2e/http': ['task-tokens'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
   'e2e/roles': ['namespaces'],
   'e2e/schedules': ['shell-schedules'],

@@ -8,6 +8,7 @@ test('redactSteps() shows the details of a failed try only with the "payloads" r
     ...brief,
     error: { ...brief.error, cause: { message: 'inner' } },
     stack: 'at',
+    log: 'secret',
     fields: { body: 'x' },
   };
   const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
@@ -15,4 +16,13 @@ test('redactSteps() shows the details of a failed try only with the "payloads" r
     redactSteps({ may } as Caller, { entries: [{ ...step, failedTries: [tried] }], signals: [] });
   expect(show(['read'])).toHaveProperty('steps', [{ ...step, failedTries: [brief] }]);
   expect(show(['read', 'payloads'])).toHaveProperty('steps', [{ ...step, failedTries: [tried] }]);
+});
+
+test('redactSteps() shows the output of the last try only with the "payloads" right', () => {
+  const times = { startedAt: 300, waitedMs: 200 };
+  const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
+  const entries = [{ ...step, lastTry: { ...times, log: 'secret' } }];
+  const show = (may: Caller['may']) => redactSteps({ may } as Caller, { entries, signals: [] });
+  expect(show(['read'])).toHaveProperty('steps', [{ ...step, lastTry: times }]);
+  expect(show(['read', 'payloads'])).toHaveProperty('steps', entries);
 });

@@ -360,7 +360,8 @@ test('a run is archived with its steps and with the logs that its status does no
   const failedTries = [
     { attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'busy' }, fields: { status: 503 } },
   ];
-  const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1, failedTries } as const;
+  const lastTry = { startedAt: 300, waitedMs: 200, log: 'charged\n' };
+  const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1, failedTries, lastTry } as const;
   const journal = layout.stepsOf(idOf(1));
   for (const path of [layout.steps, journal.slice(0, journal.lastIndexOf('/'))]) await client.create(path, null);
   await client.create(journal, encodeJournal({ submittedAt: 1, firstRun: 0, run: 0 }));

@@ -1,6 +1,7 @@
 import type { FailedTry, ScheduleReport, TaskChange, TaskReport, TaskSteps } from '@reeve/sdk';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { programName, type TaskSpec } from '@reeve/tasks';
+import type { StepTry } from '@reeve/tasks/task';
 import type { Caller } from './caller.ts';
 
 type Status = NonNullable<TaskReport['status']>;
@@ -32,9 +33,10 @@ export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): o
     payloadBlob: __,
     ...rest
   }: Signal) => rest;
-  const steps = entries.map(({ value: _, valueBlob: __, error, failedTries, signal, ...rest }) => ({
+  const steps = entries.map(({ value: _, valueBlob: __, error, failedTries, lastTry, signal, ...rest }) => ({
     ...rest,
     ...(failedTries && { failedTries: failedTries.map(redactFailedTry) }),
+    ...(lastTry && { lastTry: redactTry(lastTry) }),
     ...(error && { error: redactError(error) }),
     ...(signal && { signal: withoutPayload(signal) }),
   }));
@@ -84,8 +86,13 @@ function withoutOutput<
   } as T;
 }
 
-function redactFailedTry({ attempt, startedAt, finishedAt, error: { message } }: FailedTry): FailedTry {
-  return { attempt, startedAt, finishedAt, error: { message } };
+function redactFailedTry(tried: FailedTry): FailedTry {
+  const { attempt, finishedAt, error } = tried;
+  return { attempt, ...redactTry(tried), finishedAt, error: { message: error.message } };
+}
+
+function redactTry({ startedAt, waitedMs }: StepTry): StepTry {
+  return { startedAt, ...(waitedMs !== undefined && { waitedMs }) };
 }
 
 function redactError({ code, message }: TaskError): TaskError {

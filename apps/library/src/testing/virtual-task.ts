@@ -151,7 +151,11 @@ export class VirtualTask implements ReplayHooks {
       },
       wait: (conditions, signal) => whileOwned(() => this.#time.wait(conditions, signal)).then(() => {}),
       permits: {
-        request: (limits) => ({ id: this.charges.push(limits), granted: Promise.resolve(), release: () => {} }),
+        request: (limits) => ({
+          id: this.charges.push(limits),
+          granted: Promise.resolve(undefined),
+          release: () => {},
+        }),
         pause: async () => undefined,
         resume: () => {},
       },

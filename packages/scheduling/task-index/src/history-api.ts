@@ -5,7 +5,16 @@ import type { Aggregate } from './statistics/aggregate.ts';
 /** A step of an archived run, without its value. */
 export type ArchivedStep = Pick<
   JournalEntry,
-  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'failedTries' | 'release' | 'signals'
+  | 'name'
+  | 'kind'
+  | 'state'
+  | 'startedAt'
+  | 'finishedAt'
+  | 'failures'
+  | 'failedTries'
+  | 'lastTry'
+  | 'release'
+  | 'signals'
 > & {
   /** The signal that has ended a wait. */
   readonly signal?: { readonly name: string };

@@ -12,9 +12,14 @@ const signal = z.object({
   by: z.string().optional().describe('The sender.'),
 });
 
-const failedTry = z.object({
-  attempt: z.int().min(1),
+const stepTry = z.object({
   startedAt: time,
+  waitedMs: z.number().optional().describe("How long it had waited for the step's limits. Absent below 100 ms."),
+  log: z.string().optional().describe('The end of its output. Requires the "payloads" right.'),
+});
+
+const failedTry = stepTry.extend({
+  attempt: z.int().min(1),
   finishedAt: time,
   error: z.looseObject({ code: z.string().optional(), message: z.string() }),
   stack: z.string().optional().describe('Requires the "payloads" right.'),
@@ -43,6 +48,9 @@ const step = z
       .array(failedTry)
       .optional()
       .describe('The first and the latest failed tries of a step, oldest first.'),
+    lastTry: stepTry
+      .optional()
+      .describe('The try that succeeded, if it wrote output, waited for its limits or followed a failed one.'),
     undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
     wasIdle: z.literal(true).optional().describe('It was interrupted before its first try or between two.'),
     undoes: z.string().optional().describe('The step that this one undoes.'),

@@ -13,22 +13,26 @@ const WHOLE_CHARACTERS_MAX = 10 * 1024 * 1024;
 export class AttemptOutput {
   readonly #n: number;
   readonly #send: (message: HandlerMessage) => void;
-  readonly #takePosition: (() => ReplayPosition | undefined) | undefined;
+  readonly #place: ((text: string) => ReplayPosition | undefined) | undefined;
   #pieces: OutputPiece[] = [];
   #characters = 0;
   #sent = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(n: number, send: (message: HandlerMessage) => void, takePosition?: () => ReplayPosition | undefined) {
+  constructor(
+    n: number,
+    send: (message: HandlerMessage) => void,
+    place?: (text: string) => ReplayPosition | undefined,
+  ) {
     this.#n = n;
     this.#send = send;
-    this.#takePosition = takePosition;
+    this.#place = place;
   }
 
   write(stream: OutputPiece['stream'], text: string): void {
     const at = Date.now();
     const last = this.#pieces.at(-1);
-    const replay = this.#takePosition?.();
+    const replay = this.#place?.(text);
     if (replay !== undefined) this.#pieces.push({ at, stream, text, replay });
     else if (last?.stream === stream && last.at === at && last.replay === undefined)
       this.#pieces.splice(-1, 1, { at, stream, text: last.text + text });

@@ -38,7 +38,7 @@ export class DurableClient implements Journal {
       const id = this.#permits;
       return {
         id,
-        granted: this.#call({ do: 'acquire', id, ...limits }) as Promise<void>,
+        granted: this.#call({ do: 'acquire', id, ...limits }) as Promise<number | undefined>,
         release: (hold) => void this.#options.ask({ do: 'release', id, hold }),
       };
     },

@@ -12,7 +12,7 @@ export type DurableRequest =
   /** `id` numbers the waits of the attempt. */
   | { readonly do: 'wait'; readonly id: number; readonly conditions: WaitConditions }
   | { readonly do: 'stop_wait'; readonly id: number }
-  /** Answered when the step may be tried. `id` numbers the permits of the attempt. */
+  /** Answered when the step may be tried, with the value of `Permit.granted`. `id` numbers the permits of the attempt. */
   | ({ readonly do: 'acquire'; readonly id: number; readonly step: string } & Pick<StepOptions, 'keys' | 'cost'>)
   | { readonly do: 'release'; readonly id: number; readonly hold?: StepHold | undefined }
   /** See `Permits`. */

@@ -121,14 +121,15 @@ export class PermitServer {
 
   #request(id: number, { limits, answer }: Ticket): PermitRequest {
     const { layout, taskId, fence, clock } = this.#options;
-    const since = this.#earlier.get(limits.step) ?? Math.round(clock.now());
+    const earlier = this.#earlier.get(limits.step);
+    const since = earlier ?? Math.round(clock.now());
     this.#earlier.delete(limits.step);
     return new PermitRequest(this.#options, {
       path: layout.permit(taskId, `${fence}-${this.#resets}-${id}`),
       wait: { ...limits, since },
       goal: this.#isPaused ? 'paused' : 'waiting',
       onGrant: () => {
-        answer.resolve({ kind: 'done' });
+        answer.resolve({ kind: 'done', ...(earlier !== undefined && { value: earlier }) });
         this.#fillLines();
       },
     });

@@ -3,7 +3,7 @@ import { backoffMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry, RetryPolicy, TaskError, TaskId } from '@reeve/tasks';
+import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
 import { type RewoundSteps, toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { limitDeferral, toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
@@ -23,6 +23,7 @@ import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { Replay } from './replay.ts';
 import { pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
+import { StepLogBudget, toTryLog } from './step-logs.ts';
 
 export interface DurableStepsOptions {
   readonly taskId: TaskId;
@@ -53,6 +54,8 @@ interface Step {
   readonly isCancellable: boolean;
   /** Whether it has an `undo`. */
   readonly isUndoable: boolean;
+  /** How long the next try has waited for its limits. */
+  readonly waitedMs?: number;
 }
 
 /** The `undo` option of a step, and the policy that it shares with that step. */
@@ -70,8 +73,8 @@ interface Tried {
 interface Thrown {
   readonly thrown: unknown;
   readonly step: Step;
-  /** When the try began. */
-  readonly triedAt: number;
+  readonly execution: StepExecution;
+  readonly begun: StepTry;
   /** The step's entry before the try marked it as `undoable`. */
   readonly before: JournalEntry;
 }
@@ -84,6 +87,7 @@ export class DurableSteps {
   readonly #openTries = new Set<string>();
   readonly #replay: Replay;
   readonly #options: DurableStepsOptions;
+  #logBudget: StepLogBudget | undefined;
 
   constructor(replay: Replay, options: DurableStepsOptions) {
     this.#replay = replay;
@@ -224,8 +228,9 @@ export class DurableSteps {
     { step, entry, stop }: { step: Step; entry: JournalEntry; stop: AbortSignal },
   ): Promise<Tried> {
     const { admission, suspender } = this.#replay;
-    const permit = await admission.acquire({ step: entry.name, ...limits }, stop);
-    if (permit === undefined) return { entry };
+    const admitted = await admission.acquire({ step: entry.name, ...limits }, stop);
+    if (admitted === undefined) return { entry };
+    const { permit, ...wait } = admitted;
     let hasBegun = false;
     const run = async (context: StepContext) => {
       hasBegun = true;
@@ -240,7 +245,7 @@ export class DurableSteps {
       }
     };
     try {
-      return stop.aborted ? { entry } : await suspender.work(() => this.#advance({ ...step, run }, entry));
+      return stop.aborted ? { entry } : await suspender.work(() => this.#advance({ ...step, ...wait, run }, entry));
     } finally {
       if (!hasBegun) permit.release();
     }
@@ -272,8 +277,8 @@ export class DurableSteps {
     const replay = this.#replay;
     const { journal, host } = replay;
     const { name, failures, failedTries } = entry;
-    const { policy } = step;
-    const triedAt = journal.now();
+    const { policy, waitedMs } = step;
+    const begun = { startedAt: journal.now(), ...(waitedMs !== undefined && { waitedMs }) };
     const execution = new StepExecution({
       owners: [replay, replay.undoesFor],
       name,
@@ -298,19 +303,28 @@ export class DurableSteps {
     if (step.isCancellable && replay.isCancelled) return { entry };
     const { stopError } = execution;
     if (stopError?.code === 'timed_out')
-      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, triedAt, before });
+      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, execution, begun, before });
     // A streaming client returns its partial output when its signal fires, which looks like a complete result.
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
-    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, triedAt, before });
+    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, execution, begun, before });
     const warn = () => attempt.warnIfEmptied(end.value, 'step result', `step(${quoteValue(name)})`);
     const value = toStoredResult(name, end.value, warn);
+    const log = this.#takeLog(execution);
+    const hasDetails = log !== undefined || waitedMs !== undefined || failedTries !== undefined;
     const optional = {
       ...(value !== undefined && { value }),
       ...(failures !== undefined && { failures }),
       ...(failedTries && { failedTries }),
+      ...(hasDetails && { lastTry: { ...begun, ...(log !== undefined && { log }) } }),
     };
     const succeeded = { ...toIdentity(entry), ...pickUndoable(entry), state: 'succeeded' } as const;
     return this.#recordFinal({ ...succeeded, ...optional, finishedAt: journal.now() });
+  }
+
+  #takeLog({ output }: StepExecution): string | undefined {
+    if (output === undefined) return undefined;
+    this.#logBudget ??= new StepLogBudget(this.#replay.entries.all);
+    return this.#logBudget.take(output);
   }
 
   /** Interrupts the step, even if a cancellation would not. @throws MisuseError */
@@ -351,7 +365,7 @@ export class DurableSteps {
     );
   }
 
-  async #recordFailure(entry: JournalEntry, { thrown, step, triedAt, before }: Thrown): Promise<Tried> {
+  async #recordFailure(entry: JournalEntry, { thrown, step, execution, begun, before }: Thrown): Promise<Tried> {
     const replay = this.#replay;
     const { policy } = step;
     const failure = toHandlerFailure(thrown);
@@ -369,7 +383,8 @@ export class DurableSteps {
     const failures = (entry.failures ?? 0) + 1;
     const { message, stack } = failure.error;
     const trace = stack !== undefined && { stack };
-    const latest = toFailedTry(thrown, { attempt: failures, startedAt: triedAt, finishedAt: now, ...trace });
+    const log = execution.output && { log: toTryLog(execution.output) };
+    const latest = toFailedTry(thrown, { attempt: failures, ...begun, finishedAt: now, ...trace, ...log });
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
     const failedTries = addFailedTry(entry, latest, replay.entries.all);
     const isCutOff = latest.error.code === 'timed_out';

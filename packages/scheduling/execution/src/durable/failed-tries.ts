@@ -44,12 +44,12 @@ export function addFailedTry(step: JournalEntry, latest: FailedTry, journal: rea
   return tries;
 }
 
-/** Keeps the name, the code and the start of the message. */
-function toBrief({ attempt, startedAt, finishedAt, error: { name, code, message } }: FailedTry): FailedTry {
+/** Keeps the times, the name, the code and the start of the message. */
+function toBrief({ attempt, startedAt, waitedMs, finishedAt, error: { name, code, message } }: FailedTry): FailedTry {
   const error = {
     ...(name !== undefined && { name: clipJsonText(name, BRIEF_NAME_BYTES_MAX) }),
     ...(code !== undefined && { code: clipJsonText(code, BRIEF_NAME_BYTES_MAX) }),
     message: clipJsonText(message, BRIEF_MESSAGE_BYTES_MAX),
   };
-  return { attempt, startedAt, finishedAt, error };
+  return { attempt, startedAt, ...(waitedMs !== undefined && { waitedMs }), finishedAt, error };
 }

@@ -44,8 +44,8 @@ export interface StepHold {
 /** The right to try a step once. */
 export interface Permit {
   readonly id: number;
-  /** Resolves when the try may start. Rejects with a `MisuseError`. */
-  readonly granted: Promise<void>;
+  /** Resolves when the try may start: to the start of its wait, if that was before a suspension. Rejects with a `MisuseError`. */
+  readonly granted: Promise<number | undefined>;
   /** Frees its room, or ends its wait. */
   release(hold?: StepHold): void;
 }

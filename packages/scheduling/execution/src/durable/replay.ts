@@ -417,8 +417,10 @@ export class Replay {
     throw error;
   }
 
-  takeOutputPosition(): ReplayPosition | undefined {
-    if (StepExecution.findCaller(this) !== undefined) return undefined;
+  placeOutput(text: string): ReplayPosition | undefined {
+    const step = StepExecution.findCaller(this);
+    step?.keepOutput(text);
+    if (step !== undefined) return undefined;
     this.#output = toNextPosition(this.#output, this.order.lastDelivered);
     return this.#output;
   }

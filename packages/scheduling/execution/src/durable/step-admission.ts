@@ -7,7 +7,13 @@ import type { Suspender } from './suspender.ts';
 /** A step that has waited this long lends its task's slot to other tasks, as a long sleep does. */
 const BRIEF_WAIT_MS = 100;
 
-const UNLIMITED: Permit = { id: 0, granted: Promise.resolve(), release: () => {} };
+const UNLIMITED: Permit = { id: 0, granted: Promise.resolve(undefined), release: () => {} };
+
+export interface Admitted {
+  readonly permit: Permit;
+  /** Includes the time for which the task was suspended. Absent for a brief wait. */
+  readonly waitedMs?: number;
+}
 
 /** The waits of one pass for the limits of its steps. */
 export class StepAdmission {
@@ -20,8 +26,9 @@ export class StepAdmission {
   }
 
   /** Resolves to the permit for one try, or to undefined if `stop` is aborted first. @throws MisuseError */
-  async acquire(limits: StepLimits, stop: AbortSignal): Promise<Permit | undefined> {
+  async acquire(limits: StepLimits, stop: AbortSignal): Promise<Admitted | undefined> {
     const { journal, suspender } = this.#pass;
+    const askedAt = journal.now();
     const permit = journal.permits?.request(limits) ?? UNLIMITED;
     const stopped = deferred<void>();
     const unsubscribe = onAbort(stop, stopped.resolve);
@@ -37,9 +44,13 @@ export class StepAdmission {
       brief.abort();
       unsubscribe();
     }
-    if (!stop.aborted) return permit;
-    permit.release();
-    return undefined;
+    if (stop.aborted) {
+      permit.release();
+      return undefined;
+    }
+    const since = (await permit.granted) ?? askedAt;
+    const waitedMs = Math.round(journal.now() - since);
+    return { permit, ...(waitedMs >= BRIEF_WAIT_MS && { waitedMs }) };
   }
 
   /** See `Permits`. */

@@ -4,6 +4,8 @@ import { setTimeout } from '@reeve/base/timers';
 import type { TaskError } from '@reeve/tasks';
 import { toAbortReason } from '../attempt/attempt-result.ts';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
+import { OutputTail } from '../attempt/output-tail.ts';
+import { TRY_LOG_BYTES_MAX } from './step-logs.ts';
 
 /** How the function of a step ended. */
 export type StepEnd =
@@ -31,6 +33,8 @@ export class StepExecution {
   /** When it times out, by `performance.now()`. */
   readonly dueMs: number;
   hasEnded = false;
+  /** Undefined until its function writes something. */
+  output: OutputTail | undefined;
   readonly #options: StepExecutionOptions;
   readonly #end = deferred<StepEnd>();
   readonly #abort = new LazyAbort();
@@ -95,6 +99,12 @@ export class StepExecution {
     }
     this.#stopError ??= error;
     this.#abort.abort(toAbortReason(this.#stopError));
+  }
+
+  keepOutput(text: string): void {
+    if (this.hasEnded || text === '') return;
+    this.output ??= new OutputTail(TRY_LOG_BYTES_MAX);
+    this.output.push(Buffer.from(text));
   }
 
   /** Ends the step without waiting for its function. */

@@ -63,8 +63,8 @@ export interface DurablePass {
   /** Returns false if the attempt has to fail with the timeout. */
   timeOut(error: TaskError): boolean;
   handOver(): void;
-  /** Returns the position of the output that the caller is writing, unless replays skip the caller. */
-  takeOutputPosition(): ReplayPosition | undefined;
+  /** Copies output to the step that is writing it. Replays repeat all other output, so for that it returns a position. */
+  placeOutput(text: string): ReplayPosition | undefined;
 }
 
 /** A started attempt of a handler. Its helpers are created on first use, because most handlers need none of them. */
@@ -222,7 +222,7 @@ export class RunningAttempt {
   }
 
   get output(): AttemptOutput {
-    this.#output ??= new AttemptOutput(this.message.n, this.#send, () => this.#pass?.takeOutputPosition());
+    this.#output ??= new AttemptOutput(this.message.n, this.#send, (text) => this.#pass?.placeOutput(text));
     return this.#output;
   }
 

@@ -14,10 +14,11 @@ const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
 const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
-/** Failed tries and the summaries of failed children have limits of their own, so that they never take the room of a result. */
+/** Tries and the summaries of failed children have limits of their own, so that they never take the room of a result. */
 function measureEntry(entry: JournalEntry): number {
   if (entry.name.startsWith(SUMMARY_LOG.prefix)) return 0;
-  return measureJson(entry.failedTries === undefined ? entry : { ...entry, failedTries: undefined });
+  const hasTries = entry.failedTries !== undefined || entry.lastTry !== undefined;
+  return measureJson(hasTries ? { ...entry, failedTries: undefined, lastTry: undefined } : entry);
 }
 /** A task whose journal is full still has this much room to clean up and to undo its steps. */
 const CLEAN_UP_BYTES_MAX = JOURNAL_BYTES_MAX / 2;

@@ -21,11 +21,19 @@ export interface CodeStamp {
   readonly sourceHash?: string;
 }
 
-/** A try of a step that threw or timed out. Times are milliseconds since the epoch on the coordinators' clock. */
-export interface FailedTry {
+/** One call of a step's function. Times are milliseconds since the epoch on the coordinators' clock. */
+export interface StepTry {
+  readonly startedAt: number;
+  /** How long it had waited for the step's limits when it started. Absent below 100 ms. */
+  readonly waitedMs?: number;
+  /** The end of its output. A leading `…` marks a cut. */
+  readonly log?: string;
+}
+
+/** A try of a step that threw or timed out. */
+export interface FailedTry extends StepTry {
   /** The `attempt` that the step's function received, from 1. */
   readonly attempt: number;
-  readonly startedAt: number;
   readonly finishedAt: number;
   readonly error: ErrorDetail;
   /** The start of the stack trace. */
@@ -66,6 +74,8 @@ export interface JournalEntry extends CodeStamp {
   readonly failures?: number;
   /** The failed tries of a step, oldest first. Of many or large ones, those in the middle are shortened or left out. */
   readonly failedTries?: readonly FailedTry[];
+  /** The try that succeeded, if it wrote output, waited for its limits or followed a failed one. */
+  readonly lastTry?: StepTry;
   /** Marks a step that has an `undo`, and has had or may have had its effect. */
   readonly undoable?: true;
   /** Marks a step that a cancellation or limit has interrupted before its first try or between two, so that none was cut off. */

@@ -382,9 +382,11 @@ const signal = z.object({
   by: z.string().exactOptional(),
 });
 
+const stepTry = { startedAt: z.number(), waitedMs: z.number().exactOptional(), log: z.string().exactOptional() };
+
 const failedTry = z.object({
   attempt: count,
-  startedAt: z.number(),
+  ...stepTry,
   finishedAt: z.number(),
   error: errorDetail,
   stack: z.string().exactOptional(),
@@ -403,6 +405,7 @@ const step = z.object({
   wakeAt: z.number().exactOptional(),
   failures: count.exactOptional(),
   failedTries: z.array(failedTry).exactOptional(),
+  lastTry: z.object(stepTry).exactOptional(),
   undoable: z.literal(true).exactOptional(),
   wasIdle: z.literal(true).exactOptional(),
   undoes: z.string().exactOptional(),

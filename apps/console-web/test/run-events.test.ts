@@ -92,3 +92,28 @@ test.each<[Partial<JournalEntry>, number | undefined, object]>([
   const entry: JournalEntry = { name: 'pay', kind: 'step', state: 'succeeded', startedAt: 1, ...fields };
   expect(toStepEvent(entry, finishedAt)).toMatchObject(event);
 });
+
+test('toStepEvent() ends a sleep of an unfinished task when its time has come', () => {
+  const entry = { name: 'nap', kind: 'sleep', state: 'pending', startedAt: 1, wakeAt: 3 } as const;
+  expect([2, 3].map((now) => toStepEvent(entry, undefined, now).status)).toEqual(['sleeping', 'succeeded']);
+});
+
+test('toStepEvent() lists the tries of a step, and starts with its wait for a limit', () => {
+  const failedTries = [{ attempt: 1, startedAt: 5_000, waitedMs: 3_000, finishedAt: 5_100, error, log: 'a' }];
+  const step = { name: 'ask', kind: 'step', state: 'succeeded', startedAt: 4_990, finishedAt: 7_000 } as const;
+  expect(
+    toStepEvent({ ...step, failures: 1, failedTries, lastTry: { startedAt: 6_000, log: 'b' } }, 8_000),
+  ).toMatchObject({
+    from: 2_000,
+    tries: [
+      { number: 1, from: 5_000, to: 5_100, waitedMs: 3_000, log: 'a', failure: { error } },
+      { number: 2, from: 6_000, to: 7_000, log: 'b' },
+    ],
+  });
+});
+
+test('listEvents() shows a step for whose limits the task is suspended', () => {
+  const steps = [{ step: 'ask', keys: ['llm:a'], cost: {}, since: 5_000 }];
+  const task = reportOf({ retry: { ...retry, suspended: { steps } } });
+  expect(rowsOf(task).at(-1)).toEqual(['ask', 'waiting', 5_000, undefined]);
+});

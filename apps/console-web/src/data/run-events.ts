@@ -1,8 +1,10 @@
-import type { BlobReference, TaskReport } from '@reeve/sdk';
+import type { WorkflowReport } from '@reeve/console/answers';
+import type { TaskChildren } from '@reeve/console/run-answers';
+import type { BlobReference, FailedTry, TaskReport } from '@reeve/sdk';
 import { type JournalEntry, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
-import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
-import { HISTORY_MAX } from '@reeve/tasks/task';
-import { sizeText } from '../components/text/format.ts';
+import { isSuspended, numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
+import { HISTORY_MAX, type StepTry } from '@reeve/tasks/task';
+import { durationText } from '../components/text/format.ts';
 import { type Status, type StatusFields, statusOf } from './task-status.ts';
 
 /** A period of time. Without `to`, it is still going on. */
@@ -26,6 +28,22 @@ export interface Journal {
   readonly signals: readonly PendingSignal[];
 }
 
+/** A task with everything that its timeline shows. The other parts arrive after the task. */
+export interface Run {
+  readonly task: TaskReport;
+  readonly journal: Journal | undefined;
+  readonly family: TaskChildren | undefined;
+  readonly workflow: WorkflowReport | undefined;
+}
+
+/** A finished try of a step. */
+export interface Try extends Pick<StepTry, 'waitedMs' | 'log'> {
+  readonly number: number;
+  readonly from: number;
+  readonly to: number;
+  readonly failure?: FailedTry;
+}
+
 /** One row of a task's timeline. */
 export interface RunEvent extends Period {
   readonly key: string;
@@ -41,8 +59,15 @@ export interface RunEvent extends Period {
   readonly origin?: string;
   /** A step's result or a signal's payload. */
   readonly value?: unknown;
+  /** Replaces a large `value`. */
+  readonly blob?: BlobReference | undefined;
+  /** The name of its journal entry. */
+  readonly entryName?: string;
   readonly error?: JournalEntry['error'];
-  readonly failedTries?: JournalEntry['failedTries'];
+  /** Absent if the step had one try, about which nothing more is recorded. */
+  readonly tries?: readonly Try[] | undefined;
+  /** The keys whose limits the step is waiting for. */
+  readonly limitKeys?: readonly string[];
 }
 
 /** Returns the earliest start of the next attempt. */
@@ -85,13 +110,26 @@ export function userSteps(journal: Journal | undefined): readonly JournalEntry[]
 /** Lists a task's waits, attempts, steps and signals by start time. */
 export function listEvents(task: TaskReport, journal: Journal | undefined, now: number): readonly RunEvent[] {
   const undone = listUndoneSteps(userSteps(journal));
-  const steps = userSteps(journal).map((entry): RunEvent => {
-    const event = toStepEvent(entry, task.status?.finishedAt);
+  const recorded = userSteps(journal).map((entry): RunEvent => {
+    const event = toStepEvent(entry, task.status?.finishedAt, now);
     return undone.has(entry.name) ? { ...event, status: 'cancelled', word: 'undone' } : event;
   });
+  const steps = withLimitWaits(recorded, task);
   const signals = (journal?.signals ?? []).map(toSignalEvent);
   const all = [...listFirstWaits(task, now), ...listAttempts(task), ...listRetryWait(task, now), ...steps, ...signals];
   return all.sort((a, b) => a.from - b.from);
+}
+
+/** Adds the steps for whose limits the task is suspended. Before its first try, a step has no entry. */
+function withLimitWaits(recorded: readonly RunEvent[], task: TaskReport): readonly RunEvent[] {
+  const events = new Map(recorded.map((event) => [event.key, event]));
+  for (const { step, keys, since } of (isSuspended(task) && task.retry?.suspended?.steps) || []) {
+    const key = `step ${step}`;
+    const known = events.get(key) ?? { key, kind: 'step', name: toStepLabel(step), from: since };
+    const note = `waits for the limits of ${keys.join(', ')}`;
+    events.set(key, { ...known, status: 'waiting', to: undefined, until: undefined, note, limitKeys: keys });
+  }
+  return [...events.values()];
 }
 
 /** The delay and the time in the queue before the first attempt. */
@@ -165,32 +203,71 @@ function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {
   return [{ key: 'backoff', kind: 'wait', name: 'Backoff', status: 'retrying', from: last.endedAt, until }];
 }
 
+function listTries(entry: JournalEntry): readonly Try[] | undefined {
+  const { state, failedTries = [], failures = 0, startedAt, finishedAt } = entry;
+  // After a manual retry, the failed tries are those of an earlier run.
+  const { lastTry = failedTries.length > 0 ? { startedAt } : undefined } = entry;
+  const toTry = ({ startedAt: from, waitedMs, log }: StepTry) => ({
+    from,
+    ...(waitedMs !== undefined && { waitedMs }),
+    ...(log !== undefined && { log }),
+  });
+  const tries: Try[] = failedTries.map((one) => ({
+    ...toTry(one),
+    number: one.attempt,
+    to: one.finishedAt,
+    failure: one,
+  }));
+  if (state === 'succeeded' && lastTry !== undefined)
+    tries.push({ ...toTry(lastTry), number: failures + 1, to: finishedAt ?? lastTry.startedAt });
+  return tries.length === 0 ? undefined : tries;
+}
+
+function describeTries(failures: number, tries: readonly Try[]): string | undefined {
+  const waitedMs = tries.reduce((sum, { waitedMs = 0 }) => sum + waitedMs, 0);
+  const parts = [
+    failures > 0 && `${failures} failed ${failures === 1 ? 'try' : 'tries'}`,
+    waitedMs > 0 && `waited ${durationText(waitedMs)} for its limits`,
+  ];
+  return parts.filter(Boolean).join(', ') || undefined;
+}
+
 /** @param taskFinishedAt when the task finished, which ends the waits that were still pending */
-export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined): RunEvent {
-  const { name, kind, state, startedAt, finishedAt, error, failedTries, signal, failures = 0 } = entry;
+export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined, now = 0): RunEvent {
+  const { name, kind, state, startedAt, finishedAt, error, signal, failures = 0 } = entry;
   const label = entry.cleanUp && entry.undoes === undefined ? `${toStepLabel(name)} (clean-up)` : toStepLabel(name);
-  const tries = failures === 0 ? undefined : `${failures} failed ${failures === 1 ? 'try' : 'tries'}`;
+  const tries = listTries(entry);
+  // A step that was suspended for its limits began to wait before `startedAt`. Tries of earlier runs do not count.
+  const first = tries?.find(({ from }) => from >= startedAt);
   const event = {
     key: `step ${name}`,
     kind,
     name: label,
-    from: startedAt,
+    entryName: name,
+    from: first === undefined ? startedAt : Math.min(startedAt, first.from - (first.waitedMs ?? 0)),
     to: finishedAt ?? startedAt,
     error,
-    failedTries,
+    tries,
     ...(entry.release !== undefined && { origin: `on release ${entry.release}` }),
   };
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };
-  if (state === 'pending') return { ...event, ...describePending(entry, taskFinishedAt) };
+  if (state === 'pending') return { ...event, ...describePending(entry, taskFinishedAt, now) };
   if (kind !== 'signal')
-    return { ...event, status: 'succeeded', value: describeBlob(entry.valueBlob) ?? entry.value, note: tries };
+    return {
+      ...event,
+      status: 'succeeded',
+      value: entry.value,
+      blob: entry.valueBlob,
+      note: describeTries(failures, tries ?? []),
+    };
   if (signal === undefined) return { ...event, status: 'expired', word: 'timed out' };
   return {
     ...event,
     status: 'succeeded',
     word: 'received',
-    value: describeBlob(signal.payloadBlob) ?? signal.payload,
+    value: signal.payload,
+    blob: signal.payloadBlob,
     note: describeSignal(signal),
   };
 }
@@ -198,14 +275,13 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
 function describePending(
   { kind, wakeAt, signals = [], error, closed, startedAt }: JournalEntry,
   taskFinishedAt: number | undefined,
+  now: number,
 ): Pick<RunEvent, 'status' | 'word' | 'to' | 'until' | 'note'> {
   if (closed) return { status: 'cancelled', word: 'closed', to: startedAt };
-  if (taskFinishedAt !== undefined) {
-    const hasElapsed = kind === 'sleep' && wakeAt !== undefined && wakeAt <= taskFinishedAt;
-    return hasElapsed
-      ? { status: 'succeeded', to: wakeAt }
-      : { status: 'cancelled', word: 'abandoned', to: taskFinishedAt };
-  }
+  // The end of a sleep is not recorded.
+  if (kind === 'sleep' && wakeAt !== undefined && wakeAt <= (taskFinishedAt ?? now))
+    return { status: 'succeeded', to: wakeAt };
+  if (taskFinishedAt !== undefined) return { status: 'cancelled', word: 'abandoned', to: taskFinishedAt };
   const open = { to: undefined, until: wakeAt };
   if (kind === 'step' && error === undefined) return { ...open, status: 'running', word: 'pending' };
   if (kind === 'step') return { ...open, status: 'retrying', note: error?.message };
@@ -220,15 +296,12 @@ function toSignalEvent(signal: PendingSignal, position: number): RunEvent {
     name,
     from: sentAt,
     to: sentAt,
-    value: describeBlob(signal.payloadBlob) ?? payload,
+    value: payload,
+    blob: signal.payloadBlob,
   } as const;
   return { ...event, status: 'ready', word: 'buffered', note: `${describeSignal(signal)}, not consumed yet` };
 }
 
 function describeSignal({ name, by }: Pick<PendingSignal, 'name' | 'by'>): string {
   return by === undefined ? name : `${name} from ${by}`;
-}
-
-function describeBlob(blob: BlobReference | undefined): string | undefined {
-  return blob && `(${sizeText(blob.bytes)}) ${blob.preview}…`;
 }

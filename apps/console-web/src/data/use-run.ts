@@ -1,20 +1,11 @@
 import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { TaskReport } from '@reeve/sdk';
+import { useMemo } from 'preact/hooks';
 import { isWorkflow } from '../components/text/task-name.ts';
-import type { Journal } from './run-events.ts';
+import type { Journal, Run } from './run-events.ts';
+import { CHILDREN_PER_PAGE } from './run-items.ts';
 import { useQuery } from './use-query.ts';
-
-/** Up to this many children are shown between the other events. More are grouped. */
-export const CHILDREN_PER_PAGE = 20;
-
-/** A task with everything that its timeline shows. The other parts arrive after the task. */
-export interface Run {
-  readonly task: TaskReport;
-  readonly journal: Journal | undefined;
-  readonly family: TaskChildren | undefined;
-  readonly workflow: WorkflowReport | undefined;
-}
 
 /** Fetches a task with its steps and children. @param follow `once` for a task that is known to have finished */
 export function useRun(taskId: string, follow: 'news' | 'once' = 'news') {
@@ -27,7 +18,10 @@ export function useRun(taskId: string, follow: 'news' | 'once' = 'news') {
   const family = useQuery<TaskChildren>(isHandler ? `${path}/children?limit=${CHILDREN_PER_PAGE}` : undefined);
   // This fails for an ordinary handler whose name starts with "workflow:", which is then shown like any other.
   const workflow = useQuery<WorkflowReport>(isWorkflow(task?.spec.work) ? `/workflows/${task?.taskId}` : undefined);
-  const run: Run | undefined = task && { task, journal: journal.data, family: family.data, workflow: workflow.data };
+  const run = useMemo(
+    (): Run | undefined => task && { task, journal: journal.data, family: family.data, workflow: workflow.data },
+    [task, journal.data, family.data, workflow.data],
+  );
   const reloadAll = () => {
     for (const again of [reload, journal.reload, workflow.reload]) again();
   };

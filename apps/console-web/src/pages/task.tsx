@@ -1,7 +1,7 @@
 import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskReport } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { lazy } from '../components/layout/lazy.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
@@ -12,14 +12,17 @@ import { JsonView } from '../components/text/json-view.tsx';
 import { LargeValue } from '../components/text/large-value.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
-import { Empty } from '../components/text/text.tsx';
-import { runStart, toStatusFields } from '../data/run-events.ts';
+import { Empty, TerminalText } from '../components/text/text.tsx';
+import { type Run, runStart, toStatusFields } from '../data/run-events.ts';
+import { findFailingItem, listItems, type RunItem } from '../data/run-items.ts';
 import { toBadgeStatus } from '../data/task-status.ts';
-import { type Run, useRun } from '../data/use-run.ts';
+import { useRun } from '../data/use-run.ts';
+import { type Finder, useFinder } from '../run/folded-rows.tsx';
 import { RetryStepDialog } from '../run/retry-step-dialog.tsx';
 import { RunActions } from '../run/run-actions.tsx';
 import { RunFacts } from '../run/run-facts.tsx';
 import { RunSummary } from '../run/run-summary.tsx';
+import { StepSearchBar } from '../run/step-search.tsx';
 import { TaskLog } from '../run/task-log.tsx';
 import { TaskRows } from '../run/task-rows.tsx';
 import { TaskStreams } from '../run/task-streams.tsx';
@@ -46,7 +49,7 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
     );
   }
   if (run === undefined) return <Pending error={loadError} />;
-  return <Report run={run} reload={reload} />;
+  return <Report key={taskId} run={run} reload={reload} />;
 }
 
 interface ReportProps {
@@ -59,6 +62,9 @@ function Report({ run, reload }: ReportProps) {
   const { task, journal, family, workflow } = run;
   const { work, parent } = task.spec;
   const { attempts } = splitAttempts(task);
+  const items = useMemo(() => listItems(run, Date.now()), [run]);
+  const failing = findFailingItem(run, items);
+  const finder = useFinder();
   const finish = (text: string) => {
     setNotice(text);
     reload();
@@ -75,16 +81,27 @@ function Report({ run, reload }: ReportProps) {
       <p role="status" class="notice">
         {notice}
       </p>
-      <RunSummary task={task} />
+      <RunSummary task={task} errorSource={failing && <FailingStepLink item={failing} finder={finder} />} />
+      <Result task={task} />
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
-      <RunTimeline run={run} reload={reload} />
+      <RunTimeline run={run} reload={reload} items={items} finder={finder} />
       {task.hasStreams && !isHidden(task) && (
         <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} />
       )}
-      <InputAndResult task={task} />
+      <Input task={task} />
       {attempts > 0 && !isHidden(task) && <TaskLog key={task.retried?.at} taskId={task.taskId} attempts={attempts} />}
       <RunFacts task={task} />
     </article>
+  );
+}
+
+function FailingStepLink({ item, finder }: { readonly item: RunItem; readonly finder: Finder }) {
+  return (
+    <p class="message">
+      <button type="button" class="step-link" onClick={() => finder.reveal(item.key)}>
+        Go to the failing {item.kind === 'child' ? 'child' : 'step'}: <TerminalText text={item.name} />
+      </button>
+    </p>
   );
 }
 
@@ -123,7 +140,12 @@ function Graph({ run, workflow: { steps } }: { readonly run: Run; readonly workf
   );
 }
 
-function RunTimeline({ run, reload }: ReportProps) {
+interface TimelineProps extends ReportProps {
+  readonly items: readonly RunItem[];
+  readonly finder: Finder;
+}
+
+function RunTimeline({ run, reload, items, finder }: TimelineProps) {
   const [from, setFrom] = useState<string>();
   const { task, workflow } = run;
   const retryButton = (step: string) => (
@@ -133,8 +155,14 @@ function RunTimeline({ run, reload }: ReportProps) {
   );
   return (
     <Section title="Timeline">
+      <StepSearchBar items={items} search={finder.search} onChange={finder.setSearch} />
       <Timeline period={{ from: runStart(task), to: task.status?.finishedAt }} isRetry={task.retried !== undefined}>
-        <TaskRows run={run} depth={0} stepAction={task.archived ? undefined : task.status && retryButton} />
+        <TaskRows
+          run={run}
+          depth={0}
+          finder={finder}
+          stepAction={task.archived ? undefined : task.status && retryButton}
+        />
       </Timeline>
       {workflow && from !== undefined && (
         <RetryStepDialog workflow={workflow} from={from} onRetried={reload} onClose={() => setFrom(undefined)} />
@@ -143,33 +171,36 @@ function RunTimeline({ run, reload }: ReportProps) {
   );
 }
 
-function InputAndResult({ task }: { readonly task: TaskReport }) {
-  const { spec, status } = task;
-  const { kind, ...command } = spec.work;
-  const hidden = isHidden(task) && <p class="card detail">Hidden: requires the "payloads" right</p>;
+function Hidden() {
+  return <p class="card detail">Hidden: requires the "payloads" right</p>;
+}
+
+function Result({ task }: { readonly task: TaskReport }) {
+  const { result, resultBlob } = task.status ?? {};
+  if (task.state !== 'succeeded' && result === undefined) return null;
   return (
-    <div class="columns-2">
-      <Section title={kind === 'handler' ? 'Payload' : 'Command'}>
-        {hidden ||
-          (spec.work.kind === 'handler' && spec.work.payloadBlob && (
-            <LargeValue taskId={task.taskId} of="payload" blob={spec.work.payloadBlob} />
-          )) ||
-          (spec.work.kind === 'handler' ? (
-            <JsonView name="payload" value={spec.work.payload ?? null} />
-          ) : (
-            <JsonView name="command" value={command} />
-          ))}
-      </Section>
-      <Section title="Result">
-        {hidden ||
-          (status?.resultBlob && <LargeValue taskId={task.taskId} of="result" blob={status.resultBlob} />) ||
-          (status?.result === undefined ? (
-            <p class="card detail">{status ? 'No result' : 'No result yet'}</p>
-          ) : (
-            <JsonView name="result" value={status.result} />
-          ))}
-      </Section>
-    </div>
+    <Section title="Result">
+      {(isHidden(task) && <Hidden />) ||
+        (resultBlob && <LargeValue taskId={task.taskId} of="result" blob={resultBlob} />) ||
+        (result === undefined ? <p class="card detail">No result</p> : <JsonView name="result" value={result} />)}
+    </Section>
+  );
+}
+
+function Input({ task }: { readonly task: TaskReport }) {
+  const { work } = task.spec;
+  const { kind, ...command } = work;
+  return (
+    <Section title={kind === 'handler' ? 'Payload' : 'Command'}>
+      {(isHidden(task) && <Hidden />) ||
+        (work.kind !== 'handler' ? (
+          <JsonView name="command" value={command} />
+        ) : work.payloadBlob ? (
+          <LargeValue taskId={task.taskId} of="payload" blob={work.payloadBlob} />
+        ) : (
+          <JsonView name="payload" value={work.payload ?? null} />
+        ))}
+    </Section>
   );
 }
 

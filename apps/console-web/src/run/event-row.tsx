@@ -1,9 +1,10 @@
 import type { IconName } from '../components/text/icon.tsx';
 import { JsonView } from '../components/text/json-view.tsx';
+import { LargeValue } from '../components/text/large-value.tsx';
 import { iconOf, StatusBadge } from '../components/text/status.tsx';
 import { Time } from '../components/text/text.tsx';
 import type { RunEvent } from '../data/run-events.ts';
-import { FailedTryDetails } from './failed-try.tsx';
+import { StepTries } from './step-tries.tsx';
 import { ErrorDetails } from './task-error.tsx';
 import { TimelineRow, WideRow } from './timeline.tsx';
 
@@ -14,9 +15,18 @@ const ICONS: Readonly<Record<Exclude<RunEvent['kind'], 'wait'>, IconName>> = {
   signal: 'signal',
 };
 
-/** A wait, attempt, step, sleep or signal. It expands to show a result, a payload or an error. */
-export function EventRow({ event, depth }: { readonly event: RunEvent; readonly depth: number }) {
-  const { kind, name, status, word, note, until, origin, value, error, failedTries } = event;
+interface Props {
+  readonly taskId: string;
+  readonly event: RunEvent;
+  readonly isWait: boolean;
+  readonly depth: number;
+}
+
+/** A wait, attempt, step, sleep or signal. It expands to show its tries, and a result, a payload or an error. */
+export function EventRow({ taskId, event, isWait, depth }: Props) {
+  const { kind, name, status, word, note, until, origin, value, blob, entryName, error, tries } = event;
+  // The last try has the same error, unless a cancellation or a limit has ended the step.
+  const ownError = tries?.at(-1)?.failure?.error.message === error?.message ? undefined : error;
   const isEntry = kind !== 'wait' && kind !== 'attempt';
   const label = (
     <>
@@ -40,17 +50,19 @@ export function EventRow({ event, depth }: { readonly event: RunEvent; readonly 
       note={note}
       badge={word !== '' && <StatusBadge is={status} word={word} />}
       period={event}
-      isWait={kind !== 'attempt' && kind !== 'step'}
+      isWait={isWait}
+      work={tries}
     >
-      {(value !== undefined || error !== undefined || failedTries !== undefined) && (
+      {(value !== undefined || (blob ?? error ?? tries) !== undefined) && (
         <WideRow depth={depth + 1}>
-          {error && <ErrorDetails error={error} />}
+          {tries && <StepTries tries={tries} />}
+          {ownError && <ErrorDetails error={ownError} />}
           {value !== undefined && (
             <JsonView name={`${kind === 'signal' ? 'payload' : 'result'} of ${name}`} value={value} />
           )}
-          {failedTries?.map((tried) => (
-            <FailedTryDetails key={tried.finishedAt} tried={tried} />
-          ))}
+          {blob && (
+            <LargeValue taskId={taskId} of={entryName === undefined ? undefined : { step: entryName }} blob={blob} />
+          )}
         </WideRow>
       )}
     </TimelineRow>

@@ -14,7 +14,13 @@ import { type Status, toBadgeStatus } from '../data/task-status.ts';
 import { ErrorDetails } from './task-error.tsx';
 
 /** The id, duration and main times of a task, followed by its current wait and its error. */
-export function RunSummary({ task }: { readonly task: TaskReport }) {
+export function RunSummary({
+  task,
+  errorSource,
+}: {
+  readonly task: TaskReport;
+  readonly errorSource: ComponentChildren;
+}) {
   const { taskId, spec, status, assignment, retry } = task;
   const workerId = assignment?.workerId ?? status?.workerId;
   const from = runStart(task);
@@ -46,6 +52,7 @@ export function RunSummary({ task }: { readonly task: TaskReport }) {
           status={task.state === 'waiting' || task.state === 'running' ? 'failed' : task.state}
           title={errorTitle(task)}
         >
+          {errorSource}
           <ErrorDetails error={error} />
         </Callout>
       )}

@@ -1,7 +1,6 @@
-import type { WorkflowStep } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { VNode } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { countText, numberText } from '../components/text/format.ts';
@@ -9,14 +8,16 @@ import { State, StatusBadge, StatusIcon } from '../components/text/status.tsx';
 import { isWorkflow, shortId, taskName, trimPreview } from '../components/text/task-name.ts';
 import { TerminalText, Time } from '../components/text/text.tsx';
 import { tasksHref, toQuery } from '../data/address.ts';
-import { listEvents } from '../data/run-events.ts';
-import { countOf, statusFilter, statusOf, TASK_STATUSES, type TaskStatus } from '../data/task-status.ts';
+import type { Run } from '../data/run-events.ts';
+import { CHILDREN_PER_PAGE, findActivity, listItems, type RunItem, toChildItem } from '../data/run-items.ts';
+import { countOf, statusFilter, TASK_STATUSES, type TaskStatus } from '../data/task-status.ts';
 import { usePreviews } from '../data/use-previews.ts';
 import { useQuery } from '../data/use-query.ts';
-import { CHILDREN_PER_PAGE, type Run, useRun } from '../data/use-run.ts';
-import { countStepTasks, describeRole, isWaitStep, stepStatus } from '../data/workflow-steps.ts';
+import { useRun } from '../data/use-run.ts';
+import { countStepTasks, describeRole } from '../data/workflow-steps.ts';
 import { EventRow } from './event-row.tsx';
-import { TimelineRow, WideRow } from './timeline.tsx';
+import { type Finder, FoldedRows } from './folded-rows.tsx';
+import { TimelineRow, useActivity, WideRow } from './timeline.tsx';
 
 // The components of this file are mutually recursive: a task has steps and children, which are tasks.
 
@@ -24,7 +25,7 @@ import { TimelineRow, WideRow } from './timeline.tsx';
 const MORE_CHILDREN = 100;
 const CHILDREN_MAX = 1_000;
 
-type Child = TaskChildren['children'][number];
+type ItemOf<Kind> = Extract<RunItem, { readonly kind: Kind }>;
 
 interface RowsProps {
   readonly run: Run;
@@ -34,34 +35,21 @@ interface RowsProps {
 }
 
 /** The rows of one task: its attempts, steps, sleeps, signals and children, by start time. */
-export function TaskRows({ run, depth, stepAction }: RowsProps) {
-  const { task, journal, family, workflow } = run;
-  const isGrouped = family !== undefined && family.counts.tasks > CHILDREN_PER_PAGE;
-  const children = family === undefined || isGrouped || workflow !== undefined ? [] : family.children;
-  const previewOf = usePreviews(children.map(({ taskId }) => taskId));
-  // A workflow's sleeps and signal waits are shown as its steps.
-  const steps = workflow === undefined ? (journal?.steps ?? []) : [];
-  const rows = [
-    ...listEvents(task, { steps, signals: journal?.signals ?? [] }, Date.now()).map((event) => ({
-      at: event.from,
-      row: <EventRow key={event.key} event={event} depth={depth} />,
-    })),
-    ...children.map((child) => ({
-      at: child.dueAt,
-      row: <ChildRow key={child.taskId} child={child} preview={previewOf(child.taskId)} depth={depth} />,
-    })),
-  ];
-  if (isGrouped && workflow === undefined)
-    rows.push({
-      at: family.dueAt ?? 0,
-      row: <ChildGroup key="children" taskId={task.taskId} family={family} depth={depth} />,
-    });
+export function TaskRows({ run, depth, stepAction, finder }: RowsProps & { readonly finder?: Finder }) {
+  const { task, family } = run;
+  const items = useMemo(() => listItems(run, Date.now()), [run]);
+  useActivity(useMemo(() => findActivity(run, items), [items]));
+  const previewOf = usePreviews(items.flatMap((item) => (item.kind === 'child' ? item.child.taskId : [])));
+  const renderItem = (item: RunItem, at: number): VNode => {
+    if (item.kind === 'event')
+      return <EventRow taskId={task.taskId} event={item.event} isWait={item.isWait} depth={at} />;
+    if (item.kind === 'child') return <ChildRow item={item} preview={previewOf(item.child.taskId)} depth={at} />;
+    if (item.kind === 'children') return <ChildGroup taskId={task.taskId} item={item} depth={at} />;
+    return <StepRow item={item} run={run} depth={at} stepAction={stepAction} />;
+  };
   return (
     <>
-      {rows.sort((a, b) => a.at - b.at).map(({ row }) => row)}
-      {workflow?.steps.map((step) => (
-        <StepRow key={step.name} step={step} run={run} depth={depth} stepAction={stepAction} />
-      ))}
+      <FoldedRows items={items} depth={depth} finder={finder} renderItem={renderItem} />
       {family?.searchedSince !== undefined && family.searchedSince > task.spec.submittedAt && (
         <WideRow depth={depth}>
           <Completeness of={family} />
@@ -89,20 +77,19 @@ function NestedTask({ taskId, isFinished, depth }: NestedProps) {
 }
 
 interface ChildProps {
-  readonly child: Child;
+  readonly item: ItemOf<'child'>;
   readonly preview: string | undefined;
   readonly depth: number;
 }
 
-function ChildRow({ child, preview, depth }: ChildProps) {
-  const { taskId, spec, dueAt, finishedAt, error } = child;
-  const status = statusOf(child, Date.now());
+function ChildRow({ item: { child, name, status, period, isWait }, preview, depth }: ChildProps) {
+  const { taskId, spec, finishedAt, error } = child;
   return (
     <TimelineRow
       depth={depth}
       icon={isWorkflow(spec?.work) ? 'graph' : 'braces'}
       status={status}
-      name={spec?.childKey ?? taskName(child)}
+      name={name}
       href={`/tasks/${taskId}`}
       label={
         <code>
@@ -112,8 +99,8 @@ function ChildRow({ child, preview, depth }: ChildProps) {
       }
       note={error?.message}
       badge={<State task={child} />}
-      period={status === 'delayed' ? undefined : { from: dueAt, to: finishedAt }}
-      isWait={child.state === 'waiting'}
+      period={period}
+      isWait={isWait}
     >
       <NestedTask taskId={taskId} isFinished={finishedAt !== undefined} depth={depth + 1} />
     </TimelineRow>
@@ -123,26 +110,30 @@ function ChildRow({ child, preview, depth }: ChildProps) {
 /** One row for many children, which expands to a filtered page of them. */
 function ChildGroup({
   taskId,
-  family,
+  item,
   depth,
 }: {
   readonly taskId: string;
-  readonly family: TaskChildren;
+  readonly item: ItemOf<'children'>;
   readonly depth: number;
 }) {
-  const { counts, dueAt = 0, finishedAt } = family;
-  const { waiting, running, failed, lost, expired, succeeded } = counts.states;
-  const isFinished = waiting + running === 0;
-  const outcome = failed + lost + expired > 0 ? 'failed' : succeeded === counts.tasks ? 'succeeded' : 'cancelled';
+  const {
+    family: { counts },
+    status,
+    period,
+    isWait,
+  } = item;
+  const states = TASK_STATUSES.filter((one) => countOf(counts, one) > 0);
   return (
     <TimelineRow
       depth={depth}
       icon="layers"
-      status={isFinished ? outcome : running > 0 ? 'running' : 'waiting'}
-      isWait={!isFinished && running === 0}
+      status={status}
+      isWait={isWait}
       name={countText(counts.tasks, 'child task')}
+      note={states.map((one) => `${numberText(countOf(counts, one))} ${one}`).join(', ')}
       badge={null}
-      period={{ from: dueAt, to: isFinished ? finishedAt : undefined }}
+      period={period}
       startsOpen
     >
       <ChildList taskId={taskId} depth={depth + 1} />
@@ -191,7 +182,12 @@ function ChildList({
         </fieldset>
       </WideRow>
       {children.map((child) => (
-        <ChildRow key={child.taskId} child={child} preview={previewOf(child.taskId)} depth={depth} />
+        <ChildRow
+          key={child.taskId}
+          item={toChildItem(child, Date.now())}
+          preview={previewOf(child.taskId)}
+          depth={depth}
+        />
       ))}
       {total > children.length && (
         <WideRow depth={depth}>
@@ -210,15 +206,13 @@ function ChildList({
 }
 
 interface StepProps extends RowsProps {
-  readonly step: WorkflowStep;
+  readonly item: ItemOf<'workflow step'>;
 }
 
 /** A workflow step. It expands to its tasks, or to the attempts of its only task. */
-function StepRow({ step, run: { task, workflow }, depth, stepAction }: StepProps) {
-  const { name, taskId, startedAt, finishedAt, state, message, attempts = 1, wakeAt, signals } = step;
-  const isWait = isWaitStep(step);
+function StepRow({ item: { step, status, period, isWait }, run: { task, workflow }, depth, stepAction }: StepProps) {
+  const { name, taskId, state, message, attempts = 1, wakeAt, signals } = step;
   const tasks = countStepTasks(step);
-  const status = stepStatus(step);
   const isOver = state !== 'running' && state !== 'waiting';
   return (
     <TimelineRow
@@ -242,11 +236,7 @@ function StepRow({ step, run: { task, workflow }, depth, stepAction }: StepProps
       action={!isWait && !step.undoes && stepAction?.(name)}
       note={signals === undefined ? (message ?? describeRole(step)) : `waits for ${signals.join(' or ')}`}
       badge={<StatusBadge is={status} />}
-      period={
-        startedAt === undefined
-          ? undefined
-          : { from: startedAt, to: isOver ? (finishedAt ?? task.status?.finishedAt) : undefined }
-      }
+      period={period}
       startsOpen={tasks > 1 && (state === 'failed' || workflow?.steps.length === 1)}
     >
       {tasks > 1 ? (

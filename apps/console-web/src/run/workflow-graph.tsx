@@ -4,7 +4,7 @@ import { useMemo } from 'preact/hooks';
 import { durationText, numberText } from '../components/text/format.ts';
 import { StatusIcon } from '../components/text/status.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
-import type { Run } from '../data/use-run.ts';
+import type { Run } from '../data/run-events.ts';
 import { countStepTasks, describeDependencies, describeRole, stepStatus } from '../data/workflow-steps.ts';
 
 const NODE = { width: 168, height: 54 };

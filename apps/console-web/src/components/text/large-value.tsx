@@ -1,29 +1,35 @@
 import type { BlobReference } from '@reeve/sdk';
 import { sizeText } from './format.ts';
-import { JsonView } from './json-view.tsx';
+import { TextBlock } from './text.tsx';
 
 interface LargeValueProps {
   readonly taskId: string;
-  readonly of: 'payload' | 'result';
+  /** Absent for a value that cannot be downloaded. */
+  readonly of: 'payload' | 'result' | { readonly step: string } | undefined;
   readonly blob: BlobReference;
 }
 
-/** Shows the size and the beginning of a value in the blob store. */
+/** Shows the size and the beginning of a value in the blob store. The preview is JSON text already. */
 export function LargeValue({ taskId, of, blob }: LargeValueProps) {
   return (
-    <div class="card">
+    <div class="card large-value">
       <p class="detail">
-        {sizeText(blob.bytes)} ·{' '}
-        <a
-          href={`/api/v1/tasks/${taskId}/value?of=${of}`}
-          download={`${taskId}-${of}.json`}
-          target="_blank"
-          rel="noreferrer"
-        >
-          Download
-        </a>
+        {sizeText(blob.bytes)}
+        {of !== undefined && (
+          <>
+            {' · '}
+            <a
+              href={`/api/v1/tasks/${taskId}/value?${new URLSearchParams(typeof of === 'string' ? { of } : of)}`}
+              download={`${taskId}-${typeof of === 'string' ? of : 'step'}.json`}
+              target="_blank"
+              rel="noreferrer"
+            >
+              Download
+            </a>
+          </>
+        )}
       </p>
-      <JsonView name={`beginning of the ${of}`} value={`${blob.preview}…`} />
+      <TextBlock text={`${blob.preview}…`} />
     </div>
   );
 }

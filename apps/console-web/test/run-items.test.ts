@@ -16,9 +16,17 @@ test.each([
   ['Cannot pay: busy', 'b'],
   ['x is not a function', undefined],
 ])('findFailingItem() attributes the error %j to step %s', (message, expected) => {
-  const failed = { kind: 'step', state: 'failed', startedAt: 1, error: { code: 'step_failed', message: 'busy' } } as const;
+  const failed = {
+    kind: 'step',
+    state: 'failed',
+    startedAt: 1,
+    error: { code: 'step_failed', message: 'busy' },
+  } as const;
   const status = { outcome: 'failed', attempts: 1, finishedAt: 9, error: { code: 'handler_failed', message } } as const;
-  const run = toRun({ status }, ['a', 'b'].map((name) => ({ ...failed, name })));
+  const run = toRun(
+    { status },
+    ['a', 'b'].map((name) => ({ ...failed, name })),
+  );
   expect(findFailingItem(run, listItems(run, 10))?.name).toBe(expected);
 });
 
@@ -26,7 +34,18 @@ test('findActivity() counts the tries of a step as work, but neither its backoff
   const failedTries = [{ attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'busy' } }];
   const attempts = [{ attempt: 1, workerId: 'w', startedAt: 0, endedAt: 99, code: 'succeeded' }];
   const run = toRun({ attempts }, [
-    { name: 'a', kind: 'step', state: 'succeeded', startedAt: 1, finishedAt: 91, failedTries, lastTry: { startedAt: 90 } },
+    {
+      name: 'a',
+      kind: 'step',
+      state: 'succeeded',
+      startedAt: 1,
+      finishedAt: 91,
+      failedTries,
+      lastTry: { startedAt: 90 },
+    },
   ]);
-  expect(findActivity(run, listItems(run, 100)).work).toEqual([{ from: 1, to: 2 }, { from: 90, to: 91 }]);
+  expect(findActivity(run, listItems(run, 100)).work).toEqual([
+    { from: 1, to: 2 },
+    { from: 90, to: 91 },
+  ]);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { type DurableContext, durableHandler } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
@@ -32,4 +33,40 @@ test('onError receives each failed try of a step once, and steps() lists them ev
   await task?.result();
   expect((await task?.steps())?.entries).toMatchObject([{ value: 'answer', failedTries: [{}, {}] }]);
   await next.drain();
+});
+
+test('steps() has the output of each try of parallel steps', async () => {
+  const run = async (_: unknown, { step, log }: DurableContext) => {
+    const both = deferred<void>();
+    const talk = (name: string) =>
+      step(
+        name,
+        async ({ attempt }) => {
+          log(`${name} begins try ${attempt}`);
+          if (name === 'b') both.resolve();
+          await both.promise;
+          log(`${name} ends`);
+          if (name === 'a' && attempt === 1) throw new RangeError('busy');
+        },
+        { retries: 1, backoff: 1 },
+      );
+    const steps = Promise.all([talk('a'), talk('b')]);
+    log('outside');
+    await steps;
+    await step('quiet', () => {});
+  };
+  const { reeve, stop } = await startReeve({ handlers: { talk: durableHandler({ run }) }, onError: () => {} });
+  atTestEnd(stop);
+  const task = await reeve.submit('talk');
+  await task.result();
+  const { entries } = await task.steps();
+  const logs = entries.map(({ name, failedTries = [], lastTry }) => [
+    name,
+    [...failedTries, lastTry].map((one) => one?.log),
+  ]);
+  expect(Object.fromEntries(logs)).toEqual({
+    a: ['a begins try 1\na ends\n', 'a begins try 2\na ends\n'],
+    b: ['b begins try 1\nb ends\n'],
+    quiet: [undefined],
+  });
 });

@@ -12,7 +12,7 @@ const HOSTILE = '<img src=x onerror="document.title=1">';
 const ROUNDS = 100;
 
 const agent = durableHandler({
-  run: async (_: unknown, { step, log, sleep, waitForSignal }) => {
+  run: async (_: unknown, { step, log, waitForSignal }) => {
     for (let round = 1; round <= ROUNDS; round += 1) {
       await step(`model ${round}`, () => round, round > 2 ? {} : { keys: ['llm:acme'] });
       if (round === 1) await waitForSignal('start');
@@ -29,7 +29,6 @@ const agent = durableHandler({
         );
       await Promise.all([search(`a${round}`), search(`b${round}`)]);
     }
-    await sleep('cool down', '6s');
     await waitForSignal('approve');
     await step('model 101', () => Promise.reject(new RangeError('no credit')), { retries: 0 });
   },
@@ -73,13 +72,16 @@ const agent = durableHandler({
     await fold.getByRole('button').press('Enter');
     await rows.filter({ hasText: /^tool search call_a1 … / }).waitFor();
 
+    await rows.filter({ hasText: /^approve.*waits for approve/ }).waitFor();
+    await page.evaluate('Date.now = ((now) => () => now() + 3 * 86_400_000)(Date.now); 0');
+    await page.getByLabel(/Shorten \d+ long waits? \(3 d\)/).waitFor();
+
     // The fold, the expanded step and the focus stay while the task continues.
     await task.sendSignal('approve');
     const link = page.getByRole('button', { name: 'Go to the failing step: model 101' });
     await link.waitFor({ timeout: 60_000 });
     await expectValue(page, 'document.activeElement.ariaExpanded', 'true');
     await expectCount(page.locator('.try-log pre'), 2);
-    await page.getByLabel(/Shorten \d long wait/).waitFor();
     await page.getByLabel('Search steps').fill('nothing');
     await link.press('Enter');
     await expectValue(page, 'document.activeElement.ariaLabel', 'Details of model 101');

@@ -109,7 +109,8 @@ export function findActivity({ journal, task }: Run, items: readonly RunItem[]):
   const marks = items.flatMap(({ period }) => (period === undefined ? [] : [period.from, period.to ?? period.from]));
   // A step has no entry during its first try.
   const isWaiting = items.some(({ isWait, period }) => isWait && period !== undefined && period.to === undefined);
-  const unrecorded: readonly Period[] = task.assignment === undefined || isWaiting ? [] : [{ from: Math.max(task.assignment.since, ...marks) }];
+  const unrecorded: readonly Period[] =
+    task.assignment === undefined || isWaiting ? [] : [{ from: Math.max(task.assignment.since, ...marks) }];
   const work = [...items.flatMap(listWork), ...unrecorded];
   return { work: work.map(({ from, to = Number.POSITIVE_INFINITY }) => ({ from, to })), marks };
 }

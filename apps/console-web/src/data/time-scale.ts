@@ -30,6 +30,7 @@ const CUT_SHARE = 0.06;
 const CUTS_SHARE_MAX = 0.3;
 /** The room that a label needs. */
 const LABEL_SHARE = 0.25;
+const LABEL_START_MAX = 0.82;
 
 function merge(intervals: readonly Interval[]): readonly Interval[] {
   const merged: { from: number; to: number }[] = [];
@@ -85,18 +86,16 @@ export function locate({ from, cuts, sharePerMs }: TimeScale, time: number): num
   return Math.min(1, Math.max(0, (cut?.end ?? 0) + (time - (cut?.to ?? from)) * sharePerMs));
 }
 
-/** Returns the times to label, as offsets from the start: round ones before the first cut, and then the ends of cuts. */
+/** Returns the times to label, as offsets from the start: the ends of cuts, and round ones before the first cut. */
 export function listTicks(scale: TimeScale): readonly number[] {
   const { from, to, cuts } = scale;
   const round = axisTicks((cuts[0]?.from ?? to) - from);
   if (cuts.length === 0) return round;
-  const ticks: number[] = [];
-  let free = 0;
-  for (const offset of [...round, ...cuts.map((cut) => cut.to - from)]) {
+  const ticks = new Map<number, number>();
+  for (const offset of [0, ...cuts.map((cut) => cut.to - from), ...round]) {
     const at = locate(scale, from + offset);
-    if (at < free || at > 1 - LABEL_SHARE / 2) continue;
-    ticks.push(offset);
-    free = at + LABEL_SHARE;
+    if (at <= LABEL_START_MAX && [...ticks.values()].every((other) => Math.abs(at - other) >= LABEL_SHARE))
+      ticks.set(offset, at);
   }
-  return ticks;
+  return [...ticks.keys()].sort((a, b) => a - b);
 }

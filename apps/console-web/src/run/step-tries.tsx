@@ -35,16 +35,25 @@ function TryDetails({ tried, isLast }: { readonly tried: Try; readonly isLast: b
   return (
     <details class="error-output" open={isLast}>
       <summary>{summary}</summary>
-      {error && (
-        <ErrorDetails error={{ ...error, code: error.code ?? error.name ?? 'step_failed', ...(stack && { stack }) }} />
-      )}
-      {fields && <JsonView name={`error fields of try ${number}`} value={fields} />}
-      {log !== undefined && (
-        <figure class="try-log">
-          <figcaption>{log.startsWith('…') ? 'End of its log' : 'Log'}</figcaption>
-          <TextBlock text={log} />
-        </figure>
-      )}
+      <div class="try-details">
+        {error && (
+          <ErrorDetails
+            error={{ ...error, code: error.code ?? error.name ?? 'step_failed', ...(stack && { stack }) }}
+          />
+        )}
+        {fields && (
+          <figure>
+            <figcaption>Error fields</figcaption>
+            <JsonView name={`error fields of try ${number}`} value={fields} />
+          </figure>
+        )}
+        {log !== undefined && (
+          <figure class="try-log">
+            <figcaption>{log.startsWith('…') ? 'End of its log' : 'Log'}</figcaption>
+            <TextBlock text={log} />
+          </figure>
+        )}
+      </div>
     </details>
   );
 }

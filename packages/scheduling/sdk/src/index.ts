@@ -22,6 +22,7 @@ export type {
   Resources,
   Retried,
   Shard,
+  StepTry,
   TaskError,
   TaskId,
   TaskSpec,

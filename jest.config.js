@@ -61,6 +61,7 @@ const DETAILS = Object.entries({
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
+    'long-runs',
   ],
   'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
   'e2e/deployment': [

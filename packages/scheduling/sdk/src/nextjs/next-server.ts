@@ -6,8 +6,8 @@ const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 const SHUTDOWN = Symbol.for('reeve.next.shutdown');
 
 export function isNextServer(): boolean {
-  // Edge runtimes and browsers have no process, or only a stand-in.
-  if (typeof globalThis.process?.rawListeners !== 'function') return false;
+  // Edge runtimes and browsers have no process, or only a stand-in. Deno throws unless it may read the environment.
+  if (typeof globalThis.process?.rawListeners !== 'function' || 'Deno' in globalThis) return false;
   // Next.js replaces the variable in the code that it bundles. A standalone server does not set it for other code.
   return process.env.NEXT_RUNTIME === 'nodejs' || process.title.startsWith('next-server');
 }

@@ -21,6 +21,8 @@ const project = {
     '^#console-pages/(.*)$': '<rootDir>/dist/pages/$1',
   },
   transform: { '^.+\\.ts$': '<rootDir>/test/jest/transform.js' },
+  // This dependency of the AI SDK has a `source` export too, which is TypeScript.
+  transformIgnorePatterns: ['/node_modules/(?!.*eventsource-parser)'],
 };
 
 const SOAK = '\\.soak\\.test\\.ts$';
@@ -49,8 +51,7 @@ const INSTALLERS = 'test/package/other-ways.test.ts';
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
-  'backup-stores',
-  'http-runtimes',
+  ...['backup-stores', 'http-runtimes', 'nextjs'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */

@@ -54,6 +54,9 @@ importers:
       acorn:
         specifier: 8.16.0
         version: 8.16.0
+      ai:
+        specifier: 6.0.347
+        version: 6.0.347(zod@4.6.7)
       ajv:
         specifier: 8.20.0
         version: 8.20.0
@@ -135,6 +138,9 @@ importers:
       publint:
         specifier: 0.3.25
         version: 0.3.25
+      react:
+        specifier: 19.3.1
+        version: 19.3.1
       safe-stable-stringify:
         specifier: 3.0.0
         version: 3.0.0
@@ -1054,9 +1060,6 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
     devDependencies:
-      '@ai-sdk/react':
-        specifier: 3.0.349
-        version: 3.0.349(react@19.3.1)(zod@4.6.7)
       '@oazapfts/runtime':
         specifier: 1.2.0
         version: 1.2.0
@@ -1072,9 +1075,6 @@ importers:
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
-      '@types/react':
-        specifier: 19.3.4
-        version: 19.3.4
       ai:
         specifier: 6.0.347
         version: 6.0.347(zod@4.6.7)
@@ -1093,12 +1093,6 @@ importers:
       playwright-core:
         specifier: 1.66.1
         version: 1.66.1
-      react:
-        specifier: 19.3.1
-        version: 19.3.1
-      react-dom:
-        specifier: 19.3.1
-        version: 19.3.1(react@19.3.1)
       typescript-5:
         specifier: npm:typescript@5.9.3
         version: typescript@5.9.3
@@ -3696,11 +3690,6 @@ packages:
   quick-format-unescaped@4.0.4:
     resolution: {integrity: sha512-tYC1Q1hgyRuHgloV/YXs2w15unPVh8qfu/qCTfhTYamaw7fyhumKa2yGpdSo87vY32rIclj+4fWYQXUMs9EHvg==}
 
-  react-dom@19.3.1:
-    resolution: {integrity: sha512-Y0bARz53lhEC1NMCASs0/j+faB/zqt3R8hpvg1e8+61ZVJ4UL0UdC4cBbXfZMcIuhrfgeILTLe+ZeBCavQPtKQ==}
-    peerDependencies:
-      react: ^19.3.1
-
   react-is@18.3.1:
     resolution: {integrity: sha512-/LLMVyas0ljjAtoYiPqYiL8VWXzUUdThrmU5+n20DZv+a+ClRoevUzw5JxU+Ieh5/c87ytoTBV9G1FiKfNJdmg==}
 
@@ -3781,9 +3770,6 @@ packages:
   safe-stable-stringify@3.0.0:
     resolution: {integrity: sha512-1z5+QfsSGAtBGJrCw2DP9cwfdvSEMRN4BKKaZxFIKwcwRbshkrtKzzueVFAJ2d1QJm+J3AmpYvI88jFnlEZmyg==}
     engines: {node: '>=18'}
-
-  scheduler@0.28.0:
-    resolution: {integrity: sha512-juorfCmIkIw8tT+p5BXSm6PJjQF/ycEYmKyzURCIt/RaZIhL+PulbQ9Yu2z1HdOJDdqDTlxA1+xKBmHXJsczAw==}
 
   secure-json-parse@4.1.1:
     resolution: {integrity: sha512-lnd81MQEZKjhW/Gd2TQqdd4XP6QYNdDW/EP+I7nTrFHP9y2LmaGPIHk9xsnzcOiEr1c39c/e84xFgGviQKBTRw==}
@@ -6724,11 +6710,6 @@ snapshots:
 
   quick-format-unescaped@4.0.4: {}
 
-  react-dom@19.3.1(react@19.3.1):
-    dependencies:
-      react: 19.3.1
-      scheduler: 0.28.0
-
   react-is@18.3.1: {}
 
   react-is@19.3.1: {}
@@ -6789,8 +6770,6 @@ snapshots:
   safe-stable-stringify@2.5.0: {}
 
   safe-stable-stringify@3.0.0: {}
-
-  scheduler@0.28.0: {}
 
   secure-json-parse@4.1.1: {}
 

@@ -121,6 +121,11 @@ await reeve.close();
     expect(copy).toBe(asModule);
   });
 
+  test('installs neither React nor the AI SDK, and loads reeve/ai without them', async () => {
+    expect(['react', 'ai'].filter((name) => existsSync(join(user.directory, 'node_modules', name)))).toEqual([]);
+    expect(await user.succeed('node', '-p', "typeof require('reeve/ai').durableModel")).toBe('function\n');
+  });
+
   test('runs a handler under test from the CommonJS copy', async () => {
     user.write(
       'unit.cjs',

@@ -19,6 +19,8 @@ export const LIBRARY: Readonly<Record<string, string>> = {
 /** The entry points that run without Node. Each is one file, and its types need no `@types/node`. */
 export const PORTABLE: Readonly<Record<string, string>> = {
   http: 'packages/scheduling/sdk/src/http.ts',
+  react: 'apps/library/src/react.ts',
+  ai: 'apps/library/src/ai.ts',
 };
 
 /** The CLI and the programs that it spawns. Each has an entry in `imports` of package.json. */

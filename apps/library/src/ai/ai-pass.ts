@@ -1,0 +1,58 @@
+import type { ReceivedSignal, SignalWaitOptions, StepContext, StepOptions } from '@reeve/sdk/handlers';
+import { ReeveError } from '@reeve/sdk/http';
+
+/** The parts of a durable handler's context that the adapter uses. */
+export interface AiContext {
+  readonly signal: AbortSignal;
+  step(name: string, run: (step: StepContext) => unknown, options?: StepOptions): Promise<unknown>;
+  stream(name: string): { write(value: unknown): Promise<void> };
+  waitForSignal(name: string, options: SignalWaitOptions): Promise<ReceivedSignal | undefined>;
+}
+
+/** What a chat shows of a tool, besides its name. */
+export interface ToolLabel {
+  readonly dynamic?: boolean | undefined;
+  readonly title?: string | undefined;
+}
+
+/** Each pass through a handler has a `step` function of its own. */
+const passes = new WeakMap<object, AiPass>();
+
+/** What the models and tools of one pass through a handler share. A replay rebuilds it from the recorded steps. */
+export class AiPass {
+  /** By tool name. */
+  readonly labels = new Map<string, ToolLabel>();
+  /** The stream of each tool call that the chat shows without an outcome, by its id. */
+  readonly openCalls = new Map<string, string>();
+  readonly #counts = new Map<string, number>();
+
+  /** @throws ReeveError `invalid_argument` */
+  static open(context: AiContext, caller: string): AiPass {
+    if (typeof context?.step !== 'function' || typeof context.stream !== 'function') {
+      const message = `${caller} requires the context of a durable handler as its second argument. Declare the handler with durableHandler().`;
+      throw new ReeveError({ code: 'invalid_argument' }, message);
+    }
+    const pass = passes.get(context.step) ?? new AiPass();
+    passes.set(context.step, pass);
+    return pass;
+  }
+
+  /** Returns 1 for the first call with this name, then 2, and so on. */
+  count(name: string): number {
+    const count = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, count);
+    return count;
+  }
+}
+
+/**
+ * Returns a check that throws once the task is cancelled. The AI SDK reports an interrupted tool to the model and continues,
+ * and Reeve would run those calls as a clean-up. A model or tool that is wrapped during the clean-up does run.
+ */
+export function createCancellationCheck({ signal }: AiContext): () => void {
+  return signal.aborted ? () => {} : () => signal.throwIfAborted();
+}
+
+export function combineSignals(step: AbortSignal, caller: AbortSignal | undefined): AbortSignal {
+  return caller === undefined ? step : AbortSignal.any([step, caller]);
+}

@@ -1,0 +1,128 @@
+import { type Backoff, backoffMs } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
+import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
+import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
+import { CHAT_STREAM } from './chat-chunks.ts';
+import { type AttachableChat, ChatSession } from './chat-session.ts';
+import { ChatTurn } from './chat-turn.ts';
+
+/** A request for the next answer of a chat. It includes the options of `sendMessage()`, such as `body`. */
+export interface ChatRequest<Message extends UIMessage = UIMessage> extends ChatRequestOptions {
+  readonly chatId: string;
+  readonly messages: Message[];
+  readonly trigger: 'submit-message' | 'regenerate-message';
+  readonly messageId: string | undefined;
+}
+
+/** A request for a new token. */
+export interface ChatLookup {
+  readonly chatId: string;
+  /** The task whose token has expired. Absent after a page load, which needs the chat's latest task. */
+  readonly taskId?: string;
+}
+
+/** Options of `ReeveChatTransport`. A token needs the stream, the signals `approve` and `reject`, and `cancel`. */
+export interface ReeveChatTransportOptions<Message extends UIMessage = UIMessage> {
+  /** The URL at which the browser reaches the console's API. */
+  readonly console: string;
+  /** Has the application submit a task for the answer, and returns its token. */
+  readonly send: (request: ChatRequest<Message>) => Promise<string>;
+  /** Returns a new token, or nothing if the chat has no task to resume. */
+  readonly resume: (lookup: ChatLookup) => Promise<string | null | undefined>;
+  /** The `stream` of `durableModel()`. Default: `chat`. */
+  readonly stream?: string | undefined;
+  readonly fetch?: typeof fetch | undefined;
+}
+
+/** About half a minute in all, which outlasts a restart of the application. */
+const RESUME_BACKOFF: Backoff = { baseMs: 500, factor: 2, ceilingMs: 8_000, jitter: 0.3 };
+const RESUME_TRIES = 8;
+
+/** By the chat's `stop` function, which outlives the renders that may each create a transport. */
+const sessions = new WeakMap<object, ChatSession>();
+
+/**
+ * A transport for the AI SDK's `useChat()`, in which each answer is a task. The id of the answer's message is the task's.
+ *
+ * @example
+ * const transport = new ReeveChatTransport({ console: '/reeve', send, resume });
+ * const { messages, sendMessage, stop } = transport.attach(useChat({ id, transport, resume: true }));
+ */
+export class ReeveChatTransport<Message extends UIMessage = UIMessage> implements ChatTransport<Message> {
+  readonly #options: ReeveChatTransportOptions<Message>;
+  #attached: { readonly chatId: string; readonly session: ChatSession } | undefined;
+
+  constructor(options: ReeveChatTransportOptions<Message>) {
+    if (typeof options?.send !== 'function' || typeof options.resume !== 'function' || !options.console)
+      throw invalid('ReeveChatTransport requires the options `console`, `send` and `resume`.');
+    this.#options = options;
+  }
+
+  /**
+   * Lets the transport remove the text of an interrupted call from the chat. In the returned chat, `stop()` cancels the
+   * task, and `addToolApprovalResponse()` answers its wait.
+   */
+  attach<Chat extends AttachableChat>(chat: Chat): Chat {
+    const session = sessions.get(chat.stop) ?? new ChatSession(chat);
+    sessions.set(chat.stop, session);
+    this.#attached = { chatId: chat.id, session };
+    return { ...chat, stop: session.stop, addToolApprovalResponse: session.addToolApprovalResponse };
+  }
+
+  /** Called by `useChat()`. */
+  async sendMessages({
+    abortSignal,
+    ...request
+  }: ChatRequest<Message> & { readonly abortSignal: AbortSignal | undefined }): Promise<
+    ReadableStream<UIMessageChunk>
+  > {
+    const { chatId, messages } = request;
+    const session = this.#getSession(chatId);
+    const open = async () => this.#openTurn(chatId, await this.#options.send(request));
+    return session.start(open(), { abortSignal, isContinuation: messages.at(-1)?.role === 'assistant' });
+  }
+
+  /** Called by `useChat()`. */
+  async reconnectToStream({
+    chatId,
+    abortSignal,
+  }: {
+    readonly chatId: string;
+    readonly abortSignal?: AbortSignal | undefined;
+  }): Promise<ReadableStream<UIMessageChunk> | null> {
+    return this.#getSession(chatId).resume(() => this.#findTurn(chatId, abortSignal), { abortSignal });
+  }
+
+  async #findTurn(chatId: string, signal: AbortSignal | undefined): Promise<ChatTurn | undefined> {
+    for (let failures = 1; ; failures += 1) {
+      let token: string | null | undefined;
+      try {
+        token = await this.#options.resume({ chatId });
+      } catch (error) {
+        if (failures === RESUME_TRIES) throw error;
+        await sleep(backoffMs(RESUME_BACKOFF, failures, Math.random), { signal });
+        continue;
+      }
+      return token ? this.#openTurn(chatId, token) : undefined;
+    }
+  }
+
+  #openTurn(chatId: string, token: string): ChatTurn {
+    const { console, fetch, resume, stream = CHAT_STREAM } = this.#options;
+    const taskId = typeof token === 'string' ? readTokenTaskId(token) : undefined;
+    if (taskId === undefined) throw invalid('`send` and `resume` must return the result of task.createToken().');
+    const refresh = async () => (await resume({ chatId, taskId })) ?? '';
+    return new ChatTurn({ task: openTask({ console, token, refresh, ...(fetch && { fetch }) }), taskId, stream });
+  }
+
+  #getSession(chatId: string): ChatSession {
+    if (this.#attached?.chatId === chatId) return this.#attached.session;
+    throw invalid(
+      'The transport is not attached to this chat. Write transport.attach(useChat({ transport })), with one transport for each chat.',
+    );
+  }
+}
+
+function invalid(message: string): ReeveError {
+  return new ReeveError({ code: 'invalid_argument' }, message);
+}

@@ -1,0 +1,102 @@
+import { deferred } from '@reeve/base';
+import { type BrowserTask, type FollowedEvent, ReeveError } from '@reeve/sdk/http';
+import { TaskWaits } from '../browser/task-waits.ts';
+import type { ChatChunk, Piece } from './chat-chunks.ts';
+
+/** A chunk, and the step that wrote it. */
+export interface TurnEntry {
+  readonly step: string | undefined;
+  readonly chunk: ChatChunk;
+}
+
+export type TurnEnd =
+  | { readonly kind: 'succeeded' | 'cancelled' }
+  | { readonly kind: 'failed'; readonly error: unknown };
+
+interface ChatTurnOptions {
+  readonly task: BrowserTask;
+  readonly taskId: string;
+  readonly stream: string;
+}
+
+/** Follows the task of one answer, and keeps its valid chunks. The limit of a task's streams bounds them. */
+export class ChatTurn {
+  readonly task: BrowserTask;
+  readonly taskId: string;
+  readonly waits = new TaskWaits(() => this.#notify());
+  entries: TurnEntry[] = [];
+  end: TurnEnd | undefined;
+  readonly #stream: string;
+  readonly #closed = new AbortController();
+  /** The start of a large chunk, by step. */
+  readonly #pieces = new Map<string | undefined, string>();
+  #changed = deferred();
+
+  constructor({ task, taskId, stream }: ChatTurnOptions) {
+    this.task = task;
+    this.taskId = taskId;
+    this.#stream = stream;
+    void this.#follow();
+  }
+
+  get changed(): Promise<void> {
+    return this.#changed.promise;
+  }
+
+  /** Whether a wait of the task decides this approval. */
+  hasApproval(id: string): boolean {
+    return this.entries.some(({ chunk }) => chunk.type === 'approval-wait' && chunk.approvalId === id);
+  }
+
+  /** Stops following. The task continues. */
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #follow(): Promise<void> {
+    try {
+      for await (const events of this.task.follow({ signal: this.#closed.signal })) {
+        for (const event of events) this.#apply(event);
+        this.#notify();
+      }
+    } catch (error) {
+      this.end = { kind: 'failed', error };
+      this.#notify();
+    }
+  }
+
+  #apply(event: FollowedEvent): void {
+    if (event.type === 'waits') this.waits.update(event.waits);
+    else if (event.type === 'finished') this.end = this.#toEnd(event);
+    else if (event.type === 'chunk' && event.stream === this.#stream) this.#add(event.step, event.value as ChatChunk);
+    else if (event.type === 'reset' && event.stream === undefined) {
+      this.entries = [];
+      this.#pieces.clear();
+    } else if (event.type === 'reset' && event.stream === this.#stream) {
+      this.entries = this.entries.filter(({ step }) => step !== event.step);
+      this.#pieces.delete(event.step);
+    }
+  }
+
+  #add(step: string | undefined, chunk: ChatChunk | Piece): void {
+    if (typeof chunk?.type !== 'string') {
+      const message = `The stream "${this.#stream}" has a value that is not a UI message chunk. Write other values to another stream.`;
+      throw new ReeveError({ code: 'invalid_argument' }, message);
+    }
+    if (chunk.type !== 'piece') return void this.entries.push({ step, chunk });
+    const json = (this.#pieces.get(step) ?? '') + chunk.json;
+    this.#pieces.set(step, chunk.isLast ? '' : json);
+    if (chunk.isLast) this.entries.push({ step, chunk: JSON.parse(json) });
+  }
+
+  #toEnd({ outcome, error }: FollowedEvent & { type: 'finished' }): TurnEnd {
+    if (outcome === 'succeeded' || outcome === 'cancelled') return { kind: outcome };
+    const facts = { code: 'task_failed', ...(error && { reason: error.code }) } as const;
+    return { kind: 'failed', error: new ReeveError(facts, `The answer failed (${error?.code ?? outcome}).`) };
+  }
+
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = deferred();
+  }
+}

@@ -1,0 +1,95 @@
+import type { UIMessageChunk } from 'ai';
+import type { ToolLabel } from './ai-pass.ts';
+import { type ModelCall, type ModelPart, toJson } from './model-parts.ts';
+
+type Chunk = Readonly<Record<string, unknown>>;
+
+/**
+ * Converts the parts of one model call to UI message chunks. The AI SDK does this only after a part has left the step,
+ * where a replay would write it again.
+ */
+export class ChunkConverter {
+  readonly #labels: ReadonlyMap<string, ToolLabel>;
+  /** Providers' ids are long, and every delta repeats one. */
+  readonly #ids = new Map<unknown, string>();
+
+  constructor(labels: ReadonlyMap<string, ToolLabel>) {
+    this.#labels = labels;
+  }
+
+  /** Returns undefined for a part that a chat does not show. */
+  convert(part: ModelPart): UIMessageChunk | undefined {
+    const chunk = this.#toChunk(part);
+    return chunk && ({ ...chunk, providerMetadata: part.providerMetadata } as UIMessageChunk);
+  }
+
+  #toChunk(part: ModelPart): Chunk | undefined {
+    const { type, id, toolCallId, toolName, providerExecuted } = part;
+    if (/^(text|reasoning)-(start|delta|end)$/.test(type)) return { type, id: this.#shorten(id), delta: part.delta };
+    const tool = { toolName, providerExecuted, dynamic: part.dynamic, ...this.#labels.get(toolName as string) };
+    switch (type) {
+      case 'tool-input-start':
+        return { type, toolCallId: id, inputEncoding: part.inputEncoding, ...tool };
+      case 'tool-input-delta':
+        return { type, toolCallId: id, inputTextDelta: part.delta };
+      case 'tool-call':
+        return { type: 'tool-input-available', toolCallId, input: parseInput(part.input as string), ...tool };
+      case 'tool-result': {
+        const result = part.isError ? toError(part.result) : toOutput(part.result);
+        return { ...result, toolCallId, preliminary: part.preliminary, providerExecuted: true };
+      }
+      case 'tool-approval-request':
+        return { type, toolCallId, approvalId: part.approvalId };
+      case 'source': {
+        const { url, title, mediaType, filename } = part;
+        return { type: `source-${part.sourceType}`, sourceId: id, url, title, mediaType, filename };
+      }
+      case 'file':
+      case 'reasoning-file':
+        return { type, mediaType: part.mediaType, url: toFileUrl(toJson(part)) };
+      default:
+        return undefined;
+    }
+  }
+
+  #shorten(id: unknown): string {
+    const short = this.#ids.get(id) ?? String(this.#ids.size);
+    this.#ids.set(id, short);
+    return short;
+  }
+}
+
+/** Returns the outcomes of the tool calls that precede a model call. */
+export function listToolOutcomes({ prompt }: ModelCall): readonly (UIMessageChunk & { toolCallId: string })[] {
+  const last = prompt.at(-1);
+  const results =
+    last?.role === 'tool' ? (last.content as ModelPart[]).filter(({ type }) => type === 'tool-result') : [];
+  return results.map((result) => {
+    const toolCallId = result.toolCallId as string;
+    const { type, value } = result.output as ModelPart;
+    if (type === 'execution-denied') return { type: 'tool-output-denied', toolCallId };
+    return { ...(type.startsWith('error') ? toError(value) : toOutput(value)), toolCallId };
+  });
+}
+
+function toOutput(output: unknown) {
+  return { type: 'tool-output-available', output: output ?? null } as const;
+}
+
+function toError(error: unknown) {
+  return { type: 'tool-output-error', errorText: typeof error === 'string' ? error : JSON.stringify(error) } as const;
+}
+
+/** The message returns to a provider in the next turn, where a tool's input has to be an object. */
+function parseInput(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return {};
+  }
+}
+
+function toFileUrl({ mediaType, data }: ModelPart): string {
+  const file = (typeof data === 'string' ? { data } : data) as { data?: string; url?: string };
+  return file.url ?? `data:${mediaType};base64,${file.data}`;
+}

@@ -1,0 +1,36 @@
+'use server';
+
+import { validateUIMessages } from 'ai';
+import { cookies } from 'next/headers';
+import { redirect } from 'next/navigation';
+import { connect } from 'reeve';
+import type { ChatLookup, ChatRequest } from 'reeve/ai';
+import { chat } from '../agent/handlers';
+import type { ChatMessage } from '../agent/tools';
+import { findTurn, requireTenant, toChatKey } from './turns';
+
+const GRANT = { streams: ['chat'], signals: ['approve', 'reject'], cancel: true };
+/** The page reads a conversation with `describe()`, which leaves out a payload that is in the blob store. */
+const CONVERSATION_BYTES_MAX = 100_000;
+
+export async function signIn(form: FormData): Promise<void> {
+  (await cookies()).set('tenant', String(form.get('tenant')), { httpOnly: true, sameSite: 'lax' });
+  redirect(`/chats/${crypto.randomUUID()}`);
+}
+
+export async function send(request: ChatRequest): Promise<string> {
+  const tenant = await requireTenant();
+  const messages = await validateUIMessages<ChatMessage>({ messages: request.messages });
+  if (Buffer.byteLength(JSON.stringify(messages)) > CONVERSATION_BYTES_MAX)
+    throw new RangeError('The conversation is too long. Start a new chat.');
+  const reeve = await connect();
+  // biome-ignore lint/suspicious/noThenProperty: it is an option of `unique`.
+  const unique = { key: toChatKey(tenant, request.chatId), then: 'refuse' } as const;
+  const task = await reeve.submit(chat, { tenant, messages }, { unique });
+  return task.createToken({ ...GRANT, by: tenant });
+}
+
+export async function resume({ chatId }: ChatLookup): Promise<string | undefined> {
+  const task = await findTurn(chatId);
+  return task?.createToken({ ...GRANT, by: await requireTenant() });
+}

@@ -11,7 +11,7 @@ const HANDLERS = fileURLToPath(new URL('../../bench/fixtures/durable.mjs', impor
 /** Short, alternating rounds expose both sides to the same background load. */
 const STEPS = 200;
 const STEP_ROUNDS = 40;
-const LIMIT_ROUNDS = 9;
+const LIMIT_STEPS = 40;
 const LISTENERS = 50;
 const CHILDREN = 10_000;
 /** Time for idle processes to collect garbage and return memory. */
@@ -37,7 +37,7 @@ export async function benchDurable(sleepers: number, say: Say): Promise<void> {
 }
 
 /** Measures consecutive steps whose limits have room, beside steps without keys. */
-export async function benchStepLimits(say: Say): Promise<void> {
+export async function benchStepLimits(rounds: number, say: Say): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: 200 });
   const reeve = await connect({ connect: fleet.connect });
   try {
@@ -49,10 +49,10 @@ export async function benchStepLimits(say: Say): Promise<void> {
       { name: 'with a concurrency limit', options: { keys: ['slots:a'] } },
       { name: 'with a rate limit whose usage is stored', options: { keys: ['tokens:a'], cost: 100 } },
     ].map((kind) => ({ ...kind, stepMs: [] as number[] }));
-    for (let round = 0; round < LIMIT_ROUNDS; round += 1) {
+    for (let round = 0; round < rounds; round += 1) {
       for (const { options, stepMs } of kinds) {
-        const task = await reeve.submit('steps', { count: STEPS, options });
-        stepMs.push(((await task.result()) as number) / STEPS);
+        const task = await reeve.submit('steps', { count: LIMIT_STEPS, options });
+        stepMs.push(((await task.result()) as number) / LIMIT_STEPS);
       }
     }
     for (const { name, stepMs } of kinds)

@@ -43,7 +43,7 @@ npm run bench -- tenants [--tasks 1000000]
 npm run bench -- rates [--tasks 100000]
 npm run bench -- console [--tasks 50000]
 npm run bench -- durable [--tasks 100000]
-npm run bench -- step-limits
+npm run bench -- step-limits [--rounds 9]
 npm run bench -- check-release [--tasks 100000]
 npm run bench -- streams [--rounds 9]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
@@ -163,7 +163,7 @@ else if (what === 'rates') await benchRates(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
 else if (what === 'streams') await benchStreams(Number(options.rounds), say);
 else if (what === 'durable') await benchDurable(Number(options.tasks), say);
-else if (what === 'step-limits') await benchStepLimits(say);
+else if (what === 'step-limits') await benchStepLimits(Number(options.rounds), say);
 else if (what === 'check-release') await benchReleaseCheck(Number(options.tasks), say);
 else if (what === 'history') {
   const sizes = { tasks: Number(options.tasks), rows: Number(options.rows), reps: Number(options.reps) };

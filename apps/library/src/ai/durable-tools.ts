@@ -42,6 +42,11 @@ const REASON_LENGTH_MAX = 2_000;
 
 const steps = new WeakMap<object, StepContext>();
 
+/** AI SDK 7 shows the model an error's name, which a minifier would shorten. */
+class ToolDeniedError extends CodedError {
+  override readonly name = 'ToolDeniedError';
+}
+
 /**
  * Wraps tools of the AI SDK, so that each call is a step. A tool with `needsApproval` first waits for the signal `approve` or
  * `reject`, without occupying a worker.
@@ -157,7 +162,7 @@ class ToolCall {
     const decision = { type: 'approval-decision', approvalId, approved, ...(reason && { reason }) } as const;
     const denial = { type: 'tool-output-denied', toolCallId: this.#call.toolCallId } as const;
     await this.#report('decision', approved ? [decision] : [decision, denial]);
-    if (!approved) throw new CodedError({ code: 'tool_denied' }, `The tool call was not approved. ${reason}`.trim());
+    if (!approved) throw new ToolDeniedError({ code: 'tool_denied' }, `The tool call was not approved. ${reason}`.trim());
   }
 
   /** Returns the name of the wait. After a fresh retry it is another, because the same call id may stand for another action. */

@@ -177,7 +177,10 @@ describe('durableTools()', () => {
       },
     });
     const run = await runHandler(agent, null, { retries: 3 });
-    expect(JSON.parse(run.result ?? '')).toContainEqual({ type: 'error-text', value: 'No such order' });
+    expect(JSON.parse(run.result ?? '')).toContainEqual({
+      type: 'error-text',
+      value: expect.stringMatching(/^(RangeError: )?No such order$/),
+    });
     expect(execute).toHaveBeenCalledTimes(1);
     const outcomes = listChunks(run).filter(({ type }) => type.startsWith('tool-output'));
     expect(outcomes).toHaveLength(3);
@@ -206,7 +209,7 @@ describe('durableTools()', () => {
     expect([execute.mock.calls.length, model.doStreamCalls.length]).toEqual([calls, 2]);
     expect([listTypes(run).slice(0, 2), JSON.parse(run.result ?? '')[0].value]).toEqual([
       ['approval-decision', outcome],
-      told,
+      expect.stringContaining(told),
     ]);
   });
 

@@ -39,18 +39,25 @@ export async function runExample(
   return { code, printed: printed + late };
 }
 
-async function prepare({ language, source }: Example, directory: string): Promise<readonly string[]> {
+async function prepare({ language, source, files }: Example, directory: string): Promise<readonly string[]> {
   if (language === 'sh') {
     writeFileSync(join(directory, 'example.sh'), source);
     return ['bash', join(directory, 'example.sh')];
   }
-  const { code } = await transform(withConnection(source), {
+  for (const [name, text] of Object.entries(files))
+    if (name.endsWith('.ts')) writeFileSync(join(directory, name.replace(/ts$/, 'js')), await compile(text));
+  writeFileSync(join(directory, 'example.mjs'), await compile(withConnection(source)));
+  return [process.execPath, join(directory, 'example.mjs')];
+}
+
+/** An example may import the TypeScript files of its page, which Node.js 20 cannot load. */
+async function compile(source: string): Promise<string> {
+  const { code } = await transform(source, {
     filename: 'example.ts',
-    jsc: { target: 'es2023', parser: { syntax: 'typescript' } },
+    jsc: { target: 'es2023', parser: { syntax: 'typescript', decorators: true } },
     module: { type: 'es6' },
   });
-  writeFileSync(join(directory, 'example.mjs'), code);
-  return [process.execPath, join(directory, 'example.mjs')];
+  return code.replace(/(from ['"]\.\/[\w-]+)\.ts(?=['"])/g, '$1.js');
 }
 
 /** Snippets without imports use the `reeve` connection that the manual's introduction defines. */

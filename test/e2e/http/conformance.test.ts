@@ -171,16 +171,17 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
     expect(seen.filter((one) => !/waiting|running/.test(one))).toEqual(['try 1', 'reset', 'try 2', 'finished']);
   });
 
-  test('streamResponse() sends state and waits only if the request asks, and unless it forbids them', async () => {
+  test('streamResponse() sends the state if the request asks, and the waits only if the route offers them', async () => {
     const { task } = await startChat();
     const read = async (query: string, options = {}) => {
       const text = await task.streamResponse(new Request(`http://app/?${query}`), options).text();
       return [...text.matchAll(/^data: (.*)$/gm)].map(([, json = '']) => JSON.parse(json).type).join();
     };
     const backlog = 'chunk,chunk,chunk,chunk,published';
-    expect(await read('pollMs=0&waits=true')).toBe(`${backlog},waits,state`);
-    expect(await read('pollMs=0&waits=true', { waits: false })).toBe(`${backlog},state`);
-    const fetch = async (url: unknown, init?: RequestInit) => task.streamResponse(new Request(`${url}`, init));
+    expect(await read('pollMs=0&waits=true')).toBe(`${backlog},state`);
+    expect(await read('pollMs=0', { waits: true })).toBe(`${backlog},waits,state`);
+    const fetch = async (url: unknown, init?: RequestInit) =>
+      task.streamResponse(new Request(`${url}`, init), { waits: true });
     const followed = await readUntil<FollowedEvent>(openTask({ url: 'http://app/?a=1', fetch }).follow(), hasWait);
     expect(toText(followed)).toBe(CHAT_TEXT);
     await task.sendSignal('approve');

@@ -38,9 +38,9 @@ export function createStreamResponse(read: ReadEvents, request: StreamRequest, o
   const left = new AbortController();
   try {
     const pollMs = parsePollMs(query.get('pollMs'));
-    const { waits = query.get('waits') === 'true', state = query.get('state') === 'true' } = options;
+    const { state = query.get('state') === 'true' } = options;
     const after = lastId || options.after;
-    const batches = read({ ...options, after, waits, state: state || pollMs !== undefined, signal: left.signal });
+    const batches = read({ ...options, after, state: state || pollMs !== undefined, signal: left.signal });
     return new Response(toBody(writeEvents(batches, { left, pollMs }), { left, request, options }), {
       headers: HEADERS,
     });

@@ -67,6 +67,6 @@ export interface StateEventOptions extends WaitEventOptions {
 /** A Fetch API `Request`, or a request of Node.js, Express or Fastify. */
 export interface StreamRequest {
   readonly headers: { get(name: string): string | null } | Readonly<Record<string, string | string[] | undefined>>;
-  /** Its query parameter `lastEventId` applies if the header `Last-Event-ID` is absent. It can also ask for `state` and `waits`. */
+  /** Its query parameter `lastEventId` applies if the header `Last-Event-ID` is absent. It can also ask for `state`. */
   readonly url?: string | undefined;
 }

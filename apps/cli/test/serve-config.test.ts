@@ -29,6 +29,7 @@ test.each([
   ['\nretain: 1d', ':2: retain: Unknown key. It belongs under "master" or under "history".'],
   ['history:\n\n  retain: soon', ':3: history.retain: Invalid duration "soon". Examples:'],
   ['history: off', ':1: history: Expected a mapping of keys to values, or true or false.'],
+  ['console:\n  apiPort: 80\n  apiHost: 0.0.0.0', ':3: console.apiPort has no TLS.'],
   ['backup:\n  to: s3:/bucket/x', ':2: backup.to must be a directory or an s3:// URL.'],
   ['auth: { env: REEVE_TEST_UNSET }', ':1: auth: The variable "REEVE_TEST_UNSET" is not set.'],
   ['auth: { fiel: x }', ':1: auth.fiel: Unknown key. Did you mean "file"?'],

@@ -34,7 +34,7 @@ function toCertificate({ cert, key }: Section<'http'> = {}): Certificate | undef
   return cert === undefined ? undefined : { cert, key: key ?? cert };
 }
 
-export function findClientPort({ coordinator }: ServeConfig, member: Member | undefined): number {
+function findClientPort({ coordinator }: ServeConfig, member: Member | undefined): number {
   return member?.port ?? (coordinator || undefined)?.port ?? CLIENT_PORT;
 }
 

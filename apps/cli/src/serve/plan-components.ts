@@ -96,11 +96,12 @@ function planConsole(section: Section<'console'>, config: ServeConfig, gateway: 
   const { auth, namespace, sharedKey = config.members !== undefined && !section.keyFile, ...flags } = section;
   const key = sharedKey ? { sharedKey } : { keyFile: locateData(config).consoleKey };
   const watchCertificate = [locateHttp(config).certificate?.cert ?? [], flags.watchCertificate ?? []].flat();
+  const isPlain = flags.apiHost !== undefined && (config.plain || config.http?.plain);
   return {
     name: 'console',
     args: [
       'console',
-      ...toFlags({ ...flags, ...key, watchCertificate, host: LOOPBACK_HOST, port: 0 }),
+      ...toFlags({ ...flags, ...key, watchCertificate, host: LOOPBACK_HOST, port: 0, ...(isPlain && { plain: true }) }),
       ...NO_START_TIMEOUT,
     ],
     auth,
@@ -156,7 +157,7 @@ function planHandlers(section: Section<'handlers'>): ComponentPlan {
 type FlagValue = string | number | boolean | readonly string[] | Readonly<Record<string, unknown>> | undefined;
 
 /** Turns `{ retainMax: 5, label: { a: 1 } }` into `--retain-max=5 --label=a=1`. A list repeats its flag. */
-export function toFlags(values: Readonly<Record<string, FlagValue>>): readonly string[] {
+function toFlags(values: Readonly<Record<string, FlagValue>>): readonly string[] {
   return Object.entries(values).flatMap(([key, value]) => {
     const flag = `--${key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
     if (value === undefined || typeof value === 'boolean') return value ? [flag] : [];

@@ -191,9 +191,9 @@ function checkAccess(config: ServeConfig): readonly Rule[] {
   ];
 }
 
-function checkServers({ history, console: web }: ServeConfig): readonly Rule[] {
+function checkServers({ history, console: web, plain, http }: ServeConfig): readonly Rule[] {
   const { database, dataDir, minFree, retain, blobs } = history || {};
-  const { keyFile, sharedKey, userHeader, behindProxy } = web || {};
+  const { keyFile, sharedKey, userHeader, behindProxy, apiHost, apiPort, publicUrl } = web || {};
   return [
     [
       database && dataDir,
@@ -205,6 +205,12 @@ function checkServers({ history, console: web }: ServeConfig): readonly Rule[] {
     [blobs && !/^s3:\/\//i.test(blobs), 'history.blobs', 'history.blobs must be a URL such as s3://BUCKET/PREFIX.'],
     [keyFile && sharedKey, 'console.sharedKey', 'console.sharedKey cannot be used with console.keyFile. Remove one.'],
     [userHeader && !behindProxy, 'console.userHeader', 'console.userHeader requires console.behindProxy.'],
+    [apiHost && apiPort === undefined, 'console.apiHost', 'console.apiHost requires console.apiPort.'],
+    [
+      apiHost && !isLoopback(apiHost) && !plain && !http?.plain && !/^https:/i.test(publicUrl ?? ''),
+      'console.apiHost',
+      'console.apiPort has no TLS. Put a TLS proxy in front of it, and set an https console.publicUrl.',
+    ],
   ];
 }
 

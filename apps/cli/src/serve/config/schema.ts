@@ -183,6 +183,8 @@ function webConsole(f: Fields) {
     sharedKey: f.boolean.describe('Derive that secret from the cluster instead. Default: true with `members`.'),
     notifyTo: f.list(f.checked('text', notifyHost)).describe(NOTIFY_TO),
     allowOrigin: f.list(f.checked('text', allowedOrigin)).describe(ALLOW_ORIGIN),
+    apiPort: f.port.describe('Second port with only the API, in plain HTTP, for a public TLS proxy'),
+    apiHost: f.host.describe('Address of that port. Default: `127.0.0.1`.'),
     behindProxy: f.list(f.checked('text', proxyAddress)).describe('Addresses of an authenticating proxy'),
     watchCertificate: z
       .array(f.path)

@@ -4,11 +4,14 @@ import ts from 'typescript-5';
 
 /** The modules that applications import. */
 export const PUBLIC_MODULES = [
+  '@reeve/library/ai',
   '@reeve/library/nestjs',
+  '@reeve/library/react',
   '@reeve/library/testing',
   '@reeve/library/worker',
   '@reeve/sdk',
   '@reeve/sdk/handlers',
+  '@reeve/sdk/http',
   '@reeve/client',
   '@reeve/recipes',
   '@reeve/configuration',

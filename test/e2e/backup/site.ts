@@ -9,7 +9,7 @@ import { QUICK, releaseOf } from '../fleets/fleet-stage.ts';
 
 const START_MS_MAX = 60_000;
 
-export const HANDLERS = `
+const HANDLERS = `
 export const measure = ({ text }) => text.length;
 export const echo = (payload) => payload;
 export const say = () => console.log('x'.repeat(20_000) + 'the end');

@@ -5,7 +5,14 @@ import { connect as openSession } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
 import { initialise } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
-import { atTestEnd, freePort, startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import {
+  atTestEnd,
+  freePort,
+  startProcess,
+  startReeveCoordinator,
+  TestProcess,
+  temporaryDirectory,
+} from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
 jest.setTimeout(60_000);
@@ -59,7 +66,9 @@ describe('reeve console', () => {
     const api = `127.0.0.1:${await freePort()}`;
     const statusOf = async (path: string) => (await fetch(`http://${api}${path}`)).status;
     const paths = ['/', '/api/v1/browser/stream'];
-    expect(await during(['--api-port', api.split(':')[1] ?? ''], () => Promise.all(paths.map(statusOf)))).toEqual([404, 401]);
+    expect(await during(['--api-port', api.split(':')[1] ?? ''], () => Promise.all(paths.map(statusOf)))).toEqual([
+      404, 401,
+    ]);
     expect(await refusal('--api-host', '127.0.0.1')).toContain('requires --api-port');
     expect(await refusal('--api-port', '0', '--api-host', '0.0.0.0')).toContain('without TLS');
   });

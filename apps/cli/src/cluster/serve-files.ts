@@ -13,10 +13,10 @@ import {
 
 export const SERVE_CONFIG = 'reeve.yaml';
 export const SERVE_UNIT = 'reeve.service';
-export const DATABASE_FILE = 'database.url';
+const DATABASE_FILE = 'database.url';
 export const RULES_FILE = `${PROMETHEUS_DIR}/reeve.rules.yaml`;
 export const METRICS_TOKEN_FILE = `${PROMETHEUS_DIR}/metrics.token`;
-export const HTTP_PORT = 7338;
+const HTTP_PORT = 7338;
 /** Where the unit `reeve-history` keeps SQLite. */
 export const HISTORY_DIR = '/var/lib/reeve-history/.reeve/history';
 export const LOCAL_BACKUPS = '/var/backups/reeve';

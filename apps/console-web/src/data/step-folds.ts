@@ -120,7 +120,7 @@ export function listLines<T extends Item>(parts: readonly Part<T>[], view: FoldV
 }
 
 /** The states by which steps are counted and searched, most urgent first. */
-export const STEP_STATES = [
+const STEP_STATES = [
   'failed',
   'running',
   'waiting',
@@ -130,7 +130,7 @@ export const STEP_STATES = [
   'skipped',
   'succeeded',
 ] as const;
-export type StepState = (typeof STEP_STATES)[number];
+type StepState = (typeof STEP_STATES)[number];
 
 const STATES: Readonly<Record<Status, StepState>> = {
   failed: 'failed',

@@ -62,7 +62,7 @@ export class ClusterCaches {
   readonly coordinators: CachedValue<Ensemble>;
 
   /** @param index receives the workers' releases and supplies the concurrency keys of tasks */
-  constructor(reeve: Reeve, { connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
+  constructor(reeve: Reeve, servers: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
     const { connection, layout } = getSession(reeve);
     const deadline = { timeoutMs: READ_MS_MAX };
     this.membership = new CachedValue({
@@ -125,18 +125,7 @@ export class ClusterCaches {
         return summarizeLimitedKeys(addSteps(countKeyLoads(index.rows, Date.now()), slots), limits);
       },
     });
-    let since: number | undefined;
-    this.coordinators = new CachedValue({
-      keepWarm: true,
-      ageMsMax: AGE_MS_MAX.coordinators,
-      read: async () => {
-        const view = ensembleView(
-          await Promise.all(parseAddresses(connect).map((address) => queryMember(address, tls))),
-        );
-        since = view.status === 'whole' ? undefined : (since ?? Date.now());
-        return { ...view, ...(since !== undefined && { since }) };
-      },
-    });
+    this.coordinators = createEnsembleCache(servers);
     this.fleets = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.fleets,
@@ -147,4 +136,17 @@ export class ClusterCaches {
         }, deadline),
     });
   }
+}
+
+function createEnsembleCache({ connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>): CachedValue<Ensemble> {
+  let since: number | undefined;
+  return new CachedValue({
+    keepWarm: true,
+    ageMsMax: AGE_MS_MAX.coordinators,
+    read: async () => {
+      const view = ensembleView(await Promise.all(parseAddresses(connect).map((address) => queryMember(address, tls))));
+      since = view.status === 'whole' ? undefined : (since ?? Date.now());
+      return { ...view, ...(since !== undefined && { since }) };
+    },
+  });
 }

@@ -162,7 +162,8 @@ class ToolCall {
     const decision = { type: 'approval-decision', approvalId, approved, ...(reason && { reason }) } as const;
     const denial = { type: 'tool-output-denied', toolCallId: this.#call.toolCallId } as const;
     await this.#report('decision', approved ? [decision] : [decision, denial]);
-    if (!approved) throw new ToolDeniedError({ code: 'tool_denied' }, `The tool call was not approved. ${reason}`.trim());
+    if (!approved)
+      throw new ToolDeniedError({ code: 'tool_denied' }, `The tool call was not approved. ${reason}`.trim());
   }
 
   /** Returns the name of the wait. After a fresh retry it is another, because the same call id may stand for another action. */

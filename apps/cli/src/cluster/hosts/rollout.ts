@@ -31,7 +31,7 @@ import {
 const RELOAD_MS = 2_000;
 
 /** What happens to a host while its service is stopped. */
-export type WhileStopped = (host: Host) => Promise<void>;
+type WhileStopped = (host: Host) => Promise<void>;
 
 /** Installs the version and the files that need no restart, and checks the others. No service is stopped. @throws CliError */
 export async function prepareHosts(deployment: Deployment, hosts: readonly Host[]): Promise<void> {

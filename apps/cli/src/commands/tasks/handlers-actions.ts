@@ -5,9 +5,13 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { renderTable } from '../../output/table.ts';
-import type { RawHandlerSettings } from './handlers-command.ts';
 import { pausedFor, pauseEach, type RawPause, withEach } from './pause-actions.ts';
 import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import type { RawRate } from './rate-options.ts';
+
+export interface RawHandlerSettings extends RawRate {
+  readonly maxFailureRate?: number | 'none';
+}
 
 type Handler = HandlerSummary & RateFields & { readonly maxFailurePercent?: number };
 

@@ -4,12 +4,9 @@ import { nameArgument } from '../../completion/name-kinds.ts';
 import { optionValue } from '../../input/option-value.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
+import type { RawHandlerSettings } from './handlers-actions.ts';
 import type { RawPause } from './pause-actions.ts';
-import { type RawRate, withRateOptions } from './rate-options.ts';
-
-export interface RawHandlerSettings extends RawRate {
-  readonly maxFailureRate?: number | 'none';
-}
+import { withRateOptions } from './rate-options.ts';
 
 /** The percent sign is required, because a bare 1 could mean 1% or 100%. */
 const failurePercent = optionValue((text): number | 'none' => {

@@ -104,13 +104,6 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;
 }
 
-/** Turns a valid request for shards or a broadcast into that of its workflow. Returns any other unchanged. */
-export function expandFanOut(request: TaskRequest): TaskRequest {
-  if (!isFanOut(request)) return request;
-  const task = resolveOptions(request) as TaskRequest;
-  return toFanOutRequest(task, parseWork(task));
-}
-
 /** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */
 function markExplicit(spec: TaskSpec, task: TaskRequest): TaskSpec {
   const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, keepOrder } = task;

@@ -49,3 +49,22 @@ test("a call's own timeout or signal ends a slow transfer", async () => {
   void sleep(50_000).then(() => caller.abort());
   expect(await load(100, { signal: caller.signal })).toBe('aborted');
 });
+
+test.each([
+  [29, 'blob_store_unavailable'],
+  [2, 'deadline_exceeded'],
+])('a timeout without history, and without coordinators from second %i, is %s', async (second, code) => {
+  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers: [] } as never);
+  const connection = {
+    timeoutMs: 30_000,
+    outage: undefined as object | undefined,
+    call: (given: CallOptions) => new Call(given, new AbortController().signal),
+    run: (work: () => unknown) => work(),
+  };
+  const values = LargeValues.of({ connection: connection as never, layout: new Layout() });
+  const outcome = values.load(BLOB).catch((error: unknown) => error);
+  await jest.advanceTimersByTimeAsync(second * 1_000);
+  connection.outage = { what: 'no coordinator is available' };
+  await jest.advanceTimersByTimeAsync(40_000);
+  expect(await outcome).toMatchObject({ code });
+});

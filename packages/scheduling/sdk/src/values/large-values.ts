@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs, codeOf, ignoreCodes } from '@reeve/base';
+import { setInterval } from '@reeve/base/timers';
 import { BlobClient, BlobError, type BlobWaits, type StoreOptions } from '@reeve/task-store';
 import type { BlobReference, Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
@@ -6,6 +7,8 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
+/** How often a call notes whether it is connected, so that a timeout can name what took the time. */
+const SAMPLE_MS = 500;
 
 interface Place {
   readonly connection: ReconnectingClient;
@@ -84,6 +87,10 @@ export class LargeValues {
     const call = this.#connection.call({ signal, timeoutMs: timeoutMs ?? this.#connection.timeoutMs });
     const abandoned = new AbortController();
     let reason = 'The blob store did not complete the transfer in time';
+    const samples = { connected: 0, disconnected: 0 };
+    const sampler = setInterval(() => {
+      samples[this.#connection.outage === undefined ? 'connected' : 'disconnected'] += 1;
+    }, SAMPLE_MS).unref();
     try {
       for (let failures = 1; ; failures += 1) {
         call.check(this.#connection.outage);
@@ -103,12 +110,14 @@ export class LargeValues {
       abandoned.abort();
       if (cause instanceof BlobError && cause.code === 'blob_missing')
         throw new ReeveError({ code: cause.code }, cause.message, { cause });
-      if (codeOf(cause) !== 'deadline_exceeded' || this.#connection.outage !== undefined) throw cause;
+      const isCoordinatorDown = this.#connection.outage !== undefined && samples.disconnected >= samples.connected;
+      if (codeOf(cause) !== 'deadline_exceeded' || isCoordinatorDown) throw cause;
       const advice = 'Check it with "reeve history status", then try again.';
       throw new ReeveError({ code: 'blob_store_unavailable', retryAfterMs: BACKOFF.ceilingMs, advice }, reason, {
         cause,
       });
     } finally {
+      clearInterval(sampler);
       call.dispose();
     }
   }

@@ -7,7 +7,8 @@ import { getSession, type ReeveSession } from '../connection/session-access.ts';
 import { LargeValues } from './large-values.ts';
 
 const TASKS_PER_PAGE = 200;
-const TASKS_IN_FLIGHT = 4;
+const BUCKETS_PER_LISTING = 16;
+const TASKS_IN_FLIGHT = 8;
 const PROBLEMS_MAX = 1_000;
 
 interface BlobReport {
@@ -18,10 +19,15 @@ interface BlobReport {
   readonly problems: { readonly taskId: TaskId; readonly message: string }[];
 }
 
+interface VerifyOptions extends CallOptions {
+  /** Called after each task, whether or not it has blobs. */
+  readonly onTask?: () => void;
+}
+
 type Page = ReadonlyMap<TaskId, readonly BlobReference[] | 'unreadable'>;
 
 /** Downloads every blob that the tree or history refers to, as a worker would. */
-export async function verifyBlobs(reeve: object, options: CallOptions): Promise<BlobReport> {
+export async function verifyBlobs(reeve: object, { onTask, ...options }: VerifyOptions): Promise<BlobReport> {
   const session = getSession(reeve);
   const report: BlobReport = { blobs: 0, bytes: 0, failed: 0, problems: [] };
   const fail = (taskId: TaskId, message: string) => {
@@ -33,8 +39,8 @@ export async function verifyBlobs(reeve: object, options: CallOptions): Promise<
   for (const list of [listLive, listArchived]) {
     for await (const page of list(session, options)) {
       await eachLimited(page, TASKS_IN_FLIGHT, async ([taskId, blobs]) => {
-        if (blobs === 'unreadable') return fail(taskId, 'Its records cannot be read.');
-        for (const blob of blobs.filter(({ id }) => !seen.has(id))) {
+        if (blobs === 'unreadable') fail(taskId, 'Its records cannot be read.');
+        for (const blob of blobs === 'unreadable' ? [] : blobs.filter(({ id }) => !seen.has(id))) {
           if (list === listLive) seen.add(blob.id);
           report.blobs += 1;
           report.bytes += blob.bytes;
@@ -42,6 +48,7 @@ export async function verifyBlobs(reeve: object, options: CallOptions): Promise<
             .load(blob, options)
             .catch((error: unknown) => ignoreCodes('blob_missing')(error) ?? fail(taskId, messageOf(error)));
         }
+        onTask?.();
       });
     }
   }
@@ -49,12 +56,14 @@ export async function verifyBlobs(reeve: object, options: CallOptions): Promise<
 }
 
 async function* listLive({ connection, layout }: ReeveSession, options: CallOptions): AsyncIterable<Page> {
-  for (const bucket of buckets) {
-    const [names = []] = await connection.run(
-      (client, request) => listFolders(client, [`${layout.tasks}/${bucket}`], request),
-      options,
-    );
-    for (const taskIds of chunk(names.filter(isTaskId), TASKS_PER_PAGE))
+  // One bucket has too few tasks to fill a page, or to keep several downloads in flight.
+  for (const some of chunk(buckets, BUCKETS_PER_LISTING)) {
+    const folders = some.map((bucket) => `${layout.tasks}/${bucket}`);
+    const listed = await connection.run((client, request) => listFolders(client, folders, request), options);
+    for (const taskIds of chunk(
+      listed.flatMap((names = []) => names.filter(isTaskId)),
+      TASKS_PER_PAGE,
+    ))
       yield await connection.run((client) => readBlobReferences(client, layout, taskIds), options);
   }
 }

@@ -10,7 +10,7 @@ import { toReport } from '../report-error.ts';
 import { identityEnvironment } from '../settings.ts';
 import { readClusterId } from './create/cluster-id.ts';
 import { recordSuccess, toFailure } from './record-outcome.ts';
-import { findLock } from './repository/locks.ts';
+import { findLock, RepositoryLock } from './repository/locks.ts';
 import { listManifests, type Manifest } from './repository/manifest.ts';
 import type { Repository } from './repository/repository.ts';
 
@@ -34,6 +34,22 @@ export interface ScheduleOptions {
 export function findFreshMs(newest: Pick<Manifest, 'at'> | undefined, everyMs: number, now: number): number {
   const ageMs = now - (newest?.at ?? Number.NEGATIVE_INFINITY);
   return ageMs < -everyMs ? 0 : Math.max(0, Math.min(everyMs, everyMs - ageMs));
+}
+
+/** Takes a due backup, unless another one is starting or running. The lock also covers the start of the backup's process. */
+export async function backUpAlone(
+  repository: Repository,
+  isDue: () => Promise<boolean>,
+  takeBackup: () => Promise<void>,
+): Promise<'fresh' | 'busy'> {
+  if (!(await isDue())) return 'fresh';
+  return RepositoryLock.hold(repository, { kind: 'schedule' }, async (lock) => {
+    const since = Date.now() - RUNNING_MS_MAX;
+    // The locks first, because a backup releases them after it has written its manifest.
+    if ((await lock.hasRival(since)) || (await findLock(repository, 'backup', since)) !== undefined) return 'busy';
+    if (await isDue()) await takeBackup();
+    return 'fresh';
+  });
 }
 
 /**
@@ -103,15 +119,11 @@ export class BackupSchedule {
     const cluster = await this.#reachCluster();
     const findNewest = async () =>
       listManifests(await repository.listBackups()).find((one) => one.cluster === cluster && one.problems.length === 0);
-    // The lock first, because a backup releases it after it has written its manifest.
-    const running = await findLock(repository, 'backup', Date.now() - RUNNING_MS_MAX);
-    let newest = await findNewest();
     // After a failure, such as that of a prune, only a success of its own shows that this host works again.
-    if (this.#failures > 0 || findFreshMs(newest, everyMs, Date.now()) === 0) {
-      if (running !== undefined) return Math.min(everyMs / 4, RETRY_MS_MIN);
-      await this.#takeBackup();
-      newest = await findNewest();
-    }
+    const isDue = async () => this.#failures > 0 || findFreshMs(await findNewest(), everyMs, Date.now()) === 0;
+    if ((await backUpAlone(repository, isDue, () => this.#takeBackup())) === 'busy')
+      return Math.min(everyMs / 4, RETRY_MS_MIN);
+    const newest = await findNewest();
     this.#failures = 0;
     await this.#record((record) => ({
       ...(newest && recordSuccess(record, newest, repository.name)),

@@ -13,7 +13,7 @@ const HELD_MS_MAX = 5 * 60_000;
 export const LOCK_EXPIRY_MS = 15 * 60_000;
 const PRUNE_WAIT_MS_MAX = 4 * LOCK_EXPIRY_MS;
 
-const lockSchema = z.object({ kind: z.enum(['backup', 'prune']), host: z.string(), renewedAt: z.number() });
+const lockSchema = z.object({ kind: z.enum(['backup', 'prune', 'schedule']), host: z.string(), renewedAt: z.number() });
 
 export type LockRecord = z.infer<typeof lockSchema>;
 
@@ -61,6 +61,13 @@ export class RepositoryLock {
     throw new BackupError(
       { code: 'backup_destination_failed', advice: 'Run it again.' },
       `The ${this.#kind} could not renew its lock in ${this.#repository.name} for ${HELD_MS_MAX / 60_000} minutes`,
+    );
+  }
+
+  /** Whether another lock of this kind was renewed after a time. Of two holders, at least one finds the other. */
+  async hasRival(renewedAfter: number): Promise<boolean> {
+    return [...(await listLocks(this.#repository))].some(
+      ([name, { kind, renewedAt }]) => name !== this.#name && kind === this.#kind && renewedAt > renewedAfter,
     );
   }
 

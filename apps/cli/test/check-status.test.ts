@@ -6,6 +6,7 @@ import {
   type CheckResult,
   checkFailure,
   checkOverview,
+  listFurtherProblems,
   monitorLine,
   withinCheckTime,
 } from '../src/commands/cluster/check-status.ts';
@@ -114,6 +115,11 @@ describe('status --check', () => {
   test('reports an unknown health once its time is up while the cluster still answers', async () => {
     const failure = await withinCheckTime(new Promise(() => {}), 0).catch((error) => error);
     expect(checkFailure(failure)).toEqual({ status: 'unknown', problems: [expect.stringContaining('took over 9 s')] });
+  });
+
+  test('lists the problems that the line only counts', () => {
+    const problems = ['a handler fails', 'backups fail:\na|b', 'c'];
+    expect(listFurtherProblems({ status: 'warning', problems })).toEqual(['Also: backups fail: a/b', 'Also: c']);
   });
 
   test('prints one line with a single "|" before the performance data', () => {

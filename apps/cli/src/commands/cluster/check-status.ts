@@ -51,7 +51,7 @@ const STUCK: ReadonlySet<string> = new Set([
   'limit_held_by_parents',
 ]);
 
-/** `reeve status --check`: prints one line and returns a monitoring exit code. */
+/** `reeve status --check`: prints one line, further problems on standard error, and returns a monitoring exit code. */
 export async function checkStatus(context: Context, level: CheckLevel): Promise<ExitCode> {
   const { output, signal } = context;
   const [found, ensemble] = await Promise.all([overviewOrFailure(context), ensembleOrNothing(context)]);
@@ -60,6 +60,7 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
     'failure' in found ? checkFailure(found.failure, ensemble) : checkOverview(found.overview, ensemble, found);
   const overview = 'overview' in found ? found.overview : undefined;
   await output.show({ ...verdict, overview, ensemble }, () => monitorLine(verdict, overview));
+  for (const line of listFurtherProblems(verdict)) output.note(line);
   return verdict.status === 'warning' && level === 'critical' ? EXIT_CODES.ok : STATUS_EXIT_CODES[verdict.status];
 }
 
@@ -207,9 +208,18 @@ export function formatPrimaryFailure({ terms, reason }: PrimaryFailure): string 
 export function monitorLine({ status, problems }: CheckResult, overview: Overview | undefined): string {
   const [first = 'cluster healthy', ...more] = problems;
   const text = `REEVE ${status.toUpperCase()} - ${first}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
-  const line = text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');
+  const line = toPluginText(text);
   if (overview === undefined) return line;
   const { masters, workers, slots, tasks } = overview;
   const figures = Object.entries({ waiting: tasks.waiting, running: tasks.running, masters, workers, slots });
   return `${line} | ${figures.map(([name, value]) => `${name}=${value}`).join(' ')}`;
+}
+
+/** Returns a line for each problem that the status line only counts. */
+export function listFurtherProblems({ problems }: CheckResult): readonly string[] {
+  return problems.slice(1).map((problem) => `Also: ${toPluginText(problem)}`);
+}
+
+function toPluginText(text: string): string {
+  return text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');
 }

@@ -60,8 +60,8 @@ export type StoredFile = z.infer<typeof file>;
 export type Manifest = z.infer<typeof manifestSchema>;
 export type BlobLine = z.infer<typeof blobLineSchema>;
 
-export type ListedBackup =
-  | { readonly id: string; readonly state: 'complete' | 'incomplete'; readonly manifest: Manifest }
+export type ListedBackup<Facts = Manifest> =
+  | { readonly id: string; readonly state: 'complete' | 'incomplete'; readonly manifest: Facts }
   | { readonly id: string; readonly state: 'damaged'; readonly reason: string };
 
 /** Returns an id such as `20260105-143000-9f2c`, in UTC. */
@@ -94,9 +94,11 @@ export function listFiles({ coordinator, blobs, releases, history }: Manifest): 
 }
 
 /** Sorts the newest first. A damaged backup comes before the readable ones that its id says are older. */
-export function sortBackups(backups: readonly ListedBackup[]): readonly ListedBackup[] {
-  const byId = (a: ListedBackup, b: ListedBackup) => (a.id < b.id ? 1 : -1);
-  const sorted: ListedBackup[] = backups
+export function sortBackups<Facts extends Pick<Manifest, 'zxid' | 'at'>>(
+  backups: readonly ListedBackup<Facts>[],
+): readonly ListedBackup<Facts>[] {
+  const byId = (a: ListedBackup<Facts>, b: ListedBackup<Facts>) => (a.id < b.id ? 1 : -1);
+  const sorted: ListedBackup<Facts>[] = backups
     .filter((backup) => backup.state !== 'damaged')
     .sort((a, b) => b.manifest.zxid - a.manifest.zxid || b.manifest.at - a.manifest.at || byId(a, b));
   for (const damaged of backups.filter(({ state }) => state === 'damaged')) {
@@ -107,7 +109,7 @@ export function sortBackups(backups: readonly ListedBackup[]): readonly ListedBa
 }
 
 /** @param backups the newest first */
-export function listManifests(backups: readonly ListedBackup[]): readonly Manifest[] {
+export function listManifests<Facts>(backups: readonly ListedBackup<Facts>[]): readonly Facts[] {
   return backups.flatMap((backup) => (backup.state === 'damaged' ? [] : [backup.manifest]));
 }
 

@@ -3,28 +3,46 @@ import { CliError, quote } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
 import { BackupError } from '../backup-error.ts';
 import type { StageProgress } from '../stage-progress.ts';
-import type { Manifest } from './manifest.ts';
+import type { ListedBackup, Manifest } from './manifest.ts';
 import type { Repository } from './repository.ts';
 import { listObjects } from './stored-files.ts';
 
 const READS_IN_FLIGHT = 4;
 const LISTED_MAX = 100;
 
-/** Finds a backup by its id, or the newest one. It never falls back to an older one by itself. */
-export async function findBackup(repository: Repository, id: string | undefined): Promise<Manifest> {
-  const backups = await repository.listBackups();
+const CHOICE_ADVICE = 'Choose one with --backup. "reeve backup list" shows them.';
+
+/**
+ * Selects a backup by its id, or the newest one. It never falls back to an older one by itself.
+ *
+ * @param backups the newest first
+ * @throws BackupError `backup_damaged`
+ */
+export function selectBackup<Facts>(
+  backups: readonly ListedBackup<Facts>[],
+  id: string | undefined,
+): Facts | undefined {
   const wanted =
     id
       ?.trim()
       .toLowerCase()
       .replace(/\.json$/, '') ?? 'latest';
   const found = wanted === 'latest' ? backups[0] : backups.find((backup) => backup.id === wanted);
-  const advice = 'Choose one with --backup. "reeve backup list" shows them.';
-  if (found?.state === 'damaged')
-    throw new BackupError({ code: 'backup_damaged', advice }, `Backup ${found.id} is damaged: ${found.reason}`);
-  if (found !== undefined) return found.manifest;
+  if (found?.state !== 'damaged') return found?.manifest;
+  throw new BackupError(
+    { code: 'backup_damaged', advice: CHOICE_ADVICE },
+    `Backup ${found.id} is damaged: ${found.reason}`,
+  );
+}
+
+/** Like `selectBackup`, for a backup that must exist. */
+export async function findBackup(repository: Repository, id: string | undefined): Promise<Manifest> {
+  const backups = await repository.listBackups();
+  const found = selectBackup(backups, id);
+  if (found !== undefined) return found;
   const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound } as const;
-  if (backups.length > 0) throw new CliError({ ...facts, advice }, `${repository.name} has no backup ${quote(wanted)}`);
+  if (backups.length > 0)
+    throw new CliError({ ...facts, advice: CHOICE_ADVICE }, `${repository.name} has no backup ${quote(id ?? '')}`);
   throw new CliError(
     {
       ...facts,

@@ -4,9 +4,9 @@ import { readMembers } from '../../commands/coordinator/members-actions.ts';
 import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';
 import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
-import { findBackup, restoreBackup } from './host-backups.ts';
-import { type Host, listChanged, needsStart, requireSafeInstall } from './host-plan.ts';
+import { listChanged, needsStart, requireSafeInstall } from './host-plan.ts';
 import { recordStart } from './host-scripts.ts';
+import { planRefill } from './refill-history.ts';
 import { installRest, prepareHosts, recordHealthy, restartHosts } from './rollout.ts';
 
 /** Makes the named hosts, or all, match the directory. @throws CliError */
@@ -22,10 +22,11 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   const isComplete = hosts.length === deployment.addresses.length;
   const isFounding = status === 'no_quorum' && hosts.every(({ state }) => !state.hasData);
   const pending = hosts.filter((host) => needsStart(host, version));
+  const refill = await planRefill(deployment, isFounding ? [] : pending, hosts);
   await restartHosts(deployment, pending, {
     whileStopped: async (host) => {
       await installRest(deployment, host);
-      if (!isFounding) await refillHistory(deployment, host, hosts);
+      await refill(host);
     },
     onHealthy: (host) => recordHealthy(deployment, host),
   });
@@ -73,17 +74,6 @@ export async function restartInstalled(deployment: Deployment, names: readonly s
       await deployment.report(host.address, 'healthy', 'healthy');
     },
   });
-}
-
-/** Restores the newest backup of history on a stopped host that should have its SQLite database, and has none. */
-export async function refillHistory(deployment: Deployment, host: Host, hosts: readonly Host[]): Promise<void> {
-  if (host.history !== 'sqlite' || host.state.hasHistory) return;
-  const backup = await findBackup(deployment, hosts);
-  if (backup === undefined)
-    return deployment.report(host.address, 'history_empty', 'found no backup, so history starts empty');
-  await restoreBackup(deployment, host, { ...backup, flags: ['--only', 'history'] });
-  const text = `restored history from backup ${backup.id}; "reeve history verify" lists the large values that were lost since`;
-  await deployment.report(host.address, 'history_restored', text);
 }
 
 async function requireSameMembers(deployment: Deployment): Promise<void> {

@@ -3,13 +3,22 @@ import { refusal } from '../../cli-error.ts';
 import { changeMembers, readMembers } from '../../commands/coordinator/members-actions.ts';
 import { parseIdentities } from '../../input/identities.ts';
 import { updateCluster, writeUpdate } from '../update-cluster.ts';
-import { applyHosts, refillHistory } from './apply-hosts.ts';
+import { applyHosts } from './apply-hosts.ts';
 import type { Deployment } from './deployment.ts';
 import { liftDrain } from './fleet-workers.ts';
 import { copyDirectory } from './host-backups.ts';
 import { type Host, requireSafeInstall, requireSpareMember } from './host-plan.ts';
 import { setDataAside, stopService } from './host-scripts.ts';
-import { finishStarts, installRest, prepareHosts, prepareStop, recordHealthy, startHost } from './rollout.ts';
+import { planRefill, type Refill } from './refill-history.ts';
+import {
+  finishStarts,
+  installRest,
+  installVersion,
+  prepareFiles,
+  prepareStop,
+  recordHealthy,
+  startHost,
+} from './rollout.ts';
 
 /** With both fields, one host replaces another. */
 export interface HostChange {
@@ -43,15 +52,21 @@ export async function changeHosts(before: Deployment, { joining, leaving }: Host
   const staying = before.addresses.filter((one) => one !== leaving && one !== joining);
   requireSafeInstall(await before.inspectAll(staying), before.options);
   if (old !== undefined) requireSpareMember(await before.queryEnsemble(), before.toClientAddress(old.address));
-  await writeUpdate(before.options.directory, { before: before.files, after: files });
 
   const deployment = before.withFiles(files);
   const hosts = await deployment.inspectAll();
   const successor = hosts.find(({ address, state }) => address === joining && state.started === undefined);
   requireSafeInstall(hosts, deployment.options);
-  await prepareHosts(deployment, hosts);
+  await installVersion(deployment, hosts);
+  const refill = await planRefill(
+    deployment,
+    successor === undefined || old?.state.hasHistory ? [] : [successor],
+    hosts,
+  );
+  await writeUpdate(before.options.directory, { before: before.files, after: files });
+  await prepareFiles(deployment, hosts);
   if (old !== undefined) await retire(before, old);
-  if (successor !== undefined) await startSuccessor(deployment, successor, { old, hosts });
+  if (successor !== undefined) await startSuccessor(deployment, successor, { old, refill });
   const joiner = hosts.find(({ address }) => address === joining);
   const auth = parseIdentities(files.get('super.auth') ?? '', 'super.auth');
   const { operator } = deployment;
@@ -71,7 +86,7 @@ export async function changeHosts(before: Deployment, { joining, leaving }: Host
     await recordHealthy(deployment, successor);
   }
   // The other hosts restart with the new list of coordinators.
-  await applyHosts(deployment);
+  await applyHosts(deployment.withOptions({ backup: undefined }));
 }
 
 /** Gives a member an empty data directory, on a new machine or a repaired one. It copies the data from the leader. */
@@ -86,7 +101,9 @@ async function renewHost(deployment: Deployment, address: string): Promise<void>
     throw refusal(`The members other than ${address} have no majority`, 'Check "reeve coordinator status".');
   }
   requireSafeInstall(hosts, deployment.options);
-  await prepareHosts(deployment, [host]);
+  await installVersion(deployment, [host]);
+  const refill = await planRefill(deployment, [host], hosts);
+  await prepareFiles(deployment, [host]);
   await prepareStop(deployment, host);
   await deployment.run(host, stopService(host));
   if (host.state.hasData) {
@@ -94,7 +111,7 @@ async function renewHost(deployment: Deployment, address: string): Promise<void>
     await deployment.report(address, 'data_moved', `moved its data to ${host.dataDir}.*`);
   }
   await installRest(deployment, host);
-  await refillHistory(deployment, host, hosts);
+  await refill(host);
   await startHost(deployment, host);
   await finishStarts(deployment, [host]);
   await recordHealthy(deployment, host);
@@ -140,14 +157,14 @@ async function retire(deployment: Deployment, host: Host): Promise<void> {
 async function startSuccessor(
   deployment: Deployment,
   host: Host,
-  { old, hosts }: { readonly old: Host | undefined; readonly hosts: readonly Host[] },
+  { old, refill }: { readonly old: Host | undefined; readonly refill: Refill },
 ): Promise<void> {
   await deployment.run(host, stopService(host));
   await installRest(deployment, host);
   if (host.history === 'sqlite' && !host.state.hasHistory && old?.state.hasHistory) {
     await copyDirectory(deployment, [old, old.historyDir], [host, host.historyDir]);
     await deployment.report(host.address, 'history_copied', `copied history and large values from ${old.address}`);
-  } else await refillHistory(deployment, host, hosts);
+  } else await refill(host);
   await startHost(deployment, host);
 }
 

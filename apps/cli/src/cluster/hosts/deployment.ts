@@ -25,6 +25,11 @@ export interface DeploymentOptions extends Permissions {
   readonly wait: number;
   /** How long its fleet workers may take to finish their tasks; false leaves them running. */
   readonly drain: number | false;
+  /** The place of the backups. The default is the destination in the hosts' configuration. */
+  readonly from?: string | undefined;
+  /** The backup to restore. The default is the newest. */
+  readonly backup?: string | undefined;
+  readonly allowIncomplete?: true | undefined;
 }
 
 /** A cluster's directory, with the means to reach its hosts and its coordinators. */
@@ -67,6 +72,10 @@ export class Deployment {
 
   withFiles(files: ClusterFiles): Deployment {
     return new Deployment(this.#context, this.options, files);
+  }
+
+  withOptions(changes: Partial<DeploymentOptions>): Deployment {
+    return new Deployment(this.#context, { ...this.options, ...changes }, this.files);
   }
 
   /** Writes the files that differ from this deployment's to the directory. */

@@ -1,4 +1,9 @@
 import { z } from 'zod';
+import { type ListedBackup, listManifests, sortBackups } from '../../backup/repository/manifest.ts';
+import { selectBackup } from '../../backup/repository/verify.ts';
+import { type Candidate, requireComplete } from '../../backup/restore/choose-backup.ts';
+import { CliError, quote } from '../../cli-error.ts';
+import { EXIT_CODES } from '../../exit-codes.ts';
 import { shellQuote } from '../../output/format.ts';
 import { SERVE_CONFIG } from '../serve-files.ts';
 import type { Deployment } from './deployment.ts';
@@ -11,59 +16,78 @@ const BORROWED = '/var/backups/reeve-borrowed';
 const SURVIVOR = '/var/backups/reeve-survivor';
 const SURVIVOR_FILE = `${SURVIVOR}/coordinator.backup`;
 
-const Listed = z.object({ id: z.string(), state: z.string() });
+const Listed = z.discriminatedUnion('state', [
+  z.object({ id: z.string(), state: z.literal('damaged'), reason: z.string() }),
+  z.object({
+    id: z.string(),
+    state: z.enum(['complete', 'incomplete']),
+    zxid: z.number(),
+    at: z.number(),
+    problems: z.array(z.string()),
+  }),
+]);
 
 /** A backup, and the hosts that can read it. A local directory has different backups on each host. */
-export interface FoundBackup {
-  readonly id: string;
+export interface FoundBackup extends Candidate {
   readonly from: string;
   readonly holders: readonly WantedHost[];
 }
 
-export interface BackupChoice {
-  /** The default is the destination in the hosts' configuration. */
-  readonly from?: string | undefined;
-  /** The default is the newest complete backup. */
-  readonly backup?: string | undefined;
-}
-
-/** Finds a backup among those that the hosts can read. @throws CliError if a destination cannot be listed */
+/**
+ * Chooses a backup among those that the hosts can read, by the rules of `reeve restore`. Returns undefined if there is none.
+ *
+ * @throws CliError, BackupError
+ */
 export async function findBackup(
   deployment: Deployment,
   hosts: readonly WantedHost[],
-  choice: BackupChoice = {},
 ): Promise<FoundBackup | undefined> {
-  const found: { readonly host: WantedHost; readonly id: string; readonly from: string }[] = [];
+  const { options } = deployment;
+  const listed: ListedBackup<
+    Candidate & { readonly zxid: number; readonly from: string; readonly host: WantedHost }
+  >[] = [];
   for (const host of hosts) {
-    const from = choice.from ?? host.backups;
+    const from = options.from ?? host.backups;
     if (from === undefined) continue;
     const skip = from.startsWith('/') ? `[ -d ${shellQuote(from)} ] || exit 0\n` : '';
-    const list = runReeve(host, deployment.options.version, ['backup', 'list', '--from', from, '--json']);
+    const list = runReeve(host, options.version, ['backup', 'list', '--from', from, '--json']);
     const output = await deployment.run(host, { purpose: 'list the backups', lines: skip + list });
-    const listed = output.split('\n').flatMap((line) => (line === '' ? [] : Listed.parse(JSON.parse(line))));
-    const matching = listed.filter(({ id, state }) =>
-      choice.backup === undefined ? state === 'complete' : id === choice.backup,
-    );
-    found.push(...matching.map(({ id }) => ({ host, id, from })));
+    for (const line of output.split('\n').filter((text) => text !== '')) {
+      const backup = Listed.parse(JSON.parse(line));
+      listed.push(backup.state === 'damaged' ? backup : { ...backup, manifest: { ...backup, from, host } });
+    }
   }
-  // An id starts with its time.
-  const [newest] = found.toSorted((a, b) => (a.id < b.id ? 1 : -1));
-  if (newest === undefined) return undefined;
-  const holders = found.filter(({ id, from }) => id === newest.id && from === newest.from).map(({ host }) => host);
-  return { id: newest.id, from: newest.from, holders };
+  const sorted = sortBackups(listed);
+  const chosen = selectBackup(sorted, options.backup);
+  if (chosen === undefined && options.backup !== undefined) throw toMissingBackup(deployment, hosts);
+  if (chosen === undefined) return undefined;
+  const readable = listManifests(sorted);
+  if (!options.allowIncomplete) requireComplete(chosen, readable, Date.now());
+  const { id, at, problems, from } = chosen;
+  const holders = readable.filter((one) => one.id === id && one.from === from).map(({ host }) => host);
+  return { id, at, problems, from, holders };
+}
+
+export function toMissingBackup({ options }: Deployment, hosts: readonly WantedHost[]): CliError {
+  const what = options.backup === undefined ? 'backup' : `backup ${quote(options.backup)}`;
+  const advice =
+    'Mount or copy the backups to one of the hosts. "reeve cluster restore" takes another place with --from.';
+  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice } as const;
+  return new CliError(facts, `The hosts find no ${what} in ${options.from ?? hosts[0]?.backups ?? 'any destination'}`);
 }
 
 /** Runs `reeve restore` on a stopped host. A host that cannot read the backup first gets a copy. @throws CliError */
 export async function restoreBackup(
   deployment: Deployment,
   host: WantedHost,
-  { id, from, holders, flags }: FoundBackup & { readonly flags: readonly string[] },
+  { id, from, holders, problems, flags }: FoundBackup & { readonly flags: readonly string[] },
 ): Promise<void> {
+  const args = ['--backup', id, ...(problems.length > 0 ? ['--allow-incomplete'] : []), ...flags];
   const [holder = host] = holders.some(({ address }) => address === host.address) ? [] : holders;
-  if (holder === host) return runRestore(deployment, host, ['--from', from, '--backup', id, ...flags]);
+  if (holder === host) return runRestore(deployment, host, ['--from', from, ...args]);
   await removeCopy(deployment, host, BORROWED);
   await copyDirectory(deployment, [holder, from], [host, BORROWED]);
-  await runRestore(deployment, host, ['--from', BORROWED, '--backup', id, ...flags]);
+  await runRestore(deployment, host, ['--from', BORROWED, ...args]);
   await removeCopy(deployment, host, BORROWED);
 }
 

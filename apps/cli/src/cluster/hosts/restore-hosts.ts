@@ -1,15 +1,15 @@
-import { CliError, quote, refusal } from '../../cli-error.ts';
-import { EXIT_CODES } from '../../exit-codes.ts';
+import { formatCandidate } from '../../backup/restore/choose-backup.ts';
+import { refusal } from '../../cli-error.ts';
 import { markApplied } from '../rotate-secrets.ts';
 import { updateCluster, writeUpdate } from '../update-cluster.ts';
-import { refillHistory } from './apply-hosts.ts';
 import type { Deployment } from './deployment.ts';
-import { type BackupChoice, type FoundBackup, findBackup, restoreBackup, restoreSurvivor } from './host-backups.ts';
+import { findBackup, restoreBackup, restoreSurvivor, toMissingBackup } from './host-backups.ts';
 import { type Host, requireSafeInstall } from './host-plan.ts';
 import { stopService } from './host-scripts.ts';
-import { finishStarts, installRest, prepareHosts, recordHealthy, startHost } from './rollout.ts';
+import { planRefill } from './refill-history.ts';
+import { finishStarts, installRest, installVersion, prepareFiles, recordHealthy, startHost } from './rollout.ts';
 
-export interface RestoreRequest extends BackupChoice {
+export interface RestoreRequest {
   /** The default is the hosts of the directory. */
   readonly hosts?: readonly string[] | undefined;
   /** The host whose coordinator's data replaces a backup. */
@@ -24,24 +24,16 @@ export async function restoreHosts(before: Deployment, request: RestoreRequest):
   const deployment = before.withFiles(files);
   if (request.survivor !== undefined) for (const one of [before, deployment]) one.requireHost(request.survivor);
   await requireSafeRestore(before, { ...request, hosts: addresses });
-  await writeUpdate(before.options.directory, { before: before.files, after: files });
 
   const hosts = await deployment.inspectAll();
   requireSafeInstall(hosts, deployment.options);
-  await prepareHosts(deployment, hosts);
-  const source =
-    hosts.find(({ address }) => address === request.survivor) ?? (await requireBackup(deployment, hosts, request));
+  await installVersion(deployment, hosts);
+  const restore = await planRestore(deployment, hosts, request);
+  await writeUpdate(before.options.directory, { before: before.files, after: files });
+  await prepareFiles(deployment, hosts);
   for (const host of hosts) await deployment.run(host, stopService(host));
   for (const host of hosts) await installRest(deployment, host);
-  if ('holders' in source) {
-    for (const host of hosts) {
-      await restoreBackup(deployment, host, { ...source, flags: request.force ? ['--force'] : [] });
-      await deployment.report(host.address, 'restored', `restored backup ${source.id}`);
-    }
-  } else {
-    await restoreSurvivor(deployment, source, hosts);
-    for (const host of hosts) await refillHistory(deployment, host, hosts);
-  }
+  await restore();
   for (const host of hosts) await startHost(deployment, host);
   await finishStarts(deployment, hosts);
   for (const host of hosts) await recordHealthy(deployment, host);
@@ -79,15 +71,27 @@ async function requireSafeRestore(
   }
 }
 
-async function requireBackup(
+/** Chooses the source of the data, and returns the step that restores it on the stopped hosts. */
+async function planRestore(
   deployment: Deployment,
   hosts: readonly Host[],
-  choice: BackupChoice,
-): Promise<FoundBackup> {
-  const found = await findBackup(deployment, hosts, choice);
-  if (found !== undefined) return found;
-  const what = choice.backup === undefined ? 'complete backup' : `backup ${quote(choice.backup)}`;
-  const advice = 'Mount or copy the backups to one of the hosts, or name their place with --from.';
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice } as const;
-  throw new CliError(facts, `The hosts find no ${what} in ${choice.from ?? hosts[0]?.backups ?? 'any destination'}`);
+  request: RestoreRequest,
+): Promise<() => Promise<void>> {
+  const survivor = hosts.find(({ address }) => address === request.survivor);
+  if (survivor !== undefined) {
+    const refill = await planRefill(deployment, hosts, hosts);
+    return async () => {
+      await restoreSurvivor(deployment, survivor, hosts);
+      for (const host of hosts) await refill(host);
+    };
+  }
+  const backup = await findBackup(deployment, hosts);
+  if (backup === undefined) throw toMissingBackup(deployment, hosts);
+  return async () => {
+    for (const host of hosts) {
+      await restoreBackup(deployment, host, { ...backup, flags: request.force ? ['--force'] : [] });
+      await deployment.report(host.address, 'restored', `restored backup ${formatCandidate(backup, Date.now())}`);
+    }
+    for (const problem of backup.problems) deployment.operator.output.warn(`The backup is incomplete. ${problem}`);
+  };
 }

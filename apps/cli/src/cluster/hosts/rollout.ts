@@ -35,12 +35,23 @@ type WhileStopped = (host: Host) => Promise<void>;
 
 /** Installs the version and the files that need no restart, and checks the others. No service is stopped. @throws CliError */
 export async function prepareHosts(deployment: Deployment, hosts: readonly Host[]): Promise<void> {
+  await installVersion(deployment, hosts);
+  await prepareFiles(deployment, hosts);
+}
+
+/** Installs the software beside the one in use, after which the hosts can list backups. */
+export async function installVersion(deployment: Deployment, hosts: readonly Host[]): Promise<void> {
   const { version } = deployment.options;
   for (const host of hosts.filter(({ state }) => state.version !== version || !state.isActive)) {
     if (host.state.version !== version)
       await deployment.report(host.address, 'installing', `installing Reeve ${version}`);
     await deployment.run(host, installSoftware(version));
   }
+}
+
+/** Installs the files that need no restart, and checks the others. */
+export async function prepareFiles(deployment: Deployment, hosts: readonly Host[]): Promise<void> {
+  const { version } = deployment.options;
   for (const host of hosts) {
     const names = listUnrecorded(host);
     if (names.length > 0) await deployment.run(host, recordFiles(host, names));

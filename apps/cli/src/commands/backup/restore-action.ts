@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCoordinatorFile } from '@reeve/storage';
-import { BackupError } from '../../backup/backup-error.ts';
-import type { Manifest } from '../../backup/repository/manifest.ts';
-import { openRepository, type Repository } from '../../backup/repository/repository.ts';
+import { listManifests, type Manifest } from '../../backup/repository/manifest.ts';
+import { openRepository } from '../../backup/repository/repository.ts';
 import { findBackup } from '../../backup/repository/verify.ts';
+import { formatCandidate, requireComplete } from '../../backup/restore/choose-backup.ts';
 import { prepareDirectory } from '../../backup/restore/hand-over.ts';
 import { type HostTarget, type RestoredHost, restoreFile, restoreHost } from '../../backup/restore/restore-host.ts';
 import { StageProgress } from '../../backup/stage-progress.ts';
@@ -49,13 +49,14 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
   } else {
     const repository = openRepository(raw.from, '--from', { ...process.env, ...places.backupEnv });
     const manifest = await findBackup(repository, raw.backup);
-    if (raw.allowIncomplete !== true) await requireComplete(manifest, repository);
+    if (raw.allowIncomplete !== true)
+      requireComplete(manifest, listManifests(await repository.listBackups()), Date.now());
     const progress = new StageProgress(barStream(output));
     const work = () => restoreHost(target, { repository, manifest, progress, signal }).finally(() => progress.stop());
     const restored = await asOwner(places, work);
     const { id, at, problems } = manifest;
     const skipped = listSkipped(manifest, restored);
-    const heading = `Restored backup ${id} of ${new Date(at).toISOString()}`;
+    const heading = `Restored backup ${formatCandidate(manifest, Date.now())} of ${new Date(at).toISOString()}`;
     await output.show({ id, at, ...restored, skipped, problems }, () => `${heading}\n${describe(restored, context)}`);
     for (const problem of problems) output.warn(`The backup is incomplete. ${problem}`);
     if (skipped.length > 0 && raw.only === undefined)
@@ -69,14 +70,6 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     'At-most-once tasks that may have run since the backup finish as lost; check them, then retry or delete them.',
   );
   return EXIT_CODES.ok;
-}
-
-async function requireComplete({ id, problems }: Manifest, repository: Repository): Promise<void> {
-  if (problems.length === 0) return;
-  const complete = (await repository.listBackups()).find(({ state }) => state === 'complete');
-  const other = complete === undefined ? '' : `, or --backup ${complete.id} for the newest complete one`;
-  const facts = { code: 'backup_incomplete', advice: `Pass --allow-incomplete to restore it anyway${other}.` } as const;
-  throw new BackupError(facts, `Backup ${id} is incomplete. ${problems.join('\n')}`);
 }
 
 /** Runs the restore, gives its files to the users of the services, and explains a failure of the disk. */

@@ -70,8 +70,11 @@ function addRollouts({ define, finish }: Builders): void {
     .argument('[hosts...]', 'Hosts to change (default: all)', addHosts)
     .option('--upgrade', 'Install the version of this command on hosts that have another')
     .option('--dry-run', 'Only print what would change');
-  finish(withInstall(apply), ['', '--upgrade 10.0.0.3'], (actions, context, options) =>
-    actions.apply(context, options, { names: apply.processedArgs[1] ?? [], ...apply.opts<{ dryRun?: true }>() }),
+  finish(
+    withInstall(withBackupChoice(apply, 'Backup for a host that has lost its SQLite history')),
+    ['', '--upgrade 10.0.0.3'],
+    (actions, context, options) =>
+      actions.apply(context, options, { names: apply.processedArgs[1] ?? [], ...apply.opts<{ dryRun?: true }>() }),
   );
   const restart = define('restart', 'Restart the hosts and their fleet workers, one host at a time');
   restart.argument('[hosts...]', 'Hosts to restart (default: all)', addHosts);
@@ -96,8 +99,11 @@ function addHostChanges({ define, finish }: Builders): void {
   )
     .argument('<old>', 'Current host, running or lost', parseHost)
     .argument('<new>', 'Empty machine', parseHost);
-  finish(withInstall(replace), ['10.0.0.2 10.0.0.4'], (actions, context, options) =>
-    actions.change(context, options, { leaving: replace.processedArgs[1], joining: replace.processedArgs[2] }),
+  finish(
+    withInstall(withBackupChoice(replace, 'Backup for a host that has lost its SQLite history')),
+    ['10.0.0.2 10.0.0.4'],
+    (actions, context, options) =>
+      actions.change(context, options, { leaving: replace.processedArgs[1], joining: replace.processedArgs[2] }),
   );
 }
 
@@ -110,11 +116,10 @@ function addRecovery({ define, finish }: Builders): void {
       'Place of the backups, as the hosts see it (default: backup.to)',
       optionValue(parseDestination),
     )
-    .option('--backup <id>', 'Backup to restore (default: the newest complete one)')
-    .addOption(survivor.argParser(parseHost).conflicts(['from', 'backup']))
+    .addOption(survivor.argParser(parseHost).conflicts('from'))
     .option('--force', 'Replace the data that the hosts have; it is moved aside');
   finish(
-    withInstall(restore),
+    withInstall(withBackupChoice(restore, 'Backup to restore')),
     ['--hosts 10.0.0.4,10.0.0.5,10.0.0.6', '--survivor 10.0.0.1'],
     (actions, context, options) => actions.restore(context, options, restore.opts()),
   );
@@ -137,4 +142,10 @@ function withWaits(command: Command): Command {
 
 function withInstall(command: Command): Command {
   return withWaits(command).option('--overwrite', 'Replace files that were edited on a host, and keep a copy there');
+}
+
+function withBackupChoice(command: Command, purpose: string): Command {
+  return command
+    .option('--backup <id>', `${purpose} (default: the newest)`)
+    .option('--allow-incomplete', 'Restore a backup that lacks large values, releases or history');
 }

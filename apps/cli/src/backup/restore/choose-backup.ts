@@ -1,0 +1,30 @@
+import { ago } from '../../output/format.ts';
+import { BackupError } from '../backup-error.ts';
+import type { Manifest } from '../repository/manifest.ts';
+
+export type Candidate = Pick<Manifest, 'id' | 'at' | 'problems'>;
+
+export function formatCandidate({ id, at }: Candidate, now: number): string {
+  return `${id} (${ago(at, now)} old)`;
+}
+
+/**
+ * Leaves the choice between a newer, incomplete backup and an older, complete one to the operator.
+ *
+ * @param backups all readable ones, the newest first
+ * @throws BackupError `backup_incomplete`
+ */
+export function requireComplete(chosen: Candidate, backups: readonly Candidate[], now: number): void {
+  if (chosen.problems.length === 0) return;
+  const complete = backups.find(({ problems }) => problems.length === 0);
+  const advice = [
+    `To restore it without that data, pass --backup ${chosen.id} --allow-incomplete.`,
+    complete === undefined
+      ? 'There is no complete backup.'
+      : `The newest complete backup is ${formatCandidate(complete, now)}. To restore it, and lose what was written since, pass --backup ${complete.id}.`,
+  ].join('\n');
+  throw new BackupError(
+    { code: 'backup_incomplete', advice },
+    `Backup ${formatCandidate(chosen, now)} is incomplete. ${chosen.problems.join('\n')}`,
+  );
+}

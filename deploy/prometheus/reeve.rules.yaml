@@ -74,7 +74,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: No host has capacity for {{ $value }} workers of fleet {{ $labels.fleet }}
-          description: Add a host with "reeve agent", or lower the worker count of the fleet.
+          description: Add a host with "reeve cluster add" or "reeve agent", or lower the worker count of the fleet.
 
       # A history process that is down reports nothing, so the primary does.
       - alert: ReeveHistoryMissing

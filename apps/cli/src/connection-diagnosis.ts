@@ -77,5 +77,5 @@ function adviceFor(reason: string): string {
   if (reason.includes('frame')) {
     return 'The server accepted the connection but did not respond as a coordinator. Check the port, --tls and --tls-cert.';
   }
-  return 'Start one with "reeve up" or "reeve coordinator", or set its address with --connect or REEVE_CONNECT.';
+  return 'Start one with "reeve up", "reeve serve" or "reeve coordinator", or set its address with --connect or REEVE_CONNECT.';
 }

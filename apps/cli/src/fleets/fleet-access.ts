@@ -38,7 +38,7 @@ export async function retryOnConflict(write: () => Promise<FleetWriteResult>): P
     if (written === 'written') return;
     const facts = { code: 'refused', exitCode: EXIT_CODES.refused } as const;
     if (written === 'not_initialised') {
-      const advice = 'Start a master of this version with "reeve master" or "reeve up".';
+      const advice = 'Start a master of this version with "reeve serve", "reeve master" or "reeve up".';
       throw new CliError({ ...facts, advice }, 'Fleets are not initialized in this cluster');
     }
     if (written === 'still_planned') {

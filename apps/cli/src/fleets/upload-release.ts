@@ -22,7 +22,8 @@ export async function uploadRelease(store: FleetStore, release: PackedRelease): 
     agents = await sleep(AGENT_WAIT.pauseMs).then(listAgents);
   const token = (await store.token()) ?? '';
   if (agents.length === 0) {
-    const advice = 'Run "reeve agent" on each machine that should run workers. "reeve up" includes an agent.';
+    const advice =
+      'Run "reeve agent", or "reeve serve" with an agent, on each machine that should run workers. "reeve up" includes an agent.';
     throw new CliError(
       { code: 'refused', exitCode: EXIT_CODES.refused, advice },
       'Cannot upload the release: no agent is running',

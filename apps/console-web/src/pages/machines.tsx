@@ -167,6 +167,7 @@ function Masters({ masters }: { readonly masters: readonly MasterSummary[] }) {
       <h2 id="masters">Masters</h2>
       {masters.length === 0 ? (
         <Empty title="No master is running, so no task is assigned">
+          <Copyable text="reeve serve" />
           <Copyable text="reeve master" />
         </Empty>
       ) : (

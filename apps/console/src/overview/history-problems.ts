@@ -18,7 +18,7 @@ export function findHistoryProblems(history: HistoryState | undefined, now: numb
       message:
         'No history process is connected to the coordinators: finished tasks are not archived, and archived ones cannot be read',
       advice:
-        'If one is running, it is frozen or cannot reach them. Otherwise start one with "reeve history", or turn history off with "reeve history disable".',
+        'If one is running, it is frozen or cannot reach them. Otherwise start one with "reeve serve" or "reeve history", or turn history off with "reeve history disable".',
     });
   } else if (history.problem !== undefined) {
     const message = `Finished tasks are not being archived: ${history.problem}`;

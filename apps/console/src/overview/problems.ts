@@ -82,7 +82,7 @@ function missingPrimary({ cluster }: Sources): readonly Problem[] {
       code: 'no_primary',
       severity: 'error',
       message,
-      advice: 'Start a master with "reeve master".',
+      advice: 'Start a master with "reeve serve" or "reeve master".',
       page: '/machines',
     },
   ];

@@ -245,7 +245,8 @@ class PlanStep {
     const [failing] = this.#failing;
     if (reason !== undefined) return `revision ${this.#latest.revision} failed: ${reason}`;
     if (failing !== undefined) return `${failing.name} on ${failing.host}: ${failing.running?.reason ?? 'not healthy'}`;
-    if (this.#hosts.agents.size === 0) return 'no agent is running; start one with "reeve agent"';
+    if (this.#hosts.agents.size === 0)
+      return 'no agent is running; start one with "reeve agent", or in the file of "reeve serve"';
     const { memoryMb, resources } = this.#latest.spec;
     const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
     if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;

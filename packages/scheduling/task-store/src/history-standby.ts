@@ -14,7 +14,9 @@ export function findMissingStandby(
   if (state.servers.length === 0 || countMissingProcesses(state) === 0) return undefined;
   const hosts = [...new Set(state.servers.map(({ host }) => host))].join(', ');
   const isConfigured = state.servers.some(({ expectedProcesses }) => expectedProcesses !== undefined);
-  const remedy = isConfigured ? 'lower --expect-processes of the others' : 'run "reeve history forget-standby"';
+  const remedy = isConfigured
+    ? 'lower --expect-processes or history.expectProcesses of the others'
+    : 'run "reeve history forget-standby"';
   return {
     message: `A history standby is missing: ${countRunning(state)} of ${countExpected(state)} processes running, on ${hosts}`,
     advice: `Start it again. If you removed it on purpose, ${remedy}.`,

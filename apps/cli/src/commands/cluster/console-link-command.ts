@@ -49,7 +49,7 @@ function isReachable({ url, host }: { readonly url: string; readonly host: strin
 
 function noConsole({ settings: { connect, place } }: Context): CliError {
   const namespaceSuffix = place.namespace === 'default' ? '' : ` for namespace ${place.namespace}`;
-  const advice = 'Start one with "reeve console", which also prints a link.';
+  const advice = 'Start one with "reeve console", which also prints a link, or with "reeve serve".';
   const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice } as const;
   return new CliError(facts, `No web console is running at ${connect}${namespaceSuffix}`);
 }

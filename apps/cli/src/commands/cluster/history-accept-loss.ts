@@ -20,7 +20,7 @@ export async function acceptLoss(context: Context): Promise<ExitCode> {
     const facts = {
       code: 'not_found',
       exitCode: EXIT_CODES.notFound,
-      advice: 'Start one with "reeve history".',
+      advice: 'Start one with "reeve serve" or "reeve history".',
     } as const;
     throw new CliError(facts, 'This cluster has never had a blob store');
   });

@@ -11,7 +11,10 @@ export async function forgetStandby(context: Context): Promise<ExitCode> {
     const configured = servers.find(({ expectedProcesses = 1 }) => expectedProcesses > 1);
     if (configured !== undefined) {
       const message = `History on ${configured.host} is configured to expect ${configured.expectedProcesses} processes`;
-      throw refusal(message, 'Restart it with a lower --expect-processes.');
+      throw refusal(
+        message,
+        'Restart it with a lower --expect-processes, or history.expectProcesses under "reeve serve".',
+      );
     }
     if (countRunning({ servers }) > 1)
       throw refusal('A history standby is running', 'Stop it first. "reeve history status" lists the processes.');

@@ -39,7 +39,7 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
     ]),
   );
   if (state === undefined) {
-    const advice = 'Start it with "reeve history".';
+    const advice = 'Start it with "reeve serve" or "reeve history".';
     throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, advice }, 'Task history is not enabled');
   }
   const servers = await Promise.all(state.servers.map((server) => queryServer(context, server, state)));

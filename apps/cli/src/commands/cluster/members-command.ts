@@ -52,7 +52,7 @@ async function showMasters(context: Context): Promise<ExitCode | undefined> {
   await showRows(output, {
     rows: masters,
     columns: masterColumns(output, Date.now()),
-    none: 'No masters. Start one with "reeve master".',
+    none: 'No masters. Start one with "reeve serve" or "reeve master".',
   });
   return undefined;
 }

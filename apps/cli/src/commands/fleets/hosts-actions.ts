@@ -31,7 +31,10 @@ export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
   const hosts = await withClient(context, (client) => readHosts(context, client));
   if (output.format === 'json') for (const host of hosts) await output.json(host);
-  else if (hosts.length === 0) output.note('No hosts. Run "reeve agent" on each machine that should run workers.');
+  else if (hosts.length === 0)
+    output.note(
+      'No hosts. Run "reeve agent", or "reeve serve" with an agent, on each machine that should run workers.',
+    );
   else await output.line(renderTable(buildColumns(Date.now()), hosts, output));
   return EXIT_CODES.ok;
 }

@@ -19,7 +19,10 @@ import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ScanOptions } from './task-scan.ts';
 
 /** The waiting reason of every task while there is no primary. */
-export const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
+export const NO_PRIMARY = {
+  code: 'no_primary',
+  message: 'no primary master; start one with "reeve master" or "reeve serve"',
+} as const;
 
 /** The records of a waiting task itself. */
 type OwnRecords = Pick<WaitingTask, 'taskId' | 'spec' | 'retry' | 'retried' | 'cancel'>;

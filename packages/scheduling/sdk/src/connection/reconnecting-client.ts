@@ -1,10 +1,13 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import type { ClientTls, Coordination, RequestOptions, SessionState } from '@reeve/client';
+import type { Client, ClientTls, Coordination, RequestOptions, SessionState } from '@reeve/client';
 import { type GuardedOptions, RunGuard } from '@reeve/task-store';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
 import { isQuotaError, toCoordinatorFull } from './quota-errors.ts';
 import { translateError } from './translate-error.ts';
+
+/** Gets the new client, and the last zxid that its predecessor saw, or 0 if that is unknown. It must not reject. */
+type RenewalCheck = (client: Coordination, seenZxid: number) => Promise<void>;
 
 export interface ReconnectingClientOptions {
   /** An existing client, which the caller closes. `open` is called once its session ends. */
@@ -51,6 +54,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 export class ReconnectingClient {
   readonly #options: ReconnectingClientOptions;
   readonly #closing = new AbortController();
+  readonly #renewalChecks = new Set<RenewalCheck>();
   #client: Coordination | undefined;
   /** When the last scheduled retry of a throttled operation is due. */
   #throttledUntilMs = 0;
@@ -131,6 +135,12 @@ export class ReconnectingClient {
     }
   }
 
+  /** Runs `check` before any operation uses a new session. Returns a function that removes it. */
+  beforeRenewal(check: RenewalCheck): () => void {
+    this.#renewalChecks.add(check);
+    return () => void this.#renewalChecks.delete(check);
+  }
+
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#opening?.catch(() => undefined);
@@ -176,7 +186,9 @@ export class ReconnectingClient {
   }
 
   async #renew(): Promise<Coordination> {
+    const seenZxid = (this.#client as Partial<Client> | undefined)?.lastZxid ?? 0;
     const client = await this.#options.open();
+    await Promise.all([...this.#renewalChecks].map((check) => check(client, seenZxid)));
     this.#client = client;
     if (this.#closing.signal.aborted) await this.#release();
     return client;

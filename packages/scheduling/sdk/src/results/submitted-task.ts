@@ -52,6 +52,7 @@ import type { Submitter } from '../submit/submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
 import { LargeValues } from '../values/large-values.ts';
+import { type Uploads, withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
@@ -275,13 +276,21 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const sender = findSender(given) ?? { source: 'sdk', ...author };
     const inline = { ...parseSignal(name, payload, id), ...author, sender, to: parseWait(wait) };
     const values = LargeValues.of(this.#context);
-    const payloadBlob = values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)
-      ? undefined
-      : await values.store(inline.payload, { taskId, what: 'signal payload', inlineMax: SIGNAL_BYTES_MAX }, options);
-    const signal = payloadBlob === undefined ? inline : { ...inline, payload: undefined, payloadBlob };
-    const result = await connection
-      .run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), options)
-      .catch((error: unknown) => this.#findArchived(error, options).then(() => 'finished' as const));
+    const send = (signal: Parameters<SignalStore['send']>[1], limits: CallOptions) =>
+      connection.run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), limits);
+    const sendLarge = async ({ signal, noteUploaded }: Uploads) => {
+      const target = { taskId, what: 'signal payload', inlineMax: SIGNAL_BYTES_MAX } as const;
+      const payloadBlob = await values.store(inline.payload, target, options);
+      if (payloadBlob === undefined) return send(inline, options);
+      noteUploaded();
+      return send({ ...inline, payload: undefined, payloadBlob }, { ...options, signal });
+    };
+    const sending = values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)
+      ? send(inline, options)
+      : withUploads(this.#context, options, sendLarge);
+    const result = await sending.catch((error: unknown) =>
+      this.#findArchived(error, options).then(() => 'finished' as const),
+    );
     // Without an `id`, only this call's own try can have sent it, before a lost reply.
     if (result === 'sent' || result === 'duplicate') return { duplicate: result === 'duplicate' && id !== undefined };
     if (result !== 'finished') throw toRefusal(result, { taskId, name, wait });

@@ -245,8 +245,8 @@ export class Submitter {
         return [await submitSignalled(session, { taskId: first.taskId, spec: first.spec, ...first.sent }, options)];
       }
       if (tasks.some(isOnceChild)) await this.#retryMarkers.markAncestors(tasks);
-      const placed = await this.#uploader.run(tasks, options, (ready) =>
-        ready.length > 1 ? this.#placeMany(ready, options) : this.#place(ready, options),
+      const placed = await this.#uploader.run(tasks, options, (ready, limits) =>
+        ready.length > 1 ? this.#placeMany(ready, limits) : this.#place(ready, limits),
       );
       if (tasks.some(isRerun)) await this.#retryMarkers.markOriginals(tasks, placed, options);
       return placed;
@@ -423,7 +423,8 @@ function lacksRoom(error: unknown): boolean {
 /** After a timeout or abort the task may exist, so give the caller its id for a safe retry. */
 function inDoubt(error: unknown, [task, ...more]: readonly OwnTask[]): unknown {
   if (!(error instanceof ReeveError) || task === undefined || more.length > 0) return error;
-  if (error.code !== 'deadline_exceeded' && error.code !== 'aborted') return error;
+  const isEndedByRestore = error.code === 'blob_store_unavailable' && codeOf(error.cause) === 'aborted';
+  if (error.code !== 'deadline_exceeded' && error.code !== 'aborted' && !isEndedByRestore) return error;
   const { taskId } = task;
   const advice = `The task may still have been submitted. To retry without a duplicate, submit it with the id ${taskId}.`;
   return new ReeveError({ ...error.facts, taskId, advice }, error.message, { cause: error });

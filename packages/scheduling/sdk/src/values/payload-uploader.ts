@@ -21,6 +21,7 @@ import { toStoredForm } from '../submit/handler-name.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { encodeTask } from '../submit/task-writer.ts';
 import { LargeValues } from './large-values.ts';
+import { withUploads } from './with-uploads.ts';
 
 const UPLOADS_IN_FLIGHT = 16;
 /** No options of a handler's task take more than this. */
@@ -45,13 +46,16 @@ export class PayloadUploader {
   }
 
   /** Calls `write` at once, unless the tasks need an upload or must stay behind tasks that do. */
-  run<Own extends Task, T>(
+  run<Own extends Task, Options extends CallOptions, T>(
     tasks: readonly Own[],
-    options: CallOptions,
-    write: (tasks: readonly Own[]) => Promise<T>,
+    options: Options,
+    write: (tasks: readonly Own[], options: Options) => Promise<T>,
   ): Promise<T> {
     const isBehind = this.#turns.size > 0 && tasks.flatMap(listOrderedKeys).some((key) => this.#turns.has(key));
-    return !isBehind && tasks.every(this.#isInline) ? write(tasks) : this.#uploadFirst(tasks, options, write);
+    if (!isBehind && tasks.every(this.#isInline)) return write(tasks, options);
+    return withUploads({ connection: this.#connection, layout: this.#layout }, options, ({ signal, noteUploaded }) =>
+      this.#uploadFirst(tasks, { options, noteUploaded }, (ready) => write(ready, { ...options, signal })),
+    );
   }
 
   readonly #isInline = ({ spec }: Task): boolean => {
@@ -64,7 +68,7 @@ export class PayloadUploader {
 
   async #uploadFirst<Own extends Task, T>(
     tasks: readonly Own[],
-    options: CallOptions,
+    { options, noteUploaded }: { readonly options: CallOptions; readonly noteUploaded: () => void },
     write: (tasks: readonly Own[]) => Promise<T>,
   ): Promise<T> {
     const keys = [...new Set(tasks.flatMap(listOrderedKeys))];
@@ -78,8 +82,10 @@ export class PayloadUploader {
     try {
       const ready = [...tasks];
       await eachLimited(tasks.entries(), UPLOADS_IN_FLIGHT, async ([at, task]) => {
-        if (!this.#isInline(task))
-          ready[at] = { ...task, spec: { ...task.spec, work: await this.#upload(task, options) } };
+        if (this.#isInline(task)) return;
+        const work = await this.#upload(task, options);
+        if (findPayloadBlob(work) !== undefined) noteUploaded();
+        ready[at] = { ...task, spec: { ...task.spec, work } };
       });
       await earlier;
       return write(ready);

@@ -13,9 +13,7 @@ const packages = ['apps/console', 'packages/foundation/base', 'packages/scheduli
 const alias = Object.fromEntries(
   packages.flatMap((directory) => {
     const { name, exports } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8'));
-    return Object.entries(exports)
-      .filter(([subpath]) => subpath !== '.')
-      .map(([subpath, { source }]) => [join(name, subpath), join(root, directory, source)]);
+    return Object.entries(exports).map(([subpath, { source }]) => [join(name, subpath), join(root, directory, source)]);
   }),
 );
 

@@ -6,6 +6,12 @@ import { PackageError } from './package-error.ts';
 import { PROJECT } from './project.ts';
 
 /**
+ * Without code splitting, a module that is also imported dynamically is initialized lazily. With "sideEffects": false,
+ * esbuild drops that initialization where the module is reached through `export *`.
+ */
+const UNSPLIT = { ignoreAnnotations: true } as const;
+
+/**
  * Lets CommonJS libraries within an ES module require Node's built-in modules. Applications bundle this line again:
  * `import.meta.url` is undefined in their CommonJS output, and webpack rewrites an imported `createRequire`.
  */
@@ -119,13 +125,11 @@ export async function bundle(): Promise<readonly Metafile[]> {
       define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),
-    build({ ...modules, entryPoints: { ...RUNNERS } }),
+    build({ ...modules, ...UNSPLIT, entryPoints: { ...RUNNERS } }),
     build({
       ...common,
       format: 'cjs',
-      // Without code splitting, a module that is also imported dynamically is initialized lazily. With "sideEffects": false,
-      // esbuild drops that initialization where the module is reached through `export *`.
-      ignoreAnnotations: true,
+      ...UNSPLIT,
       banner: { js: MODULE_URL },
       define: { 'import.meta.url': '$moduleUrl' },
       plugins: [...common.plugins, SHARED_MAIN_ENTRY],

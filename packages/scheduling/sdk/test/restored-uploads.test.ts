@@ -29,7 +29,7 @@ function loseSession(cause: 'expiry' | 'restore') {
   return async () => {
     await getSession(reeve).connection.run((client) => client.close());
     if (cause === 'restore') await stage.client.setData(stage.layout.restored, null);
-    throw new ClientError({ code: 'session_expired' }, 'expired');
+    throw new ClientError({ code: 'session_expired', outcome: 'unknown' }, 'expired');
   };
 }
 

@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { readClusterDirectory, writeClusterDirectory } from '../src/cluster/cluster-directory.ts';
 import { type ClusterFiles, clusterFiles, editFiles } from '../src/cluster/cluster-files.ts';
+import { Deployment } from '../src/cluster/hosts/deployment.ts';
 import { finishRotation, rotateAuthority, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
 import { translateUnits } from '../src/cluster/separate-units.ts';
 import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '../src/cluster/serve-files.ts';
@@ -157,4 +158,14 @@ describe('translateUnits()', () => {
   test('refuses an option that it would lose', () => {
     expect(() => translate({ 'b/agent.env': 'REEVE_AGENT_OPTIONS=--tls-servername=x\n' })).toThrow(/--tls-servername/);
   });
+});
+
+test("Deployment describes a new host with its predecessor's added files, before its directory is written", async () => {
+  const [directory, files] = [temporaryDirectory(), generate(placeHistory(HOSTS, {}))];
+  await writeClusterDirectory(directory, files);
+  writeFileSync(join(directory, 'b', 'database-ca.crt'), 'authority');
+  const context = { stop: new AbortController().signal, output: { format: 'json' } };
+  const before = new Deployment(context as never, { directory } as never, files);
+  const successor = await before.withFiles(await updateCluster(files, ['a', 'c', 'd'])).describe('d');
+  expect(String(successor.files.get('database-ca.crt'))).toBe('authority');
 });

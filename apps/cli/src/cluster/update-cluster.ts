@@ -77,7 +77,7 @@ export async function writeUpdate(
  * Maps each new host to the host whose files it starts with. Under `reeve serve` hosts differ, so a new host takes the place
  * of one that leaves, and first of one that runs history.
  */
-function chooseModels(before: ClusterFiles, hosts: readonly string[]): ReadonlyMap<string, string> {
+export function chooseModels(before: ClusterFiles, hosts: readonly string[]): ReadonlyMap<string, string> {
   const known = listHosts(before);
   const lacksHistory = (host: string) => Number(findHistoryKind(before, host) === undefined);
   const leaving = usesServe(before) ? known.filter((host) => !hosts.includes(host)) : [];

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Writable } from 'node:stream';
 import { bracketIpv6 } from '@reeve/base';
@@ -11,6 +12,7 @@ import { resolveSettings } from '../../settings.ts';
 import { readAddedFiles, readClusterDirectory, writeClusterDirectory } from '../cluster-directory.ts';
 import { type ClusterFiles, listHosts } from '../cluster-files.ts';
 import { findHistoryKind, findHttpAddress, parseHostConfig, usesServe } from '../serve-files.ts';
+import { chooseModels } from '../update-cluster.ts';
 import type { Host, Permissions, WantedHost } from './host-plan.ts';
 import { inspectionScript, parseHostState } from './host-state.ts';
 import { type Script, Ssh } from './ssh.ts';
@@ -40,6 +42,8 @@ export class Deployment {
   /** For calls to the cluster, with the directory's operator credentials. Their results are not printed. */
   readonly operator: Context;
   readonly #context: Context;
+  /** For each new host, the host whose added files apply until its own directory is written. */
+  #models: ReadonlyMap<string, string> = new Map();
 
   /** @throws CliError */
   static async open(context: Context, options: DeploymentOptions): Promise<Deployment> {
@@ -71,7 +75,9 @@ export class Deployment {
   }
 
   withFiles(files: ClusterFiles): Deployment {
-    return new Deployment(this.#context, this.options, files);
+    const changed = new Deployment(this.#context, this.options, files);
+    changed.#models = chooseModels(this.files, changed.addresses);
+    return changed;
   }
 
   withOptions(changes: Partial<DeploymentOptions>): Deployment {
@@ -127,12 +133,14 @@ export class Deployment {
     const generated = [...this.files].flatMap(([path, content]) =>
       path.startsWith(`${address}/`) ? [[path.slice(address.length + 1), Buffer.from(content)] as const] : [],
     );
+    const { directory } = this.options;
+    const source = existsSync(join(directory, address)) ? address : (this.#models.get(address) ?? address);
     const user = text('user') ?? 'root';
     const agentDir = text('agent', 'dataDir') ?? `${dataDir}/agent`;
     return {
       address,
       id: Number(this.files.get(`${address}/myid`)),
-      files: new Map([...generated, ...(await readAddedFiles(this.options.directory, address))]),
+      files: new Map([...generated, ...(await readAddedFiles(directory, source))]),
       user,
       dataDir,
       logDir: property('dataLogDir') ?? dataDir,

@@ -106,8 +106,10 @@ test('/healthz fails until the process has verified its store and is registered'
   const queryPort = await freePort();
   const statuses: number[] = [];
   const { reconcile } = Registrar.prototype;
-  jest.spyOn(Registrar.prototype, 'reconcile').mockImplementationOnce(async function (this: Registrar) {
-    statuses.push(await probe(queryPort));
+  jest.spyOn(Registrar.prototype, 'reconcile').mockImplementation(async function (this: Registrar) {
+    // The processes of earlier tests reconcile too, maybe before this one listens.
+    const status = await probe(queryPort).catch(() => undefined);
+    if (status !== undefined && statuses.length === 0) statuses.push(status);
     return reconcile.call(this);
   });
   await start({ port: queryPort });

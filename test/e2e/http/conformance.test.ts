@@ -35,7 +35,9 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
   });
   const startChat = async () => {
     const task = await reeve.submit(chat, 'a secret question');
-    const before = await readUntil<FollowedEvent>(task.events({ waits: true }), hasWait);
+    // A live reader can get the wait just before the output that preceded it.
+    await readUntil<FollowedEvent>(task.events({ waits: true }), hasWait);
+    const before = await readUntil<FollowedEvent>(task.events(), (event) => toText([event]).endsWith('🌍'));
     return { task, before };
   };
 

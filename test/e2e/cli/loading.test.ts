@@ -9,6 +9,7 @@ import { reeve } from '../fleet.ts';
 const noteLoaded = fileURLToPath(new URL('../fixtures/note-loaded.mjs', import.meta.url));
 /** Small files that the command definitions need. They import nothing else from their packages at run time. */
 const STANDALONE = [
+  'packages/scheduling/sdk/src/options/option-names.ts',
   'packages/scheduling/sdk/src/options/task-options.ts',
   'packages/coordination/client/src/retry-start.ts',
   'packages/coordination/client/src/tls.ts',

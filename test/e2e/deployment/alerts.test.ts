@@ -28,6 +28,8 @@ const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 /** monitoring.test.ts causes the first. The others need `reeve serve`, or damaged memory or frames. */
 const NOT_CAUSED_HERE = [
+  'ReeveBackupFailing',
+  'ReeveBackupStale',
   ...['ReeveCertificateExpiring', 'ReeveComponentDown'],
   ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],
 ];
@@ -166,6 +168,8 @@ async function expectEventually(expectation: Expectation): Promise<void> {
     rmSync(join(directory, 'blobs/default'), { recursive: true });
     await expectEventually({ alerts: ['ReeveBlobsLost'] });
     await task.cancel();
+    // A finished task still counts, because it can be retried.
+    await new TestProcess(command('history', 'accept-loss', '--connect', ensemble.connect), {}).exited;
     await expectEventually({ alerts: [] });
     await history.stop(20_000);
     await expectEventually({ alerts: ['ReeveHistoryMissing'] });

@@ -114,6 +114,8 @@ beforeAll(async () => {
   urls = [...ofCoordinators, ...ofOthers];
   // Exercise every feature, because most metrics have labels only after their first event.
   await run('submit', '--wait', '--', 'true');
+  const backups = ['--connect', ensemble.connect, '--to', temporaryDirectory(), '--every', '1h'];
+  await startProcess(reeve('backup', ...backups), {});
   await run('submit', '--queue', 'nobody', '--', 'true');
   await run('schedules', 'put', 'often', '--every', '1s', '--', 'true');
   await run('schedules', 'put', 'in-vain', '--every', '1s', '--', 'false');
@@ -182,6 +184,6 @@ test('metricsIn() finds the metrics and labels of a query', () => {
   expect(metricsIn(query)).toEqual([
     { metric: 'a_bucket', labels: ['le', 'queue', 'b'] },
     { metric: 'c_total', labels: ['le', 'queue'] },
-    { metric: 'd', labels: ['le', 'queue'] },
+    { metric: 'd', labels: [] },
   ]);
 });

@@ -7,11 +7,17 @@ export interface AskedMetric {
 /** PromQL keywords that look like metric names. */
 const KEYWORDS = new Set(['and', 'or', 'unless', 'offset', 'bool', 'inf', 'nan']);
 const NAME = /[a-zA-Z_:][\w:]*/;
-/** Labels that Prometheus adds when it scrapes. */
-const SCRAPE_LABELS = new Set(['instance', 'job']);
+/** Labels that Prometheus adds when it scrapes, or `reeve serve` when it merges. */
+const SCRAPE_LABELS = new Set(['instance', 'job', 'reeve_component']);
 
-/** Extracts the metrics and labels of a PromQL query. Labels in `by` and `on` are required of all its metrics. */
+/** Extracts the metrics and labels of a PromQL query. Labels in `by` and `on` are required of all metrics of their alternative. */
 export function metricsIn(query: string): readonly AskedMetric[] {
+  const isOutermost = (at: number) => query.slice(0, at).split('(').length === query.slice(0, at).split(')').length;
+  const cuts = [...query.matchAll(/ or (?!on\b|ignoring\b)/g)].map(({ index }) => index).filter(isOutermost);
+  return [0, ...cuts].flatMap((from, at) => metricsInAlternative(query.slice(from, cuts[at])));
+}
+
+function metricsInAlternative(query: string): readonly AskedMetric[] {
   const plain = query.replace(/"(\\.|[^"\\])*"/g, '""').replace(/\[[^\]]*\]/g, '');
   const grouped: string[] = [];
   const bare = plain.replace(/\b(by|on|ignoring|without|group_left|group_right)\s*\(([^)]*)\)/g, (_, word, names) => {

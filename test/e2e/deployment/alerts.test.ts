@@ -26,11 +26,9 @@ const RULES = fileURLToPath(new URL('../../../deploy/prometheus/reeve.rules.yaml
 const DASHBOARD = fileURLToPath(new URL('../../../deploy/grafana/reeve.json', import.meta.url));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
-/** monitoring.test.ts causes the first. The others need `reeve serve`, or damaged memory or frames. */
+/** monitoring.test.ts causes the first. The others need `reeve serve`, a backup schedule, or damaged memory or frames. */
 const NOT_CAUSED_HERE = [
-  'ReeveBackupFailing',
-  'ReeveBackupStale',
-  ...['ReeveCertificateExpiring', 'ReeveComponentDown'],
+  ...['ReeveCertificateExpiring', 'ReeveComponentDown', 'ReeveBackupFailing', 'ReeveBackupStale'],
   ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],
 ];
 

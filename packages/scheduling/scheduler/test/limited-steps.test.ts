@@ -92,6 +92,27 @@ describe('a concurrency limit', () => {
     expect(stage.run(0)).toEqual(['late']);
   });
 
+  test("serves a tenant's step before its later task, when another tenant's step has to give way", () => {
+    const [urgent, other] = [idOf(4), idOf(5)];
+    const stage = new Stage();
+    stage.start([a, b]);
+    stage.start([urgent], { priority: 9 });
+    stage.start([other], { fairnessKey: 'other' });
+    stage.ask(urgent, waitOf('first', 0));
+    expect(stage.run(0)).toEqual(['first']);
+    stage.ask(a, waitOf('early', -1));
+    stage.submit(c, { keys: KEYS });
+    stage.ask(other, waitOf('late', Number.MAX_SAFE_INTEGER));
+    expect(stage.run(0)).toEqual([]);
+    // The hold sets all three back twice more, so that they reserve the key.
+    stage.state.rates.setHold('api:acme', START + 10);
+    stage.release('first');
+    stage.ask(urgent, waitOf('second', 0));
+    expect([stage.run(0), stage.run(10)]).toEqual([[], ['second']]);
+    stage.release('second');
+    expect(stage.run(10)).toEqual(['early']);
+  });
+
   test('lets the steps of a task that holds the key use its slot, one at a time', () => {
     const stage = new Stage();
     stage.start([a], { keys: KEYS });

@@ -62,7 +62,8 @@ export class BlockedTasks {
     if (task.line === line) line.remove(task);
     else this.remove(task);
     line.add(task, readyQueue);
-    this.#wait(line, allowance);
+    // If the room is only reserved, a task of another ready queue must not take it ahead of those behind this one.
+    this.#wait(line, line.stopAt(allowance));
   }
 
   /** Call when a task stops being parked or ready. */

@@ -131,14 +131,14 @@ export class KeyLine {
       }
       contenders.remove(section);
       if (!section.needsRelease) continue;
-      if (allowance.reservedFor !== undefined || this.#isRunnable(task)) return this.#stopAt(allowance);
+      if (allowance.reservedFor !== undefined || this.#isRunnable(task)) return this.stopAt(allowance);
       passedBlock = allowance;
     }
     return passedBlock;
   }
 
   /** Reservations go by age and the line by fairness, so a task may stand behind one that waits for it. */
-  #stopAt(block: Allowance): Allowance {
+  stopAt(block: Allowance): Allowance {
     for (const earlier of block.reservedFor ?? NONE) this.#releaseOnly(earlier);
     return block;
   }

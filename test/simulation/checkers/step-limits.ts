@@ -186,11 +186,15 @@ function* listWaitingSteps({ permits, tasks, findClaim }: Facts): Generator<Wait
       from ??= permit.created.atMs;
       if (grant !== undefined && task.spec.keys === undefined)
         yield { task, name: `"${permit.record.step}"`, keys: permit.record.keys, from, to: grant.from.atMs };
-      const end = task.runs
-        .flatMap(({ retryWrites }) => retryWrites)
-        .find(({ commit }) => commit === findClaim(permit)?.to);
-      const { steps = [] } = (end?.suspended ?? {}) as { readonly steps?: readonly { readonly step: string }[] };
-      if (grant !== undefined || !steps.some(({ step }) => step === permit.record.step)) from = undefined;
+      const writes = task.runs.flatMap(({ retryWrites }) => retryWrites);
+      const at = writes.findIndex(({ commit }) => commit === findClaim(permit)?.to);
+      const { steps = [] } = (writes[at]?.suspended ?? {}) as { readonly steps?: readonly { readonly step: string }[] };
+      const next = own[own.indexOf(permit) + 1];
+      // The resumption may lose its worker before it has asked again.
+      const isCutOff = writes
+        .slice(at + 1)
+        .some(({ commit, suspended }) => suspended === undefined && commit.position < positionOf(next?.created));
+      if (grant !== undefined || isCutOff || !steps.some(({ step }) => step === permit.record.step)) from = undefined;
     }
   }
 }

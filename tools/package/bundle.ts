@@ -11,6 +11,9 @@ import { PROJECT } from './project.ts';
  */
 const UNSPLIT = { ignoreAnnotations: true } as const;
 
+/** These import nothing dynamically, so they do without `UNSPLIT`, which would keep all unused modules. */
+const STATIC_RUNNERS = ['runner/commands-main', 'runner/watchdog'];
+
 /**
  * Lets CommonJS libraries within an ES module require Node's built-in modules. Applications bundle this line again:
  * `import.meta.url` is undefined in their CommonJS output, and webpack rewrites an imported `createRequire`.
@@ -125,7 +128,9 @@ export async function bundle(): Promise<readonly Metafile[]> {
       define: { $chunkDirectory: 'import.meta.dirname' },
       chunkNames: 'chunks/[name]-[hash]',
     }),
-    build({ ...modules, ...UNSPLIT, entryPoints: { ...RUNNERS } }),
+    ...Object.entries(RUNNERS).map(([name, source]) =>
+      build({ ...modules, ...(!STATIC_RUNNERS.includes(name) && UNSPLIT), entryPoints: { [name]: source } }),
+    ),
     build({
       ...common,
       format: 'cjs',
@@ -151,6 +156,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
   ]);
   const metafiles = built.map(({ metafile }) => metafile);
   for (const metafile of metafiles) checkDynamicImports(metafile);
+  for (const name of STATIC_RUNNERS) checkStatic(name);
   return metafiles;
 }
 
@@ -172,6 +178,14 @@ function checkDynamicImports({ inputs }: Metafile): void {
       );
     }
   }
+}
+
+function checkStatic(name: string): void {
+  if (!readFileSync(`${OUT}/${name}.js`, 'utf8').includes('__esm(')) return;
+  throw new PackageError(
+    `${name} initializes modules lazily, and the bundler may have dropped an initialization. Import only entry points ` +
+      'that reach no import(), such as @reeve/execution/attempt.',
+  );
 }
 
 /** The runtime dependencies, which are not bundled. */

@@ -1,4 +1,4 @@
-import { OutputTail } from '@reeve/execution/runtime';
+import { OutputTail } from '@reeve/execution/attempt';
 
 const TAIL_BYTES = 8 * 1024;
 

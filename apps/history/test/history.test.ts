@@ -363,11 +363,11 @@ test('a run is archived with its steps and with the logs that its status does no
     { attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'busy' }, fields: { status: 503 } },
   ];
   const lastTry = { startedAt: 300, waitedMs: 200, log: 'charged\n' };
-  const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1, failedTries, lastTry } as const;
+  const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
   const journal = layout.stepsOf(idOf(1));
   for (const path of [layout.steps, journal.slice(0, journal.lastIndexOf('/'))]) await client.create(path, null);
   await client.create(journal, encodeJournal({ submittedAt: 1, firstRun: 0, run: 0 }));
-  await client.create(`${journal}/a`, encodeStep({ ...step, value: 'large' }));
+  await client.create(`${journal}/a`, encodeStep({ ...step, failedTries, lastTry, value: 'large' }));
   const history = [1, 2].map((attempt) => ({ attempt, workerId: 'w', endedAt: 1, code: 'handler_failed' }));
   await finish(client, layout, [
     makeRun(1, { status: { workerId: 'w', attempts: 3, history, log: '…end' } }),
@@ -379,7 +379,8 @@ test('a run is archived with its steps and with the logs that its status does no
     { attempt: 3, state: 'truncated', bytes: 2 ** 20 + 3 },
   ];
   expect((await call('runs', { taskId: idOf(1) })).runs).toEqual([
-    expect.objectContaining({ steps: [step], logs: found }),
+    // A console of version 1.2 would show any further field of a step to every caller.
+    expect.objectContaining({ steps: [step], stepTries: [{ name: 'charge', failedTries, lastTry }], logs: found }),
   ]);
   expect(await call('runs', { taskId: idOf(2) })).toMatchObject({ runs: [{ logs: [{ state: 'unavailable' }] }] });
   const { log } = await call('log', { taskId: idOf(1), run: 0, attempt: 3 });

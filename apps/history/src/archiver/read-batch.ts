@@ -1,6 +1,6 @@
 import { chunk, eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
-import type { ArchivedStep } from '@reeve/task-index';
+import type { ArchivedStep, ArchivedTries } from '@reeve/task-index';
 import { existAll, readAll, readJournal, runNumber, toSpecResult } from '@reeve/task-store';
 import { decodeStatus, type JournalEntry, type Layout, RecordError, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { isStepEntry } from '@reeve/tasks/journal';
@@ -77,7 +77,7 @@ export async function readBatch(source: BatchSource, pending: readonly PendingRu
     const steps = hasJournal[at] === true ? await readSteps(source, run) : undefined;
     const logs = await source.logs.fetchAll(run);
     bytes += logs.reduce((sum, { text }) => sum + text.length, steps === undefined ? 0 : JSON.stringify(steps).length);
-    batch.runs.push({ ...run, logs, ...(steps && { steps }) });
+    batch.runs.push({ ...run, logs, ...steps });
     batch.settled.push(entry);
   });
   return batch;
@@ -135,9 +135,19 @@ function ignoreRecordError(error: unknown): undefined {
   if (!(error instanceof RecordError)) throw error;
 }
 
-async function readSteps({ client, layout }: BatchSource, { taskId }: NewRun): Promise<ArchivedStep[] | undefined> {
+async function readSteps(
+  { client, layout }: BatchSource,
+  { taskId }: NewRun,
+): Promise<Pick<NewRun, 'steps' | 'stepTries'> | undefined> {
   const journal = await readJournal(client, { layout, taskId }).catch(ignoreCodes('no_auth')).catch(ignoreRecordError);
-  return journal?.entries.filter(isStepEntry).slice(-STEPS_MAX).map(toStep);
+  if (journal === undefined) return undefined;
+  const entries = journal.entries.filter(isStepEntry).slice(-STEPS_MAX);
+  const stepTries = entries.filter(({ failedTries, lastTry }) => failedTries ?? lastTry).map(toTries);
+  return { steps: entries.map(toStep), ...(stepTries.length > 0 && { stepTries }) };
+}
+
+function toTries({ name, failedTries, lastTry }: JournalEntry): ArchivedTries {
+  return { name, ...(failedTries && { failedTries }), ...(lastTry && { lastTry }) };
 }
 
 function toStep({
@@ -147,8 +157,6 @@ function toStep({
   startedAt,
   finishedAt,
   failures,
-  failedTries,
-  lastTry,
   release,
   signals,
   signal,
@@ -161,8 +169,6 @@ function toStep({
     startedAt,
     ...(finishedAt !== undefined && { finishedAt }),
     ...(failures !== undefined && { failures }),
-    ...(failedTries && { failedTries }),
-    ...(lastTry && { lastTry }),
     ...(release !== undefined && { release }),
     ...(signals && { signals }),
     ...(signal && { signal: { name: signal.name } }),

@@ -16,9 +16,10 @@ export interface StoredRun {
   readonly spec: string;
   readonly status: string;
   readonly steps: string | null;
+  readonly step_tries: string | null;
 }
 
-export const STORED_RUN_COLUMNS = 'task_id, run, spec, status, steps';
+export const STORED_RUN_COLUMNS = 'task_id, run, spec, status, steps, step_tries';
 
 /** The estimated size of a run's short columns and index entries, and of a tag's. */
 const RUN_BYTES = 800;
@@ -36,13 +37,14 @@ function toColumn(text: string | undefined): string | null {
 }
 
 /** Returns the row of `reeve_runs`. JSON escapes the characters that a text column cannot hold. */
-export function toRunRow(namespace: string, { taskId, run, spec, status, steps, logs = [] }: NewRun) {
+export function toRunRow(namespace: string, { taskId, run, spec, status, steps, stepTries, logs = [] }: NewRun) {
   const { work } = spec;
   const texts = {
     search_text: toStorable(payloadSearchText(spec)),
     spec: JSON.stringify(spec),
     status: JSON.stringify(status),
     steps: steps === undefined ? null : JSON.stringify(steps),
+    step_tries: stepTries === undefined ? null : JSON.stringify(stepTries),
   };
   const stored = [...Object.values(texts), ...logs.map(({ text }) => text)];
   const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
@@ -112,12 +114,13 @@ export function toLogRows(namespace: string, { taskId, run, logs = [] }: NewRun)
   }));
 }
 
-export function toArchivedRun({ task_id, run, spec, status, steps }: StoredRun): ArchivedRun {
+export function toArchivedRun({ task_id, run, spec, status, steps, step_tries }: StoredRun): ArchivedRun {
   return {
     taskId: task_id,
     run,
     spec: JSON.parse(spec),
     status: JSON.parse(status),
     ...(steps !== null && { steps: JSON.parse(steps) }),
+    ...(step_tries !== null && { stepTries: JSON.parse(step_tries) }),
   };
 }

@@ -73,6 +73,7 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
     listBlobStatements(kind, { key, clustered }),
     ['ALTER TABLE reeve_namespaces ADD COLUMN guard TEXT'],
     ['ALTER TABLE reeve_blobs ADD COLUMN given_up INTEGER'],
+    ['ALTER TABLE reeve_runs ADD COLUMN step_tries TEXT'],
   ];
 }
 

@@ -5,22 +5,16 @@ import type { Aggregate } from './statistics/aggregate.ts';
 /** A step of an archived run, without its value. */
 export type ArchivedStep = Pick<
   JournalEntry,
-  | 'name'
-  | 'kind'
-  | 'state'
-  | 'startedAt'
-  | 'finishedAt'
-  | 'failures'
-  | 'failedTries'
-  | 'lastTry'
-  | 'release'
-  | 'signals'
+  'name' | 'kind' | 'state' | 'startedAt' | 'finishedAt' | 'failures' | 'release' | 'signals'
 > & {
   /** The signal that has ended a wait. */
   readonly signal?: { readonly name: string };
   /** The start of its error message. */
   readonly message?: string;
 };
+
+/** The tries of a step of an archived run, with their errors and output. */
+export type ArchivedTries = Pick<JournalEntry, 'name' | 'failedTries' | 'lastTry'>;
 
 /** The full log of an attempt. `truncated`: only the end is kept. `unavailable`: no worker had it. */
 export interface ArchivedLog {
@@ -39,6 +33,8 @@ export interface ArchivedRun {
   readonly status: TaskStatus;
   /** Present for a task with a journal, in the order in which the steps started. */
   readonly steps?: readonly ArchivedStep[];
+  /** Apart from `steps`, whose unknown fields a console of version 1.2 shows to callers without the "payloads" right. */
+  readonly stepTries?: readonly ArchivedTries[];
 }
 
 /** A run with everything that history has about it. */

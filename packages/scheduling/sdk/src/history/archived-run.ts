@@ -8,9 +8,11 @@ export function toArchivedReport({ taskId, spec, status }: ArchivedRun): TaskRep
 }
 
 /** History keeps no step values, and of a received signal only its name. */
-export function toArchivedSteps({ steps = [] }: ArchivedRun): TaskSteps {
+export function toArchivedSteps({ steps = [], stepTries = [] }: ArchivedRun): TaskSteps {
+  const tries = new Map(stepTries.map((one) => [one.name, one]));
   const entries = steps.map(({ message, ...step }) => ({
     ...step,
+    ...tries.get(step.name),
     ...(message !== undefined && { error: { code: 'handler_failed' as const, message } }),
   }));
   return { entries, signals: [] };

@@ -35,9 +35,7 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
   });
   const startChat = async () => {
     const task = await reeve.submit(chat, 'a secret question');
-    // A live reader can get the wait just before the output that preceded it.
-    await readUntil<FollowedEvent>(task.events({ waits: true }), hasWait);
-    const before = await readUntil<FollowedEvent>(task.events(), (event) => toText([event]).endsWith('🌍'));
+    const before = await readUntil<FollowedEvent>(task.events({ waits: true }), hasWait);
     return { task, before };
   };
 

@@ -6,6 +6,7 @@ import {
   LAST_EVENT_SUFFIX,
   type Layout,
   listStreamEvents,
+  type OpenWait,
   STREAM_START,
   type StreamCursor,
   type TaskId,
@@ -55,6 +56,8 @@ export class StreamReader {
   #watch: ArmedWatch | undefined;
   /** The head that came with the last event, until it is used. */
   #carried: Znode | undefined;
+  /** The waits that were read, until the output before them has been read too. */
+  #heldWaits: readonly OpenWait[] | undefined;
   #wake = deferred();
   #submittedAt: number | undefined;
   #stateJson: string | undefined;
@@ -83,13 +86,14 @@ export class StreamReader {
         this.#wake = deferred();
         call.check(connection.outage);
         if (this.#failure !== undefined) throw this.#failure;
+        if (this.#waits !== undefined) await this.#readWaits(this.#waits, call);
         const events = await connection.repeat(call, (client) =>
           this.#readNext(client, call).catch((error: unknown) => {
             this.#stale.add('task');
             throw error;
           }),
         );
-        const withWaits = this.#waits === undefined ? events : await this.#addWaits(events, this.#waits, call);
+        const withWaits = this.#waits === undefined ? events : this.#addWaits(events, this.#waits);
         const all = this.#state === undefined ? withWaits : await this.#addState(withWaits, this.#state, call);
         if (all.length > 0) yield all;
         if (events.at(-1)?.type === 'finished') return;
@@ -103,12 +107,19 @@ export class StreamReader {
     }
   }
 
-  async #addWaits(events: readonly TaskEvent[], follower: WaitFollower, call: Call): Promise<readonly FollowedEvent[]> {
-    if (this.#submittedAt === undefined) return events;
+  /** A step stores its chunks before the next wait opens, so a later read of the streams has all that precede these waits. */
+  async #readWaits(follower: WaitFollower, call: Call): Promise<void> {
+    const waits = await this.#source.connection.repeat(call, (client) => follower.readChange(client, call.request));
+    if (waits === undefined) return;
+    this.#heldWaits = waits;
+    this.#stale.add('task');
+  }
+
+  #addWaits(events: readonly TaskEvent[], follower: WaitFollower): readonly FollowedEvent[] {
     const isFinished = events.at(-1)?.type === 'finished';
-    const waits = isFinished
-      ? follower.toChange([])
-      : await this.#source.connection.repeat(call, (client) => follower.readChange(client, call.request));
+    if (this.#submittedAt === undefined || (this.#stale.has('task') && !isFinished)) return events;
+    const waits = (isFinished ? follower.toChange([]) : undefined) ?? this.#heldWaits;
+    this.#heldWaits = undefined;
     if (waits === undefined) return events;
     const all: readonly FollowedEvent[] = events;
     return all.toSpliced(isFinished ? -1 : all.length, 0, { type: 'waits', id: toEventId(this.#cursor), waits });

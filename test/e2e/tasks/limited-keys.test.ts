@@ -54,10 +54,10 @@ describe('concurrency keys', () => {
     expect(await change('customer', false)).toEqual({ key: 'customer' });
   });
 
-  test('can be limited with the right permission if the name is a valid config key, and the change is recorded', async () => {
+  test('can be limited with the right permission if the name is valid, and the change is recorded', async () => {
     for (const [name, limit] of [
       ['serial', 2],
-      ['customer:a/b', 2],
+      ['custo/mer:a', 2],
       ['no family', 2],
       ['customer', -1],
       ['customer', '2'],

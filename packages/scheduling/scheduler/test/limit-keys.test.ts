@@ -105,9 +105,11 @@ describe('a concurrency key', () => {
 test.each([
   ['customer', 'limits/customer/atOnce'],
   ['customer:42', 'limits/customer/of/42/atOnce'],
-  ['customer:a/b', undefined],
+  ['customer:a/b', 'limits/customer/ofEncoded/_YS9i/atOnce'],
+  ['customer:_YS9i', 'limits/customer/of/_YS9i/atOnce'],
+  [`customer:${'é'.repeat(256)}`, undefined],
   ['customer:', undefined],
-  ['customer:..', undefined],
+  ['customer:..', 'limits/customer/ofEncoded/_Li4/atOnce'],
   ['a/b', undefined],
   ['serial:42', undefined],
 ])('the limit of %s is configured at %s', (name, setting) => {

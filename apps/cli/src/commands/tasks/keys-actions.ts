@@ -1,6 +1,6 @@
 import { checkRateTarget, getSession, limitKeys, readKeyLimits, readRateLimits } from '@reeve/sdk/following';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
-import { findNamedKeys, flattenKeyLimits, toLimitSetting } from '@reeve/tasks';
+import { findNamedKeys, flattenKeyLimits, LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -99,8 +99,5 @@ export async function releaseKeys(context: Context, names: readonly string[]): P
 function requireLimitSetting(name: string): string {
   const setting = toLimitSetting(name);
   if (setting !== undefined) return setting;
-  throw usageError(
-    `Cannot set a concurrency limit for ${quote(name)}`,
-    'Use a name made of letters, digits, ".", "_" and "-". The limit of "serial" keys is always 1.',
-  );
+  throw usageError(`Cannot set a concurrency limit for ${quote(name)}`, LIMIT_NAME_ADVICE);
 }

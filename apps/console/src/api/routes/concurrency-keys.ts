@@ -1,5 +1,5 @@
 import { getSession, limitKeys, readKeyLimits } from '@reeve/sdk/following';
-import { findKeyLimit, isLimitKey, toLimitSetting } from '@reeve/tasks';
+import { findKeyLimit, isLimitKey, LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
 import { KEYS_SHOWN_MAX } from '../../cache/limited-keys.ts';
@@ -69,7 +69,8 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
 function requireSetting(name: string): string {
   const setting = toLimitSetting(name);
   if (setting !== undefined && isLimitKey(name.includes(':') ? name : `${name}:any`)) return setting;
-  const advice =
-    'Use a family such as customer, or a key such as customer:42, made of letters, digits, ".", "_" and "-".';
-  throw new ApiError({ code: 'invalid_argument', advice }, `Invalid concurrency key "${excerpt(name)}".`);
+  throw new ApiError(
+    { code: 'invalid_argument', advice: LIMIT_NAME_ADVICE },
+    `Invalid concurrency key "${excerpt(name)}".`,
+  );
 }

@@ -9,6 +9,7 @@ import {
   isRateTarget,
   type KeyLimits,
   type Layout,
+  LIMIT_NAME_ADVICE,
   toLimitSetting,
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
@@ -129,7 +130,5 @@ function requireSetting(name: string): string {
 }
 
 function invalidName(name: unknown): Error {
-  const advice =
-    'Use a family such as customer, or a key such as customer:42, made of letters, digits, ".", "_" and "-". The limit of "serial" keys is always 1.';
-  return invalidArgument(`Invalid concurrency key ${quoteValue(name)}.`, { advice });
+  return invalidArgument(`Invalid concurrency key ${quoteValue(name)}.`, { advice: LIMIT_NAME_ADVICE });
 }

@@ -1,3 +1,5 @@
+import { encodeConfigName } from '../names/config-name.ts';
+
 /** Maximum number of concurrency keys per task. */
 export const KEYS_MAX = 4;
 /** The format of a concurrency key, for messages. */
@@ -23,17 +25,25 @@ export function isLimitKey(text: unknown): text is string {
 
 /** A valid segment of a config key. */
 const SETTING = /^(?!\.+$)(?!__proto__$)[A-Za-z0-9._-]+$/;
+const SETTING_LENGTH_MAX = 512;
+/** The names that can have a concurrency limit, for messages. */
+export const LIMIT_NAME_ADVICE =
+  'Use a family such as customer, made of letters, digits, ".", "_" and "-", or a key such as customer:42, whose value has at most 256 characters and 300 bytes. The limit of "serial" keys is always 1.';
 
 /**
  * Returns the config key for the limit of one concurrency key (`customer:42`) or a whole family (`customer`). Returns
- * `undefined` for `serial`, and for names that are not valid in a config key.
+ * `undefined` for `serial`, and for names that are invalid or too long for a config key.
  */
 export function toLimitSetting(name: string): string | undefined {
   const colon = name.indexOf(':');
   const family = colon < 0 ? name : name.slice(0, colon);
   const value = colon < 0 ? undefined : name.slice(colon + 1);
-  if (family === SERIAL || !SETTING.test(family) || (value !== undefined && !SETTING.test(value))) return undefined;
-  return value === undefined ? `limits/${family}/atOnce` : `limits/${family}/of/${value}/atOnce`;
+  if (family === SERIAL || !SETTING.test(family)) return undefined;
+  if (value === undefined) return `limits/${family}/atOnce`;
+  if (SETTING.test(value)) return `limits/${family}/of/${value}/atOnce`;
+  // Below `of`, an encoded value would be taken for a plain one.
+  const setting = `limits/${family}/ofEncoded/${encodeConfigName(value)}/atOnce`;
+  return isLimitKey(name) && setting.length <= SETTING_LENGTH_MAX ? setting : undefined;
 }
 
 /** Returns a key's concurrency limit, or undefined if it has none. */

@@ -15,7 +15,7 @@ export interface IgnoredSetting {
 /** Returns advice if Reeve ignores the value at `path` below the subtree, which is a field of `parent`. */
 type Check = (path: string, value: unknown, parent: unknown) => string | undefined;
 
-const LIMIT = /^(?!serial\/)[^/]+(\/of\/[^/]+)?\/atOnce$/;
+const LIMIT = /^(?!serial\/)[^/]+(\/(of|ofEncoded)\/[^/]+)?\/atOnce$/;
 const RATE_FIELD = /^((queues|handlers)\/[^/]+|keys\/[^/]+(\/of\/[^/]+)?)\/(limit|periodMs|burst)$/;
 const PAUSE_FIELD = /^[^/]+\/(since|by|reason)$/;
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { WEIGHT_MAX, WEIGHT_MIN } from '../limits/fairness.ts';
 import type { FamilyLimit } from '../limits/limit-key.ts';
+import { decodeConfigName } from '../names/config-name.ts';
 import { queueName } from '../records/schemas.ts';
 
 /** The highest configurable concurrency limit. */
@@ -19,6 +20,15 @@ const family = z.looseObject({
   /** Overrides for single values. */
   of: z.record(z.string(), z.looseObject(concurrency)).optional(),
 });
+
+/** Adds the overrides for values that are not valid in a config key to the others. */
+const decodedFamily = family
+  .extend({ ofEncoded: family.shape.of.catch(undefined) })
+  .transform(({ ofEncoded, ...limit }): FamilyLimit => {
+    if (ofEncoded === undefined) return limit;
+    const decoded = Object.entries(ofEncoded).map(([name, own]) => [decodeConfigName(name), own]);
+    return { ...limit, of: { ...Object.fromEntries(decoded), ...limit.of } };
+  });
 
 const worker = z.strictObject({
   slots: z.int().min(1).max(SLOTS_MAX).optional(),
@@ -66,7 +76,7 @@ interface Issue {
 
 const queues = z.record(queueName, queue);
 /** Applications often keep their own settings under `limits`, such as `limits/max=3`. Those are ignored. */
-const families = z.unknown().transform(keepObjects).pipe(z.record(z.string(), family));
+const families = z.unknown().transform(keepObjects).pipe(z.record(z.string(), decodedFamily));
 const pause = z.looseObject({ since: z.int().min(0), by: z.string().optional(), reason: z.string().optional() });
 const pauses = z.unknown().transform(keepObjects).pipe(z.record(z.string(), pause));
 const late = z

@@ -1,5 +1,12 @@
-import type { ReceivedSignal, SignalWaitOptions, StepContext, StepOptions } from '@reeve/sdk/handlers';
+import {
+  DoNotRetry,
+  type ReceivedSignal,
+  type SignalWaitOptions,
+  type StepContext,
+  type StepOptions,
+} from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
+import { setReturnCheck } from '@reeve/sdk/return-check';
 
 /** The parts of a durable handler's context that the adapter uses. */
 export interface AiContext {
@@ -24,6 +31,8 @@ export class AiPass {
   readonly labels = new Map<string, ToolLabel>();
   /** The stream of each tool call that the chat shows without an outcome, by its id. */
   readonly openCalls = new Map<string, string>();
+  /** The tool of each call that the AI SDK has announced, but has neither run nor left to its `needsApproval`, by its id. */
+  readonly withheldCalls = new Map<string, string>();
   readonly #counts = new Map<string, number>();
 
   /** @throws ReeveError `invalid_argument` */
@@ -34,7 +43,17 @@ export class AiPass {
     }
     const pass = passes.get(context.step) ?? new AiPass();
     passes.set(context.step, pass);
+    setReturnCheck(context, () => pass.#refuseWithheldCalls());
     return pass;
+  }
+
+  /** AI SDK 7 shows its `toolApproval` setting to no model or tool. Its request ends the loop, which would look like a success. */
+  #refuseWithheldCalls(): Error | undefined {
+    const [toolName] = this.withheldCalls.values();
+    if (toolName === undefined) return undefined;
+    return new DoNotRetry(
+      `The handler has returned, but the AI SDK has not run its call of the tool "${toolName.slice(0, 200)}". durableTools() does not support the \`toolApproval\` setting. Set \`needsApproval\` on the tool instead.`,
+    );
   }
 
   /** Returns 1 for the first call with this name, then 2, and so on. */

@@ -117,9 +117,12 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
 
   #getSession(chatId: string): ChatSession {
     if (this.#attached?.chatId === chatId) return this.#attached.session;
-    throw invalid(
+    const error = invalid(
       'The transport is not attached to this chat. Write transport.attach(useChat({ transport })), with one transport for each chat.',
     );
+    // The AI SDK only stores it in `chat.error`, which a new page may not show yet.
+    console.error(error);
+    throw error;
   }
 }
 

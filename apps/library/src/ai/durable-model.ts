@@ -117,6 +117,7 @@ class ModelSteps {
   /** It rejects with a `StepFailedError`, which the AI SDK does not retry. */
   #runStep<Result>(call: ModelCall, run: (call: ModelCall) => Promise<Result>): Promise<Result> {
     this.#checkCancellation();
+    for (const { toolCallId } of listToolOutcomes(call)) this.#pass.withheldCalls.delete(toolCallId);
     const { name = 'model', stream: _, cost, retries = RETRIES, ...options } = this.#options;
     const charge = cost !== undefined && { cost: typeof cost === 'function' ? cost(call) : cost };
     const step = this.#context.step(

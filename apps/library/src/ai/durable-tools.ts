@@ -22,6 +22,7 @@ interface Tool {
   readonly type?: string;
   readonly title?: string;
   readonly needsApproval?: boolean | ((input: unknown, call: CallOptions) => unknown);
+  onInputAvailable?(call: CallOptions): unknown;
   execute?(input: unknown, call: CallOptions): unknown;
 }
 
@@ -71,10 +72,28 @@ export function durableTools<Tools extends Readonly<Record<string, object>>>(
     pass.labels.set(toolName, label);
     if (tool.execute === undefined) return [toolName, tool];
     const setup = { toolName, tool, label, options: options[toolName] ?? {}, context, pass, checkCancellation };
-    const execute = (input: unknown, call: CallOptions) => new ToolCall(setup, input, call).run();
-    return [toolName, { ...tool, needsApproval: false, execute }];
+    return [toolName, { ...tool, ...createCallbacks(setup) }];
   });
   return Object.fromEntries(wrapped);
+}
+
+/** The AI SDK calls these in this order. It skips `needsApproval` if its `toolApproval` setting decides. */
+function createCallbacks(setup: ToolSetup): Tool {
+  const { tool, toolName, pass } = setup;
+  return {
+    onInputAvailable: (call) => {
+      pass.withheldCalls.set(call.toolCallId, toolName);
+      return tool.onInputAvailable?.(call);
+    },
+    needsApproval: (_, { toolCallId }) => {
+      pass.withheldCalls.delete(toolCallId);
+      return false;
+    },
+    execute: (input, call) => {
+      pass.withheldCalls.delete(call.toolCallId);
+      return new ToolCall(setup, input, call).run();
+    },
+  };
 }
 
 /**

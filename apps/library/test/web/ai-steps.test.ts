@@ -283,3 +283,20 @@ test("a step and a handler can return the AI SDK's messages", async () => {
   });
   expect((await runHandler(converse, null)).result?.messages).toMatchObject([{ role: 'assistant' }]);
 });
+
+test('a handler fails if the toolApproval setting of AI SDK 7 has left a call unanswered', async () => {
+  const onInputAvailable = jest.fn(() => {});
+  const refund = tool({ inputSchema, onInputAvailable, execute: async () => 'done' });
+  const agent = durableHandler({
+    run: async (_: null, context) => {
+      // Version 7 calls nothing else of a tool whose approval it requests.
+      await durableTools({ refund }, context).refund.onInputAvailable?.({ input: {}, toolCallId: 'a', messages: [] });
+      return 'Refunded';
+    },
+  });
+  const { error } = await runHandler(agent, null);
+  expect([error?.message, onInputAvailable.mock.calls.length]).toEqual([
+    expect.stringMatching(/"refund".*toolApproval/),
+    1,
+  ]);
+});

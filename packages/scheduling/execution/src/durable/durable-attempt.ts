@@ -1,5 +1,6 @@
 import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
 import type { ChildActivity } from '@reeve/sdk/in-handler';
+import { findReturnError } from '@reeve/sdk/return-check';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
 import {
   describeKeptOutcomes,
@@ -299,19 +300,19 @@ export class DurableAttempt {
     };
     const run = async (handler: () => unknown) => {
       // The replayed handler may still be awaiting something outside steps, and must not make its next call among the undos.
-      if (options.undoesFor === undefined)
-        Object.assign(
-          attempt.context,
-          createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) }),
-          { restart },
-        );
+      const members =
+        options.undoesFor === undefined
+          ? createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) })
+          : undefined;
+      if (members !== undefined) Object.assign(attempt.context, members, { restart });
       this.#replay = replay;
       passes.set(attempt, replay);
       attempt.setPass(replay);
       this.#hooks?.onPass?.(replay, steps);
       const end = await replay.run(() => enterHandler(handler));
       attempt.setPass(undefined);
-      return end;
+      const error = end.kind === 'returned' ? members && findReturnError(members) : undefined;
+      return error === undefined ? end : ({ kind: 'threw', error } as const);
     };
     return { replay, steps, parent, run };
   }

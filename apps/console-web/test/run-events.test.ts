@@ -117,3 +117,12 @@ test('listEvents() shows a step for whose limits the task is suspended', () => {
   const task = reportOf({ retry: { ...retry, suspended: { steps } } });
   expect(rowsOf(task).at(-1)).toEqual(['ask', 'waiting', 5_000, undefined]);
 });
+
+test('listEvents() shows a running step, unless the journal has its end', () => {
+  const runningSteps = ['done', 'ask'].map((name) => ({ name, startedAt: 5_000 }));
+  const done = { name: 'done', kind: 'step', state: 'succeeded', startedAt: 5_000, finishedAt: 8_000 } as const;
+  expect(listEvents(reportOf({ runningSteps }), { steps: [done], signals: [] }, NOW).slice(-2)).toMatchObject([
+    { name: 'done', status: 'succeeded' },
+    { name: 'ask', status: 'running', from: 5_000 },
+  ]);
+});

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { durableHandler, RetryAfter, type StepOptions } from '@reeve/sdk/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { runHandler } from '../src/testing/run-handler.ts';
@@ -57,7 +58,7 @@ test('a step waits for its limit with a reason, and RetryAfter holds the steps o
   const ask = durableHandler({
     run: (isRefused: boolean, { step }) => {
       const call = () => (isRefused ? Promise.reject(new RetryAfter('1h', { key: 'llm' })) : 'answer');
-      return step('ask', call, { keys: ['llm:acme'] });
+      return step('ask', call, { keys: ['llm:ann@acme corp'] });
     },
   });
   const { reeve, stop } = await startReeve({ handlers: { ask } });
@@ -71,23 +72,42 @@ test('a step waits for its limit with a reason, and RetryAfter holds the steps o
       { what: 'the step waits', deadlineMs: 30_000 },
     );
   await reeve.keys.set('llm', { limit: 3 });
-  await reeve.keys.set('llm:acme', { limit: 0 });
+  await reeve.keys.set('llm:ann@acme corp', { limit: 0 });
   expect(await reeve.keys.list()).toEqual([
     { key: 'llm', limit: 3 },
-    { key: 'llm:acme', limit: 0 },
+    { key: 'llm:ann@acme corp', limit: 0 },
   ]);
   await expect(reeve.keys.set('serial', { limit: 2 })).rejects.toMatchObject({ code: 'invalid_argument' });
 
   const blocked = await reeve.submit('ask', false);
-  expect(await readReason(blocked)).toBe('step "ask" waits: llm:acme is blocked: its concurrency limit is 0');
+  expect(await readReason(blocked)).toBe('step "ask" waits: llm:ann@acme corp is blocked: its concurrency limit is 0');
   expect((await reeve.status()).reasons).toMatchObject([{ code: 'step_limited', tasks: 1 }]);
-  expect([await reeve.keys.remove('llm:acme'), await reeve.keys.get('llm:acme')]).toEqual([true, 3]);
+  expect([await reeve.keys.remove('llm:ann@acme corp'), await reeve.keys.get('llm:ann@acme corp')]).toEqual([true, 3]);
   expect(await blocked.result()).toBe('answer');
 
   const refused = await reeve.submit('ask', true);
   await eventually(async () => (await refused.describe()).retry?.deferrals, { what: 'the deferral' });
   const held = await reeve.submit('ask', false);
-  expect(await readReason(held)).toContain('key llm:acme is held after a RetryAfter');
+  expect(await readReason(held)).toContain('key llm:ann@acme corp is held after a RetryAfter');
   await held.cancel();
   expect(await held.finished()).toMatchObject({ outcome: 'cancelled' });
+});
+
+test('describe() lists a step while it runs for long', async () => {
+  const answer = deferred();
+  const ask = durableHandler({
+    run: async (_: null, { step }) => {
+      await step('fast', () => 1);
+      await step('slow', () => answer.promise);
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { ask } });
+  atTestEnd(stop);
+  const task = await reeve.submit('ask');
+  const running = await eventually(async () => (await task.describe()).runningSteps, { what: 'the report' });
+  answer.resolve();
+  await task.result();
+  const [, slow] = (await task.steps()).entries;
+  expect(running).toEqual([{ name: 'slow', startedAt: expect.any(Number) }]);
+  expect(running[0]?.startedAt).toBeGreaterThanOrEqual(slow?.startedAt as number);
 });

@@ -114,10 +114,22 @@ export function listEvents(task: TaskReport, journal: Journal | undefined, now: 
     const event = toStepEvent(entry, task.status?.finishedAt, now);
     return undone.has(entry.name) ? { ...event, status: 'cancelled', word: 'undone' } : event;
   });
-  const steps = withLimitWaits(recorded, task);
+  const steps = withLimitWaits(withRunningSteps(recorded, task), task);
   const signals = (journal?.signals ?? []).map(toSignalEvent);
   const all = [...listFirstWaits(task, now), ...listAttempts(task), ...listRetryWait(task, now), ...steps, ...signals];
   return all.sort((a, b) => a.from - b.from);
+}
+
+/** Adds the steps that the worker reports as running. That report may lag behind the journal. */
+function withRunningSteps(recorded: readonly RunEvent[], { runningSteps = [] }: TaskReport): readonly RunEvent[] {
+  const events = new Map(recorded.map((event) => [event.key, event]));
+  for (const { name, startedAt } of runningSteps) {
+    const key = `step ${name}`;
+    const known = events.get(key) ?? { key, kind: 'step', name: toStepLabel(name), from: startedAt, status: 'running' };
+    const hasEnded = known.to !== undefined || known.tries?.some(({ from }) => from >= startedAt) === true;
+    if (!hasEnded) events.set(key, { ...known, status: 'running', word: 'running', until: undefined });
+  }
+  return [...events.values()];
 }
 
 /** Adds the steps for whose limits the task is suspended. Before its first try, a step has no entry. */

@@ -21,6 +21,7 @@ import {
   type Refusal,
   type Retried,
   type RetryRecord,
+  type RunningStep,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -47,6 +48,8 @@ export interface TaskDescription {
   readonly assignment?: Assignment & { readonly workerId: string; readonly since: number; readonly fence: number };
   /** The progress that its handler last reported. */
   readonly progress?: Progress;
+  /** Up to ten steps of its durable handler that have been running for two seconds or more. It may lag by a second. */
+  readonly runningSteps?: readonly RunningStep[];
   /** The state that its handler last passed to `context.publish()`. It is not archived. */
   readonly published?: unknown;
   /** Present once its handler has written to a stream or published a state. */
@@ -145,9 +148,11 @@ export class TaskStore {
       };
     const [reported] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
     const progress = reported?.tasks[taskId] ?? record?.progress;
+    const runningSteps = reported?.steps?.[taskId];
     return {
       ...known,
       ...(progress && { progress }),
+      ...(runningSteps && { runningSteps }),
       ...published,
       state: assignment === undefined ? 'waiting' : 'running',
       ...(assignment && { assignment }),

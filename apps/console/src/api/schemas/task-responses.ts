@@ -266,6 +266,10 @@ export const taskReport = z
       .describe('The open signal waits, oldest first, including those of nested workflows.'),
     hasStreams: z.literal(true).optional().describe('Present once the handler has streamed or published.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
+    runningSteps: z
+      .array(z.object({ name: z.string(), startedAt: recordTime }))
+      .optional()
+      .describe('Up to ten steps of a durable handler that have been running for two seconds or more.'),
     reason: reason.optional().describe('Why the task is waiting.'),
     archived,
     omitted: z.array(z.string()).optional().describe('Fields removed because the caller lacks the "payloads" right.'),

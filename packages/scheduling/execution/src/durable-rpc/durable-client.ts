@@ -1,7 +1,7 @@
 import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry, StepWait, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { JournalEntry, RunningStep, StepWait, WaitTerms, WakeConditions } from '@reeve/tasks';
 import {
   type CleanUpStep,
   type Journal,
@@ -13,6 +13,7 @@ import {
 } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
+import { SlowSteps } from './slow-steps.ts';
 
 export interface DurableClientOptions {
   /** Sends a request to the worker. Never rejects. */
@@ -27,6 +28,7 @@ class JournalError extends CodedError<{ readonly code: 'journal_unreadable' }> {
 export class DurableClient implements Journal {
   readonly #options: DurableClientOptions;
   readonly #cancellation = new AbortController();
+  readonly #slowSteps = new SlowSteps((steps) => void this.#options.ask({ do: 'show_running', steps }));
   /** The coordinators' clock minus `performance.now()`. */
   #offsetMs = Date.now() - performance.now();
   #waits = 0;
@@ -75,6 +77,10 @@ export class DurableClient implements Journal {
 
   async reportCleanUp(step?: CleanUpStep): Promise<void> {
     await this.#call({ do: 'clean_up', step });
+  }
+
+  watchStep(step: RunningStep): () => void {
+    return this.#slowSteps.watch(step);
   }
 
   record(entry: JournalEntry): Promise<void> {

@@ -1,5 +1,5 @@
 import type { StepOptions } from '@reeve/sdk/handlers';
-import type { JournalEntry, StepWait, WaitTerms } from '@reeve/tasks';
+import type { JournalEntry, RunningStep, StepWait, WaitTerms } from '@reeve/tasks';
 import type { CleanUpStep, JournalAuthor, LoadedJournal, StepHold, WaitConditions } from '../durable/journal.ts';
 
 /** A durable attempt's request to its worker. Plain data, because it may cross a process boundary. */
@@ -18,6 +18,8 @@ export type DurableRequest =
   /** See `Permits`. */
   | { readonly do: 'pause_permits'; readonly ids: readonly number[] }
   | { readonly do: 'resume_permits' }
+  /** Replaces the steps that are shown as running. */
+  | { readonly do: 'show_running'; readonly steps: readonly RunningStep[] }
   | { readonly do: 'clean_up'; readonly step?: CleanUpStep | undefined }
   | { readonly do: 'prepare_restart'; readonly payload: unknown }
   /** Answered when the task is cancelled. */

@@ -8,6 +8,7 @@ import {
   RecordError,
   type RestartRequest,
   type RetryPolicy,
+  type RunningStep,
   type TaskId,
   type WaitTerms,
 } from '@reeve/tasks';
@@ -39,6 +40,7 @@ export interface DurableServerOptions {
     readonly signal: AbortSignal;
   }) => Promise<RestartRequest | DurableAnswer>;
   readonly waiter: WakeWaiter;
+  readonly onRunningSteps: (steps: readonly RunningStep[]) => void;
   /** Called for the first step with keys. */
   readonly toPermitOptions: () => PermitServerOptions;
   readonly clock: Clock;
@@ -78,6 +80,7 @@ export class DurableServer {
     switch (request.do) {
       case 'load':
         this.#permits?.reset();
+        this.#options.onRunningSteps([]);
         // An attempt whose process has crashed starts again, and must see what that process has sent.
         return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load(request.author)));
       case 'now':
@@ -104,6 +107,9 @@ export class DurableServer {
         return Promise.resolve(this.#permits?.pause(request.ids)).then((value) => ({ kind: 'done', value }));
       case 'resume_permits':
         this.#permits?.resume();
+        return Promise.resolve(DONE);
+      case 'show_running':
+        if (!this.#closed.aborted) this.#options.onRunningSteps(request.steps);
         return Promise.resolve(DONE);
       case 'clean_up':
         this.#onCleanUp(request.step);

@@ -289,7 +289,9 @@ export class DurableSteps {
     const { attempt } = this.#options;
     attempt.streams?.beginStep(name);
     this.#openTries.add(name);
+    const unwatch = journal.watchStep?.({ name, startedAt: begun.startedAt });
     const end = await this.#execute(execution, { step, entry });
+    unwatch?.();
     // A recorded step never runs again, so its chunks are stored first.
     const failure = attempt.streams && (await attempt.streams.flush());
     if (failure !== undefined && failure.error.code !== 'stream_limit') {

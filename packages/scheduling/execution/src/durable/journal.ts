@@ -1,5 +1,5 @@
 import { CodedError } from '@reeve/base';
-import type { JournalEntry, RetryPolicy, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { JournalEntry, RetryPolicy, RunningStep, WaitTerms, WakeConditions } from '@reeve/tasks';
 import type { CodeStamp, StepLimits, StepWait } from '@reeve/tasks/journal';
 
 /** The state of a durable task at the start of an attempt. */
@@ -80,6 +80,8 @@ export interface Journal {
    * task's waits then outlast the cancellation, and its final error names a step that has not succeeded.
    */
   reportCleanUp?(step?: CleanUpStep): Promise<void>;
+  /** Shows a try as running if it takes long, until the returned function is called. Records nothing. */
+  watchStep?(step: RunningStep): () => void;
   /** Creates or replaces the entry with this name, in one fenced write. @throws StoreOutageError only for the payload */
   record(entry: JournalEntry): Promise<void>;
   /**

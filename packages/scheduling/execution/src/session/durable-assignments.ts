@@ -23,6 +23,7 @@ import { JournalValues } from '../values/journal-values.ts';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { Lateness } from './lateness.ts';
 import { prepareRestart } from './prepare-restart.ts';
+import type { ProgressWriter } from './progress-writer.ts';
 import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
 
 const RECHECK_MS_MIN = 2_000;
@@ -33,6 +34,7 @@ export interface DurableAssignmentsOptions extends Pick<WakeWaiterOptions, 'awai
   readonly blobs: BlobClient;
   readonly workerId: string;
   readonly pool: WorkerPool;
+  readonly progress: ProgressWriter;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Writes the result of an attempt. */
@@ -291,6 +293,7 @@ export class DurableAssignments {
       restarts: attemptSpec?.restarts,
       prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),
       waiter: this.#waiter,
+      onRunningSteps: (steps) => this.#options.progress.updateSteps(taskId, steps),
       toPermitOptions: () => ({
         ...this.#options,
         taskId,

@@ -1,10 +1,11 @@
-import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { codeOf, type Logger, measureJson, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { WorkerStore } from '@reeve/task-store';
-import { PROGRESS_TASKS_MAX, type Progress, type TaskId } from '@reeve/tasks';
+import { PROGRESS_TASKS_MAX, type Progress, type ProgressRecord, type RunningStep, type TaskId } from '@reeve/tasks';
 
 /** Minimum interval between two writes. */
 const INTERVAL_MS = 1_000;
+const STEPS_BYTES_MAX = 128 * 1024;
 
 interface ProgressWriterOptions {
   readonly store: WorkerStore;
@@ -16,6 +17,8 @@ export class ProgressWriter {
   readonly #options: ProgressWriterOptions;
   /** In the order of their latest update. */
   readonly #tasks = new Map<TaskId, Progress>();
+  /** The tasks whose steps have been running longest come first. */
+  readonly #steps = new Map<TaskId, readonly RunningStep[]>();
   #state: 'written' | 'outdated' | 'stopped' = 'written';
   #timer: NodeJS.Timeout | undefined;
 
@@ -31,11 +34,18 @@ export class ProgressWriter {
     this.#changed();
   }
 
+  updateSteps(taskId: TaskId, steps: readonly RunningStep[]): void {
+    if (steps.length > 0) this.#steps.set(taskId, steps);
+    else if (!this.#steps.delete(taskId)) return;
+    this.#changed();
+  }
+
   find(taskId: TaskId): Progress | undefined {
     return this.#tasks.get(taskId);
   }
 
   forget(taskId: TaskId): void {
+    this.updateSteps(taskId, []);
     if (this.#tasks.delete(taskId)) this.#changed();
   }
 
@@ -55,12 +65,21 @@ export class ProgressWriter {
     // Set before the write, so that updates during it start no second one.
     this.#timer = setTimeout(() => this.#next(), INTERVAL_MS);
     try {
-      await this.#options.store.tellProgress({ tasks: Object.fromEntries(this.#tasks) });
+      await this.#options.store.tellProgress(this.#toRecord());
     } catch (error) {
       const facts = { code: codeOf(error), reason: messageOf(error) };
       this.#options.logger.debug({ event: 'progress_not_told', ...facts }, 'cannot publish task progress; retrying');
       this.#changed();
     }
+  }
+
+  #toRecord(): ProgressRecord {
+    let bytes = 0;
+    const steps = [...this.#steps].filter((entry) => {
+      bytes += measureJson(entry);
+      return bytes <= STEPS_BYTES_MAX;
+    });
+    return { tasks: Object.fromEntries(this.#tasks), ...(steps.length > 0 && { steps: Object.fromEntries(steps) }) };
   }
 
   #next(): void {

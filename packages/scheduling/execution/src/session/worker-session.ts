@@ -171,6 +171,7 @@ export class WorkerSession {
       blobs,
       workerId: this.workerId,
       pool: options.pool,
+      progress: this.#progress,
       clock,
       logger,
       awaitChild: options.awaitChild ?? (async () => {}),

@@ -126,12 +126,21 @@ export interface Progress {
   readonly at: number;
 }
 
+/** A step whose function has been running for a while. */
+export interface RunningStep {
+  readonly name: string;
+  /** When this try began, on the coordinators' clock. */
+  readonly startedAt: number;
+}
+
 /**
  * The progress of a worker's tasks, in the ephemeral znode `progress/<workerId>`. Only a hint: it may lag or be
  * missing.
  */
 export interface ProgressRecord {
   readonly tasks: Readonly<Record<string, Progress>>;
+  /** By task. */
+  readonly steps?: Readonly<Record<string, readonly RunningStep[]>>;
 }
 
 /** Maximum size of an inline checkpoint as JSON. */

@@ -424,6 +424,9 @@ const step = z.object({
 
 const progress = z.object({
   tasks: z.record(z.string(), taskProgress),
+  steps: z
+    .record(z.string(), z.array(z.object({ name: z.string(), startedAt: z.number() })).readonly())
+    .exactOptional(),
 });
 
 /** The schema of each record. Unknown fields are dropped. */

@@ -76,7 +76,7 @@ const DETAILS = Object.entries({
   ],
   'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
   'e2e/history': ['archived-tasks', 'history-process'],
-  'e2e/http': ['task-tokens'],
+  'e2e/http': ['task-tokens', 'token-targets'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
   'e2e/roles': ['namespaces'],
   'e2e/schedules': ['shell-schedules'],

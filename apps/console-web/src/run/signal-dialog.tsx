@@ -29,7 +29,7 @@ export function SignalDialog({ taskId, waits: current, onSent, onClose }: Props)
   const [id] = useState(() => `console-${crypto.getRandomValues(new Uint32Array(3)).join('-')}`);
   const [name, payload] = [typedName.trim(), typedPayload.trim()];
   const send = async () => {
-    const body = { id, ...(wait && { wait: wait.name }), ...(payload && { payload: parsePayload(payload) }) };
+    const body = { id, ...(wait && { wait }), ...(payload && { payload: parsePayload(payload) }) };
     await post(`/tasks/${taskId}/signals/${encodeURIComponent(name)}`, body);
     onSent(`Signal "${name}" sent.`);
   };

@@ -10,6 +10,7 @@ import type { RouteDescription } from '../api/route.ts';
 import { changed } from '../api/schemas/responses.ts';
 import { sentSignal } from '../api/schemas/step-responses.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas/stream-query.ts';
+import { waitField } from '../api/schemas/wait-field.ts';
 import type { ConsoleState } from '../console-state.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
@@ -40,7 +41,7 @@ const streamQuery = z.strictObject({
 const signalBody = z.strictObject({
   payload: z.unknown().optional().describe('Any JSON value. The request can have 64 KiB.'),
   id: z.string().min(1).max(256).optional().describe('Deduplication key: a task accepts one signal per name and id.'),
-  wait: z.string().min(1).optional().describe('The one wait to answer. Unless it is open, the error is `wait_closed`.'),
+  wait: waitField,
 });
 
 const cancelBody = z.strictObject({
@@ -65,7 +66,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       // Without names, the reader accepts a workflow too, whose waits a token may answer.
       const options = { after: query.after, streams: claims.streams, waits: true, state: true, signal };
       return createStreamResponse(
-        (given) => narrowWaits(task.readEvents(given, claims.submittedAt), claims.signals),
+        (given) => narrowWaits(task.readEvents(given), claims.signals),
         toStreamRequest(context),
         options,
       );
@@ -85,7 +86,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       if (!claims.signals.includes(name)) throw notAllowed(`send the signal "${excerpt(name)}"`);
       const task = await openTask(context, 'task_unknown');
       const { id, wait } = body;
-      const options = { signal, by: formatHolder(context), ...(id && { id }), ...(wait && { wait }) };
+      const options = { signal, by: formatHolder(context), ...(id && { id }), ...(wait !== undefined && { wait }) };
       const sender = { source: 'http', by: formatIssuer(context) } as const;
       const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
       state.shared.forget('audit');
@@ -131,7 +132,7 @@ async function openTask(
   );
   if (spec?.submittedAt !== submittedAt) throw new ReeveError({ code: ifGone, taskId }, `Task ${taskId} is gone.`);
   if (issuer?.queues?.includes(spec.queue) === false) throw notAllowed('access its task any more');
-  return state.reeve.task(taskId) as SubmittedTask;
+  return (state.reeve.task(taskId) as SubmittedTask).bindTo(submittedAt);
 }
 
 /** Hides the waits for other signals, and when they change. */

@@ -78,8 +78,9 @@ export class ChatSession {
     // The provider's own approvals are answered by the next turn.
     if (!turn?.hasApproval(id)) return this.#chat.addToolApprovalResponse(response);
     const wait = turn.waits.shown.find(({ name }) => name === id);
-    const send = () => turn.task.sendSignal(approved ? 'approve' : 'reject', { reason }, { wait: id });
-    if (wait !== undefined && (await turn.waits.answer(wait, send))) await this.#chat.addToolApprovalResponse(response);
+    if (wait === undefined) return;
+    const send = () => turn.task.sendSignal(approved ? 'approve' : 'reject', { reason }, { wait });
+    if (await turn.waits.answer(wait, send)) await this.#chat.addToolApprovalResponse(response);
   };
 
   #read(turn: ChatTurn, { abortSignal, isContinuation = false }: ReadOptions): ReadableStream<UIMessageChunk> {

@@ -1,4 +1,5 @@
 import { type BrowserTask, openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
+import type { OpenWait } from '@reeve/tasks';
 
 /** A task that the browser reads from the console, with a task token. */
 export interface TaskToken {
@@ -15,7 +16,7 @@ export interface TaskToken {
 export interface TaskActions {
   /** Pass `wait` on to `task.sendSignal()`. Return `false` if that rejects with `wait_closed`. */
   readonly sendSignal?:
-    | ((name: string, payload: unknown, options: { readonly wait?: string }) => Promise<unknown>)
+    | ((name: string, payload: unknown, options: { readonly wait?: OpenWait }) => Promise<unknown>)
     | undefined;
   readonly cancel?: (() => Promise<unknown>) | undefined;
 }
@@ -32,7 +33,7 @@ export interface TaskRoute extends TaskActions {
 export type TaskSource = TaskToken | TaskRoute;
 
 export interface SourceTask extends Pick<BrowserTask, 'follow'> {
-  sendSignal(name: string, payload: unknown, options: { readonly wait?: string }): Promise<unknown>;
+  sendSignal(name: string, payload: unknown, options: { readonly wait?: OpenWait }): Promise<unknown>;
   cancel(): Promise<unknown>;
 }
 

@@ -82,7 +82,7 @@ export class TaskStore {
       const message = `Several waits accept the signal "${name}". Name one, as in sendSignal(name, payload, { wait: wait.name }).`;
       throw new ReeveError({ code: 'invalid_argument' }, message);
     }
-    return found !== undefined && this.#waits.answer(found, () => task.sendSignal(name, payload, { wait: found.name }));
+    return found !== undefined && this.#waits.answer(found, () => task.sendSignal(name, payload, { wait: found }));
   }
 
   readonly cancel = async (): Promise<void> => {

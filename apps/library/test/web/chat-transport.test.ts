@@ -120,7 +120,7 @@ test('an approval appears when its wait is open, and a double click sends one si
   );
   await until(() => show() === 'output-available|Meanwhile|approval-requested');
   await attached.addToolApprovalResponse({ id: 'a', approved: true });
-  expect(server.writes).toMatchObject([['/signals/approve', { wait: 'a' }]]);
+  expect(server.writes).toMatchObject([['/signals/approve', { wait: { name: 'a', startedAt: 1 } }]]);
 
   server.send({ type: 'finished', outcome: 'cancelled' });
   const reloaded = openChat(server);
@@ -191,9 +191,12 @@ test('resuming outlasts an error of the application, and does nothing without a 
   expect([chat.status, chat.messages, resume.mock.calls.length]).toEqual(['ready', [], 2]);
 });
 
-test('a transport that is not attached says so before it submits', async () => {
+test('a transport that is not attached says so, also in the log, before it submits', async () => {
+  const log = jest.spyOn(console, 'error').mockImplementation(() => {});
   const send = jest.fn(async () => toToken(1));
   const chat = new Chat({ transport: new ReeveChatTransport({ console: CONSOLE, send, resume: send }) });
   await chat.sendMessage({ text: 'Hi' });
   expect([chat.error?.message, send.mock.calls]).toEqual([expect.stringContaining('transport.attach('), []]);
+  expect(log.mock.calls).toEqual([[chat.error]]);
+  log.mockRestore();
 });

@@ -121,7 +121,7 @@ test('sendSignal() sends one decision for a double click, and none for a late cl
   expect([now().waits, await click('approve')]).toEqual([[], false]);
   jest.advanceTimersByTime(500);
   expect([now().waits.length, await click('approve', stale)]).toEqual([1, false]);
-  expect(server.writes).toMatchObject([['/signals/approve', { wait: 'first', payload: 1 }]]);
+  expect(server.writes).toMatchObject([['/signals/approve', { wait: { name: 'first', startedAt: 1 }, payload: 1 }]]);
 });
 
 test('sendSignal() shows the wait again after a failure, and refuses to guess between two waits', async () => {
@@ -143,6 +143,9 @@ test("TaskStore reads the application's route, and calls its actions", async () 
   const sendSignal = jest.fn(async (..._: unknown[]) => false);
   const { store, now, click } = open(server, { url: '/events', sendSignal });
   await until(() => now().state);
-  expect([await click('approve'), sendSignal.mock.calls]).toEqual([false, [['approve', 1, { wait: 'a' }]]]);
+  expect([await click('approve'), sendSignal.mock.calls]).toEqual([
+    false,
+    [['approve', 1, { wait: toWaits('a').waits[0] }]],
+  ]);
   await expect(store.cancel()).rejects.toMatchObject({ code: 'invalid_argument' });
 });

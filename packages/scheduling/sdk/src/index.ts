@@ -21,6 +21,7 @@ export type {
   ResourceAmounts,
   Resources,
   Retried,
+  RunningStep,
   Shard,
   StepTry,
   TaskError,
@@ -28,6 +29,7 @@ export type {
   TaskSpec,
   TaskStatus,
   WaitingReason,
+  WaitReference,
   WakeConditions,
   WorkerRecord,
 } from '@reeve/tasks';

@@ -63,7 +63,7 @@ export type SendResult =
   | 'fan_out'
   | 'steps_ended'
   | { readonly accepted: readonly string[] }
-  | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true }
+  | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true }
   | { readonly oldProcess: string };
 
 /** The sender of a signal, for the audit log. */
@@ -74,11 +74,15 @@ interface OutgoingSignal extends ReceivedSignal {
   readonly sender: SignalSender;
   /** Makes the signal an answer. Pass the same object to every repetition of one call. */
   readonly to?: Addressee | undefined;
+  /** Any other task with the same id counts as unknown. */
+  readonly submittedAt?: number | undefined;
 }
 
 /** The wait that an answer is for. */
 interface Addressee {
   readonly wait: string;
+  /** Tells the wait from a later one with the same name. */
+  readonly startedAt?: number;
   /** Set by the first try, so that a repetition never answers the wait of a later run. */
   run?: number;
 }
@@ -180,7 +184,7 @@ export class SignalStore {
     sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
-    const { id, sender, inbox, to: _, hasClock, ...signal } = sending;
+    const { id, sender, inbox, to: _, hasClock, submittedAt: wanted, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
@@ -199,6 +203,7 @@ export class SignalStore {
     if (found.kind === 'unreadable') throw found.error;
     const { value: spec, version } = found;
     const { submittedAt } = spec;
+    if (submittedAt !== (wanted ?? submittedAt)) throw new TaskStoreError({ code: 'task_unknown', taskId });
     const run = runNumber(version, spec);
     const { awaited = [] } = (run > 0 && task !== undefined && 'data' in task && decodeRetried(task.data)) || {};
     const since = awaited.flatMap((one) => (one.signal === signal.name ? one.run : []));
@@ -266,6 +271,8 @@ export class SignalStore {
     const found = await finder.find(taskId, { now, wait: to.wait, limit: Number.POSITIVE_INFINITY });
     if (found === undefined) return 'finished';
     const target = found.open.find(({ wait }) => wait.name === to.wait);
+    if (target !== undefined && to.startedAt !== undefined && target.wait.startedAt !== to.startedAt)
+      return { open: [], isReopened: true };
     if (target?.wait.signals.includes(name)) {
       const oldProcess = await this.#findOldProcess(target.task.spec, options);
       return oldProcess === undefined ? { target } : { oldProcess };

@@ -28,6 +28,7 @@ import {
   withoutPin,
   withRetried,
 } from '@reeve/tasks';
+import { bindPlan } from './bind-plan.ts';
 import { planCancelRequest } from './cancel-requests.ts';
 import {
   dropNeeded,
@@ -72,6 +73,8 @@ interface OpenRunOptions extends GuardedOptions {
 interface CancelRequestOptions extends OpenRunOptions, Omit<Cancellation, 'source'> {
   /** Default: `operator`. */
   readonly canceller?: Canceller;
+  /** Any other task with the same id is left alone. */
+  readonly submittedAt?: number | undefined;
 }
 
 interface FinishedRunOptions extends GuardedOptions {
@@ -132,7 +135,16 @@ export class TaskChangesStore {
    */
   async cancel(
     taskIds: readonly TaskId[],
-    { by, reason, force, cascade, canceller = 'operator', queuedUntil, ...options }: CancelRequestOptions = {},
+    {
+      by,
+      reason,
+      force,
+      cascade,
+      canceller = 'operator',
+      queuedUntil,
+      submittedAt,
+      ...options
+    }: CancelRequestOptions = {},
   ): Promise<ChangedTasks> {
     const layout = this.#layout;
     const details = buildCancellation(canceller, {
@@ -159,7 +171,9 @@ export class TaskChangesStore {
         return [{ run, parts: [check, ...planCancelRequest(layout.cancel(taskId), request, requests[at])] }];
       });
     };
-    const changed = await this.#change(taskIds, { reads: 'outlines', plan, isDone: isRunOver }, options);
+    const bound =
+      submittedAt === undefined ? plan : bindPlan(plan, { client: this.#client, layout, submittedAt }, options);
+    const changed = await this.#change(taskIds, { reads: 'outlines', plan: bound, isDone: isRunOver }, options);
     // The plan skips finished tasks, but a request with a lost reply may be what finished them.
     return [...new Set([...changed, ...(options.guard?.inDoubt.keys() ?? [])])];
   }

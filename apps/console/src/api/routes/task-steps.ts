@@ -9,6 +9,7 @@ import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { taskCleanUps } from '../schemas/clean-ups.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
+import { waitField } from '../schemas/wait-field.ts';
 import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
@@ -63,12 +64,7 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({
       payload: z.unknown().optional().describe('Any JSON value of up to 32 MiB.'),
       id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
-      wait: z
-        .string()
-        .optional()
-        .describe(
-          'The one wait, or workflow step, to answer, such as `review[2]/approve`. Unless it is open, the error is `wait_closed`.',
-        ),
+      wait: waitField,
       by: authorField,
     }),
     headers: KEY_HEADER,

@@ -52,10 +52,14 @@ export function parseSignal(name: unknown, payload: unknown, id: unknown): Recei
 }
 
 /** @throws ReeveError `invalid_argument` */
-export function parseWait(wait: unknown): { readonly wait: string } | undefined {
+export function parseWait(wait: unknown): { readonly wait: string; readonly startedAt?: number } | undefined {
   if (wait === undefined) return undefined;
   if (typeof wait === 'string' && wait !== '') return { wait };
-  throw invalidArgument(`\`wait\` must be the name of a wait, such as "send-draft"; got ${quoteValue(wait)}.`);
+  const { name, startedAt } = Object(wait);
+  if (typeof name === 'string' && name !== '' && Number.isFinite(startedAt)) return { wait: name, startedAt };
+  throw invalidArgument(
+    `\`wait\` must be the name of a wait, such as "send-draft", or an item of the task's \`waits\`; got ${quoteValue(wait)}.`,
+  );
 }
 
 interface RefusedSignal {
@@ -109,7 +113,7 @@ export function toRefusal(
 }
 
 function toWaitError(
-  { open, hasLostRace }: Extract<SendResult, { open: unknown }>,
+  { open, hasLostRace, isReopened }: Extract<SendResult, { open: unknown }>,
   { taskId, name, wait, status }: RefusedSignal,
 ): ReeveError {
   const subject = `The wait ${quoteValue(wait)} of task ${taskId}`;
@@ -122,6 +126,11 @@ function toWaitError(
   if (status !== undefined) {
     const message = `${subject} is closed, because the task has finished (${status.outcome}).`;
     return new ReeveError({ code: 'wait_closed', taskId, status }, message);
+  }
+  if (isReopened) {
+    const advice = "Read the task's waits again, and answer the new one if it needs the same answer.";
+    const message = `${subject} has ended, and another has opened under its name.`;
+    return new ReeveError({ code: 'wait_closed', taskId, advice }, message);
   }
   if (hasLostRace) {
     const advice = 'To accept signals between two races, pass { keepOpen: true } to waitForSignal().';

@@ -86,6 +86,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   readonly joined: boolean;
   readonly #origin: Wait['origin'];
   readonly #context: HandleContext;
+  #submittedAt: number | undefined;
 
   constructor(taskId: TaskId, context: HandleContext, origin: Wait['origin'] = 'by_id') {
     this.taskId = taskId;
@@ -97,6 +98,13 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   /** Whether the submit that returned this handle created the task. For Reeve's own processes. */
   static hasMade(task: TaskHandle): boolean {
     return task instanceof SubmittedTask && task.#origin === 'submitted';
+  }
+
+  /** Returns a handle whose events, signals and cancellation never reach a later task with this id. For Reeve's own processes. */
+  bindTo(submittedAt: number): SubmittedTask<Result> {
+    const bound = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
+    bound.#submittedAt = submittedAt;
+    return bound;
   }
 
   async describe(options?: CallOptions): Promise<TaskReport> {
@@ -171,7 +179,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       ...(cascade && { cascade }),
     };
     const cancelled = await this.#change(
-      (store, request) => store.cancel([this.taskId], { ...request, ...cancellation, canceller }),
+      (store, request) =>
+        store.cancel([this.taskId], { ...request, ...cancellation, canceller, submittedAt: this.#submittedAt }),
       options,
     );
     if (cancelled.length > 0) return;
@@ -269,12 +278,14 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {
-    const { id, by, wait, ...options } = given;
+    const { id, by, wait: reference, ...options } = given;
     const { taskId } = this;
     const { connection, layout } = this.#context;
     const author = shortText(by, 'by');
     const sender = findSender(given) ?? { source: 'sdk', ...author };
-    const inline = { ...parseSignal(name, payload, id), ...author, sender, to: parseWait(wait) };
+    const to = parseWait(reference);
+    const wait = to?.wait;
+    const inline = { ...parseSignal(name, payload, id), ...author, sender, to, submittedAt: this.#submittedAt };
     const values = LargeValues.of(this.#context);
     const send = (signal: Parameters<SignalStore['send']>[1], limits: CallOptions) =>
       connection.run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), limits);
@@ -327,9 +338,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return createStreamResponse((given) => this.readEvents(given), request, options);
   }
 
-  /** Like `events`, in batches, and only of the task that was submitted at this time. For Reeve's own processes. */
-  readEvents(options: StateEventOptions, submittedAt?: number): AsyncGenerator<readonly FollowedEvent[], void> {
-    return new StreamReader({ ...this.#toStreamSource('value'), submittedAt }, options).read();
+  /** Like `events`, in batches. For Reeve's own processes. */
+  readEvents(options: StateEventOptions): AsyncGenerator<readonly FollowedEvent[], void> {
+    return new StreamReader({ ...this.#toStreamSource('value'), submittedAt: this.#submittedAt }, options).read();
   }
 
   async createToken(options: TokenOptions = {}): Promise<string> {
@@ -350,7 +361,12 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       (client, request) => new TaskStore(client, layout).describe(this.taskId, request),
       options,
     );
-    return found ?? toArchivedReport(await this.#findArchived(unknownTaskError(this.taskId), options));
+    if (found !== undefined && this.#isOwn(found)) return found;
+    return toArchivedReport(await this.#findArchived(unknownTaskError(this.taskId), options));
+  }
+
+  #isOwn({ spec }: Pick<TaskDescription, 'spec'>): boolean {
+    return this.#submittedAt === undefined || spec.submittedAt === this.#submittedAt;
   }
 
   /** Looks in history after the tree has reported `task_unknown`. Rethrows the error if the task is not there. */
@@ -358,7 +374,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     if (codeOf(error) !== 'task_unknown') throw error;
     const runs = await this.#context.archive?.history.get([this.taskId], { signal, timeoutMs });
     const run = runs?.get(this.taskId);
-    if (run === undefined) throw error;
+    if (run === undefined || !this.#isOwn(run)) throw error;
     return run;
   }
 

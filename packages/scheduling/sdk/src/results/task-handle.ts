@@ -1,5 +1,5 @@
 import type { TaskDescription } from '@reeve/task-store';
-import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus, WaitReference } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type {
   FollowedEvent,
@@ -154,10 +154,11 @@ export interface SignalOptions extends CallOptions {
   /** A deduplication key of up to 256 characters. A task accepts one signal per name and id. */
   readonly id?: string;
   /**
-   * The name of the one wait, or workflow step, that the signal answers. Only the first such signal is delivered, and only
-   * while that wait is open. Any other rejects with `wait_closed`.
+   * The one wait, or workflow step, that the signal answers. Only the first such signal is delivered, and only while that
+   * wait is open. Any other rejects with `wait_closed`. A name also answers a wait that has opened again under that name;
+   * an item of `waits` does not.
    */
-  readonly wait?: string;
+  readonly wait?: WaitReference;
   /** Who sends it. Recorded with the signal. */
   readonly by?: string;
 }

@@ -10,6 +10,12 @@ export interface OpenWait {
   readonly timeoutAt?: number;
 }
 
+/**
+ * The wait that a signal answers: its name, or an `OpenWait`. A restart or a manual retry can open another wait under the
+ * same name, which only the name would answer too.
+ */
+export type WaitReference = string | Pick<OpenWait, 'name' | 'startedAt'>;
+
 /** Changes how a signal wait is decided. */
 export interface WaitTerms {
   /** The names of the signals without a `wait` that it takes. Default: all its names. */

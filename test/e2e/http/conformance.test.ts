@@ -135,6 +135,15 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
     await expect(task.sendSignal('approve')).rejects.toMatchObject(finished);
   });
 
+  test('retry() runs a finished task again, and refuses an unfinished one', async () => {
+    const { task } = await startChat();
+    await expect(task.retry()).rejects.toMatchObject({ code: 'task_not_finished' });
+    await task.cancel();
+    await task.finished();
+    expect(await task.retry()).toEqual({ taskId: task.taskId, cleanUps: [] });
+    expect((await task.describe()).status).toBeUndefined();
+  });
+
   test('sendSignal() answers one wait, once per id', async () => {
     const { task } = await startChat();
     expect(await task.sendSignal('approve', 1, { wait: 'approval', id: 'a' })).toEqual({ duplicate: false });

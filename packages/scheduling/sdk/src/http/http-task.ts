@@ -4,6 +4,9 @@ import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type {
   CancelOptions,
+  RetryOptions,
+  RetryPromise,
+  RetryResult,
   ShareableTaskHandle,
   SignalOptions,
   SignalReceipt,
@@ -23,6 +26,7 @@ import type {
   WaitEventOptions,
   WaitsEvent,
 } from '../streams/stream-types.ts';
+import { newTaskId } from '../submit/task-id.ts';
 import type { TokenOptions } from '../tokens/token-options.ts';
 import { Deadline } from './deadline.ts';
 import { withFacts } from './failure.ts';
@@ -31,7 +35,7 @@ import { postCancel, postSignal, type TaskRoutes, toJson } from './task-writes.t
 import type { Transport } from './transport.ts';
 
 /** The members of the SDK's task handle that `reeve/http` has. */
-export type HttpTaskHandle<Result = unknown> = Omit<ShareableTaskHandle<Result>, 'start' | 'retry' | 'rerun' | 'steps'>;
+export type HttpTaskHandle<Result = unknown> = Omit<ShareableTaskHandle<Result>, 'start' | 'rerun' | 'steps'>;
 
 /** Below the idle timeout of common proxies. */
 const WAIT_MS = 20_000;
@@ -88,6 +92,19 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
 
   cancel(options: CancelOptions = {}): Promise<void> {
     return postCancel(this.#routes, options).catch((error: unknown) => this.#addStatus(error, options));
+  }
+
+  retry({ signal, timeoutMs, ...fields }: RetryOptions = {}): RetryPromise {
+    const { transport, path } = this.#routes;
+    const body = JSON.stringify(fields);
+    const request = { method: 'POST', path: `${path}/retry`, body, isWrite: true, key: newTaskId() } as const;
+    return transport
+      .call<Partial<RetryResult> & { done: string; newTaskId?: TaskId }>(request, { signal, timeoutMs })
+      .then(({ done: _, newTaskId: taskId = this.taskId, ...rest }) => ({
+        cleanUps: [],
+        ...rest,
+        taskId,
+      })) as RetryPromise;
   }
 
   sendSignal(name: string, payload?: unknown, options: SignalOptions = {}): Promise<SignalReceipt> {

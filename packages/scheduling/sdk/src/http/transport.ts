@@ -28,6 +28,8 @@ export interface HttpRequest {
   readonly waitMs?: number;
   /** Set if it changes something. It must be safe to repeat. */
   readonly isWrite?: boolean;
+  /** Makes a write safe to repeat. */
+  readonly key?: string;
   /** Returns the response for a final failure that an earlier try of the same request can have caused. */
   readonly recover?: (failure: Failure) => object | undefined;
 }
@@ -119,7 +121,7 @@ export class Transport {
     request: HttpRequest & { readonly url: string; readonly accept: string },
     exchange: Exchange,
   ): Promise<Response | Failure> {
-    const { url, path, method = 'GET', body, waitMs = 0, accept } = request;
+    const { url, path, method = 'GET', body, waitMs = 0, accept, key } = request;
     const { prepare, fetch: send = fetch } = this.#target;
     const init = await exchange.within(SILENCE_MS, prepare()).catch((cause: unknown) => {
       if (cause instanceof Failure) return cause;
@@ -128,6 +130,7 @@ export class Transport {
     });
     if (init instanceof Failure) return init;
     init.headers.set('accept', accept);
+    if (key) init.headers.set('idempotency-key', key);
     if (body !== undefined) init.headers.set('content-type', 'application/json');
     // A followed redirect would turn a write into a read, whose success means nothing.
     const options = { ...init, method, body: body ?? null, redirect: 'manual', signal: exchange.signal } as const;

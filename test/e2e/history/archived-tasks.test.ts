@@ -4,6 +4,7 @@ import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { changeTasks } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
+import { connect as connectHttp } from '@reeve/sdk/http';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { TaskReader } from '../../../apps/console/src/cache/task-reader.ts';
@@ -95,6 +96,11 @@ describe('archived tasks', () => {
     await expect(sdk.task(ids.failed).cancel()).rejects.toMatchObject({ code: 'task_finished' });
     await expect(sdk.task(ids.failed).sendSignal('go')).rejects.toMatchObject({ code: 'task_finished' });
     expect(JSON.parse((await run('tasks', 'get', ids.failed, '--json')).stdout)).toMatchObject({ archived: true });
+  });
+
+  test('get no task token', async () => {
+    for (const client of [sdk, connectHttp({ console: web.url, apiKey: web.key })])
+      await expect(client.task(ids.loud).createToken()).rejects.toMatchObject({ code: 'stream_expired' });
   });
 
   test('can be named in retryOf only by an API key for their queue', async () => {

@@ -1,3 +1,4 @@
+import { ReeveError } from '@reeve/sdk';
 import { parseTokenOptions } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { requireRight } from '../../auth/caller.ts';
@@ -40,7 +41,12 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
     const { expiresMs, ...grant } = parseTokenOptions(body);
     if (grant.signals.length > 0) requireRight(caller, 'submit');
     if (grant.cancel) requireRight(caller, 'operate');
-    const { taskId, spec } = await readRequestedTask(context);
+    const { taskId, spec, archived } = await readRequestedTask(context);
+    if (archived)
+      throw new ReeveError(
+        { code: 'stream_expired', taskId },
+        `Task ${taskId} is archived, so a token cannot reach it.`,
+      );
     const expiresAt = Math.min(Date.now() + expiresMs, caller.expiresAt ?? Number.POSITIVE_INFINITY);
     const claims = { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt, keyHash: hashKey(key) };
     return { token: await state.taskTokens.seal(claims), expiresAt };

@@ -34,7 +34,7 @@ import { explainRunning, omitAnsweredWaits } from '../query/explain-running.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { StreamReader, type StreamSource } from '../streams/stream-reader.ts';
+import { expiredError, StreamReader, type StreamSource } from '../streams/stream-reader.ts';
 import { createStreamResponse } from '../streams/stream-response.ts';
 import type {
   FollowedEvent,
@@ -346,7 +346,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   async createToken(options: TokenOptions = {}): Promise<string> {
     const { expiresMs, ...grant } = parseTokenOptions(options);
     const call = { signal: options.signal, timeoutMs: options.timeoutMs };
-    const [{ taskId, spec }, key] = await Promise.all([this.#describe(call), readTokenKey(this.#context, call)]);
+    const [report, key] = await Promise.all([this.#describe(call), readTokenKey(this.#context, call)]);
+    const { taskId, spec, archived } = report;
+    if (archived) throw expiredError(taskId, undefined);
     return sealToken(key, { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt: Date.now() + expiresMs });
   }
 

@@ -252,7 +252,7 @@ function requireHandler(taskId: TaskId, spec: TaskSpec): void {
   );
 }
 
-function expiredError(taskId: TaskId, status: TaskStatus | undefined): ReeveError {
+export function expiredError(taskId: TaskId, status: TaskStatus | undefined): ReeveError {
   const advice = 'Streams are not archived. To read them later, give the task a longer `retain`.';
   const message = `Task ${taskId} was deleted or archived, and its streams are gone.`;
   return new ReeveError({ code: 'stream_expired', taskId, ...(status && { status }), advice }, message);

@@ -8,5 +8,6 @@ export {
   type ReeveChatTransportOptions,
 } from './ai/chat-transport.ts';
 export { type DurableModelOptions, durableModel } from './ai/durable-model.ts';
-export { type DurableToolOptions, durableTools, getToolStep } from './ai/durable-tools.ts';
+export { durableTools, getToolStep } from './ai/durable-tools.ts';
 export type { ModelCall, ProviderModel } from './ai/model-parts.ts';
+export type { DurableToolOptions } from './ai/tool-call.ts';

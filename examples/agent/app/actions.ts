@@ -30,6 +30,14 @@ export async function send(request: ChatRequest): Promise<string> {
   return task.createToken({ ...GRANT, by: tenant });
 }
 
+/** Regenerating a failed answer continues its task, which repeats no finished refund. */
+export async function retry({ chatId, taskId }: ChatLookup): Promise<string | undefined> {
+  const task = await findTurn(chatId);
+  if (task === undefined || task.taskId !== taskId) return undefined;
+  if ((await task.describe()).state === 'failed') await task.retry();
+  return task.createToken({ ...GRANT, by: await requireTenant() });
+}
+
 export async function resume({ chatId }: ChatLookup): Promise<string | undefined> {
   const task = await findTurn(chatId);
   return task?.createToken({ ...GRANT, by: await requireTenant() });

@@ -1,3 +1,4 @@
+import { CodedError } from '@reeve/base';
 import {
   DoNotRetry,
   type ReceivedSignal,
@@ -7,6 +8,7 @@ import {
 } from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
 import { setReturnCheck } from '@reeve/sdk/return-check';
+import type { RequestedCall, ToolResult, WrappedTool } from './tool-call.ts';
 
 /** The parts of a durable handler's context that the adapter uses. */
 export interface AiContext {
@@ -22,15 +24,23 @@ export interface ToolLabel {
   readonly title?: string | undefined;
 }
 
+/** Leaves room for a suffix within the 200 characters of a step's name. */
+export const NAME_LENGTH_MAX = 160;
+
+/** The worker sets it on `context.step`. */
+const FAIL_AS_CHANGED = Symbol.for('reeve.step.fail-as-changed');
+
 /** Each pass through a handler has a `step` function of its own. */
 const passes = new WeakMap<object, AiPass>();
 
 /** What the models and tools of one pass through a handler share. A replay rebuilds it from the recorded steps. */
 export class AiPass {
   /** By tool name. */
-  readonly labels = new Map<string, ToolLabel>();
-  /** The stream of each tool call that the chat shows without an outcome, by its id. */
-  readonly openCalls = new Map<string, string>();
+  readonly tools = new Map<string, WrappedTool>();
+  /** The tool calls whose results no model call has received yet. Those of the latest response come first. */
+  readonly openCalls: RequestedCall[] = [];
+  /** The recorded results of the calls that the AI SDK has answered itself, by that answer, oldest first. */
+  readonly recordedResults = new Map<string, ToolResult[]>();
   /** The tool of each call that the AI SDK has announced, but has neither run nor left to its `needsApproval`, by its id. */
   readonly withheldCalls = new Map<string, string>();
   readonly #counts = new Map<string, number>();
@@ -62,6 +72,20 @@ export class AiPass {
     this.#counts.set(name, count);
     return count;
   }
+
+  /** Returns the name of a tool call's step. Some providers number the calls of each response from zero. */
+  nameCall(toolName: string, toolCallId: string): string {
+    const name = `tool ${toolName} ${toolCallId}`.slice(0, NAME_LENGTH_MAX);
+    const count = this.count(name);
+    return count === 1 ? name : `${name} (${count})`;
+  }
+}
+
+/** Fails the task with `step_changed`, which the handler cannot catch. Inside a step, it leaves no record. */
+export function failAsChanged(context: AiContext, problem: string): never {
+  const message = `${problem} Restore the earlier code and retry the task, or put the change behind context.changed().`;
+  (context.step as { [FAIL_AS_CHANGED]?: (message: string) => never })[FAIL_AS_CHANGED]?.(message);
+  throw new CodedError({ code: 'step_changed' }, message);
 }
 
 /**

@@ -14,10 +14,10 @@ export interface ChatRequest<Message extends UIMessage = UIMessage> extends Chat
   readonly messageId: string | undefined;
 }
 
-/** A request for a new token. */
+/** A request for a new token, or for a retry. */
 export interface ChatLookup {
   readonly chatId: string;
-  /** The task whose token has expired. Absent after a page load, which needs the chat's latest task. */
+  /** The task whose token has expired, or which has failed. Absent after a page load, which needs the chat's latest task. */
   readonly taskId?: string;
 }
 
@@ -29,6 +29,8 @@ export interface ReeveChatTransportOptions<Message extends UIMessage = UIMessage
   readonly send: (request: ChatRequest<Message>) => Promise<string>;
   /** Returns a new token, or nothing if the chat has no task to resume. */
   readonly resume: (lookup: ChatLookup) => Promise<string | null | undefined>;
+  /** Has the application call `retry()` on the failed task of a regenerated answer. Returns its token, or nothing for a new task. */
+  readonly retry?: ((lookup: Required<ChatLookup>) => Promise<string | null | undefined>) | undefined;
   /** The `stream` of `durableModel()`. Default: `chat`. */
   readonly stream?: string | undefined;
   readonly fetch?: typeof fetch | undefined;
@@ -60,13 +62,14 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
 
   /**
    * Lets the transport remove the text of an interrupted call from the chat. In the returned chat, `stop()` cancels the
-   * task, and `addToolApprovalResponse()` answers its wait.
+   * task, `addToolApprovalResponse()` answers its wait, and `regenerate()` keeps the tool calls that have run.
    */
   attach<Chat extends AttachableChat>(chat: Chat): Chat {
     const session = sessions.get(chat.stop) ?? new ChatSession(chat);
     sessions.set(chat.stop, session);
     this.#attached = { chatId: chat.id, session };
-    return { ...chat, stop: session.stop, addToolApprovalResponse: session.addToolApprovalResponse };
+    const { stop, addToolApprovalResponse, regenerate, sendMessage } = session;
+    return { ...chat, stop, addToolApprovalResponse, regenerate, sendMessage };
   }
 
   /** Called by `useChat()`. */
@@ -76,10 +79,15 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
   }: ChatRequest<Message> & { readonly abortSignal: AbortSignal | undefined }): Promise<
     ReadableStream<UIMessageChunk>
   > {
-    const { chatId, messages } = request;
+    const { chatId } = request;
     const session = this.#getSession(chatId);
-    const open = async () => this.#openTurn(chatId, await this.#options.send(request));
-    return session.start(open(), { abortSignal, isContinuation: messages.at(-1)?.role === 'assistant' });
+    const send = async (messages: Message[]) =>
+      this.#openTurn(chatId, await this.#options.send({ ...request, messages }));
+    const retry = async (taskId: string) => {
+      const token = await this.#options.retry?.({ chatId, taskId });
+      return token ? this.#openTurn(chatId, token) : undefined;
+    };
+    return session.start(request.messages, { send, retry }, { abortSignal });
   }
 
   /** Called by `useChat()`. */
@@ -110,7 +118,8 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
   #openTurn(chatId: string, token: string): ChatTurn {
     const { console, fetch, resume, stream = CHAT_STREAM } = this.#options;
     const taskId = typeof token === 'string' ? readTokenTaskId(token) : undefined;
-    if (taskId === undefined) throw invalid('`send` and `resume` must return the result of task.createToken().');
+    if (taskId === undefined)
+      throw invalid('`send`, `resume` and `retry` must return the result of task.createToken().');
     const refresh = async () => (await resume({ chatId, taskId })) ?? '';
     return new ChatTurn({ task: openTask({ console, token, refresh, ...(fetch && { fetch }) }), taskId, stream });
   }

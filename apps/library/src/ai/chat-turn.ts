@@ -1,4 +1,4 @@
-import { deferred } from '@reeve/base';
+import { codeOf, deferred } from '@reeve/base';
 import { type BrowserTask, type FollowedEvent, ReeveError } from '@reeve/sdk/http';
 import { TaskWaits } from '../browser/task-waits.ts';
 import type { ChatChunk, Piece } from './chat-chunks.ts';
@@ -48,6 +48,17 @@ export class ChatTurn {
     return this.entries.some(({ chunk }) => chunk.type === 'approval-wait' && chunk.approvalId === id);
   }
 
+  /** Returns a turn that follows the task, which is this one unless it is closed. */
+  reopen(): ChatTurn {
+    const { task, taskId } = this;
+    return this.#closed.signal.aborted ? new ChatTurn({ task, taskId, stream: this.#stream }) : this;
+  }
+
+  /** Whether the task has failed, and not only the connection to it. */
+  get hasFailed(): boolean {
+    return this.end?.kind === 'failed' && codeOf(this.end.error) === 'task_failed';
+  }
+
   /** Stops following. The task continues. */
   close(): void {
     this.#closed.abort();
@@ -60,7 +71,7 @@ export class ChatTurn {
         this.#notify();
       }
     } catch (error) {
-      this.end = { kind: 'failed', error };
+      if (!this.#closed.signal.aborted) this.end = { kind: 'failed', error };
       this.#notify();
     }
   }

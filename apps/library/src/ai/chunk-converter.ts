@@ -1,6 +1,6 @@
 import type { UIMessageChunk } from 'ai';
-import type { ToolLabel } from './ai-pass.ts';
-import { type ModelCall, type ModelPart, toJson } from './model-parts.ts';
+import { type ModelPart, toJson } from './model-parts.ts';
+import type { WrappedTool } from './tool-call.ts';
 
 type Chunk = Readonly<Record<string, unknown>>;
 
@@ -9,12 +9,12 @@ type Chunk = Readonly<Record<string, unknown>>;
  * where a replay would write it again.
  */
 export class ChunkConverter {
-  readonly #labels: ReadonlyMap<string, ToolLabel>;
+  readonly #tools: ReadonlyMap<string, WrappedTool>;
   /** Providers' ids are long, and every delta repeats one. */
   readonly #ids = new Map<unknown, string>();
 
-  constructor(labels: ReadonlyMap<string, ToolLabel>) {
-    this.#labels = labels;
+  constructor(tools: ReadonlyMap<string, WrappedTool>) {
+    this.#tools = tools;
   }
 
   /** Returns undefined for a part that a chat does not show. */
@@ -26,7 +26,7 @@ export class ChunkConverter {
   #toChunk(part: ModelPart): Chunk | undefined {
     const { type, id, toolCallId, toolName, providerExecuted } = part;
     if (/^(text|reasoning)-(start|delta|end)$/.test(type)) return { type, id: this.#shorten(id), delta: part.delta };
-    const tool = { toolName, providerExecuted, dynamic: part.dynamic, ...this.#labels.get(toolName as string) };
+    const tool = { toolName, providerExecuted, dynamic: part.dynamic, ...this.#tools.get(toolName as string)?.label };
     switch (type) {
       case 'tool-input-start':
         return { type, toolCallId: id, inputEncoding: part.inputEncoding, ...tool };
@@ -57,19 +57,6 @@ export class ChunkConverter {
     this.#ids.set(id, short);
     return short;
   }
-}
-
-/** Returns the outcomes of the tool calls that precede a model call. */
-export function listToolOutcomes({ prompt }: ModelCall): readonly (UIMessageChunk & { toolCallId: string })[] {
-  const last = prompt.at(-1);
-  const results =
-    last?.role === 'tool' ? (last.content as ModelPart[]).filter(({ type }) => type === 'tool-result') : [];
-  return results.map((result) => {
-    const toolCallId = result.toolCallId as string;
-    const { type, value } = result.output as ModelPart;
-    if (type === 'execution-denied') return { type: 'tool-output-denied', toolCallId };
-    return { ...(type.startsWith('error') ? toError(value) : toOutput(value)), toolCallId };
-  });
 }
 
 function toOutput(output: unknown) {

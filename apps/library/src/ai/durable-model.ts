@@ -1,12 +1,13 @@
 import { CodedError } from '@reeve/base';
 import { DoNotRetry, type StepOptions } from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
-import { type AiContext, AiPass, combineSignals, createCancellationCheck } from './ai-pass.ts';
+import { type AiContext, AiPass, combineSignals, createCancellationCheck, failAsChanged } from './ai-pass.ts';
 import { CHAT_STREAM, type ChatChunk, writeChunk } from './chat-chunks.ts';
-import { ChunkConverter, listToolOutcomes } from './chunk-converter.ts';
+import { ChunkConverter } from './chunk-converter.ts';
 import { toStepError } from './model-errors.ts';
 import {
   type GeneratedResponse,
+  isComplete,
   type ModelCall,
   type ModelPart,
   PartRecorder,
@@ -16,6 +17,7 @@ import {
   restoreResponse,
   toJson,
 } from './model-parts.ts';
+import { restoreResults, settleCalls, takeAnsweredCalls } from './tool-results.ts';
 
 /** Options of `durableModel()`: those of a step, with two retries by default. A 429 holds the first of the `keys`. */
 export interface DurableModelOptions extends Omit<StepOptions, 'undo' | 'cost'> {
@@ -26,6 +28,16 @@ export interface DurableModelOptions extends Omit<StepOptions, 'undo' | 'cost'> 
   /** What each call is charged by rate limits: a number, or a function that estimates it. */
   readonly cost?: number | ((call: ModelCall) => number) | undefined;
 }
+
+/** The record of a model step: the response, and the facts about its call that later code has to agree with. */
+interface ModelRecord extends GeneratedResponse {
+  /** Whether the prompt had the results of an earlier step's tool calls. */
+  readonly continues: boolean;
+  /** The called tools that were on offer, and not run by `durableTools()`. No record keeps them from running again. */
+  readonly unwrapped: readonly string[];
+}
+
+type Respond = (call: ModelCall) => Promise<GeneratedResponse>;
 
 /** As many as the AI SDK makes by default. */
 const RETRIES = 2;
@@ -74,7 +86,7 @@ class ModelSteps {
   }
 
   async generate(call: ModelCall): Promise<GeneratedResponse> {
-    const recorded = await this.#runStep(call, async (request) =>
+    const recorded = await this.#respond(call, undefined, async (request) =>
       recordResponse((await this.#model.doGenerate(request as never)) as GeneratedResponse),
     );
     return restoreResponse(recorded);
@@ -82,24 +94,51 @@ class ModelSteps {
 
   /** The AI SDK gets the response only once it is recorded, because it cannot take back the parts of a failed try. */
   async stream(call: ModelCall): Promise<readonly ModelPart[]> {
-    const { openCalls } = this.#pass;
     const stream = this.#options.stream === false ? undefined : (this.#options.stream ?? CHAT_STREAM);
-    // No tool step has reported these: the input was invalid, or the tool is not wrapped.
-    const outcomes = listToolOutcomes(call).filter(
-      ({ toolCallId }) => openCalls.get(toolCallId) === stream && openCalls.delete(toolCallId),
-    );
-    const parts = await this.#runStep(call, (request) => this.#readStream(request, stream, outcomes));
-    for (const { type, toolCallId } of parts)
-      if (type === 'tool-call' && stream !== undefined) openCalls.set(toolCallId as string, stream);
-    return parts.map(restoreFields);
+    const { content } = await this.#respond(call, stream, async (request) => ({
+      content: await this.#readStream(request, stream),
+    }));
+    return content.map(restoreFields);
   }
 
-  async #readStream(call: ModelCall, stream: string | undefined, outcomes: readonly ChatChunk[]) {
+  async #respond(call: ModelCall, stream: string | undefined, run: Respond): Promise<GeneratedResponse> {
+    const [context, pass, checkCancellation] = [this.#context, this.#pass, this.#checkCancellation];
+    const { name: model = 'model' } = this.#options;
+    const answered = takeAnsweredCalls(pass, call.prompt, model);
+    for (const { requested } of answered) pass.withheldCalls.delete(requested.toolCallId);
+    await settleCalls(answered, { context, pass, checkCancellation });
+    checkCancellation();
+    const name = `${model} ${pass.count(`model ${model}`)}`;
+    const describe = ({ content }: GeneratedResponse) => ({
+      continues: answered.length > 0,
+      unwrapped: this.#listUnwrapped(call, content),
+    });
+    const { continues, unwrapped, ...response } = await this.#runStep(
+      name,
+      { ...call, prompt: restoreResults(pass, call.prompt) },
+      (request) => run(request).then((result) => ({ ...result, ...describe(result) })),
+    );
+    const change = describeChange({ continues, unwrapped }, describe(response));
+    if (change !== undefined) failAsChanged(context, `The recorded step "${name}" ${change}.`);
+    const calls = listToolCalls(response.content).map(({ toolName, toolCallId }) => {
+      return { step: pass.nameCall(toolName, toolCallId), toolName, toolCallId, model, stream };
+    });
+    pass.openCalls.unshift(...calls);
+    return response;
+  }
+
+  #listUnwrapped({ tools = [] }: ModelCall, content: readonly ModelPart[]): readonly string[] {
+    const called = new Set(listToolCalls(content).map(({ toolName }) => toolName));
+    const isUnwrapped = (name: string) => this.#pass.tools.get(name)?.tool.execute === undefined;
+    return tools.map(({ name }) => name).filter((name) => called.has(name) && isUnwrapped(name));
+  }
+
+  async #readStream(call: ModelCall, stream: string | undefined) {
     const write = (chunk: ChatChunk | undefined) => chunk && writeChunk(this.#context, stream, chunk);
     const response = (await this.#model.doStream(call as never)) as { stream: ReadableStream<ModelPart> };
-    const converter = new ChunkConverter(this.#pass.labels);
+    const converter = new ChunkConverter(this.#pass.tools);
     const recorder = new PartRecorder();
-    for (const chunk of [...outcomes, { type: 'start-step' } as const]) await write(chunk);
+    await write({ type: 'start-step' });
     // Through a pipe, so that the signal also ends a stream whose provider ignores it.
     const parts = response.stream.pipeThrough(new TransformStream<ModelPart, ModelPart>(), {
       signal: call.abortSignal as AbortSignal,
@@ -109,19 +148,17 @@ class ModelSteps {
       recorder.add(part);
       await write(converter.convert(part));
     }
-    if (!recorder.parts.some(({ type }) => type === 'finish'))
+    if (!isComplete(recorder.parts))
       throw new CodedError({ code: 'response_incomplete' }, "The model's response ended before its last part");
     return toJson(recorder.parts);
   }
 
   /** It rejects with a `StepFailedError`, which the AI SDK does not retry. */
-  #runStep<Result>(call: ModelCall, run: (call: ModelCall) => Promise<Result>): Promise<Result> {
-    this.#checkCancellation();
-    for (const { toolCallId } of listToolOutcomes(call)) this.#pass.withheldCalls.delete(toolCallId);
-    const { name = 'model', stream: _, cost, retries = RETRIES, ...options } = this.#options;
+  #runStep(name: string, call: ModelCall, run: (call: ModelCall) => Promise<ModelRecord>): Promise<ModelRecord> {
+    const { name: __, stream: _, cost, retries = RETRIES, ...options } = this.#options;
     const charge = cost !== undefined && { cost: typeof cost === 'function' ? cost(call) : cost };
     const step = this.#context.step(
-      `${name} ${this.#pass.count(`model ${name}`)}`,
+      name,
       ({ signal }) =>
         run({ ...call, abortSignal: combineSignals(signal, call.abortSignal) }).catch((error: unknown) => {
           if (call.abortSignal?.aborted) throw new DoNotRetry('The caller aborted the model call', { cause: error });
@@ -129,8 +166,26 @@ class ModelSteps {
         }),
       { ...options, ...charge, retries },
     );
-    return step as Promise<Result>;
+    return step as Promise<ModelRecord>;
   }
+}
+
+function listToolCalls(content: readonly ModelPart[]) {
+  return content
+    .filter(({ type, providerExecuted }) => type === 'tool-call' && !providerExecuted)
+    .map(({ toolName, toolCallId }) => ({ toolName: String(toolName), toolCallId: String(toolCallId) }));
+}
+
+type CallFacts = Pick<ModelRecord, 'continues' | 'unwrapped'>;
+
+/** Returns why this code must not receive a recorded response. */
+function describeChange(recorded: CallFacts, current: CallFacts): string | undefined {
+  if (recorded.continues !== current.continues)
+    return `${recorded.continues ? 'continued' : 'began'} an agent's loop, and now stands for another model call`;
+  const added = current.unwrapped.find((name) => !recorded.unwrapped.includes(name));
+  if (added !== undefined) return `calls the tool "${added}", which would now run outside durableTools()`;
+  const removed = recorded.unwrapped.find((name) => !current.unwrapped.includes(name));
+  return removed && `calls the tool "${removed}", which ran outside durableTools(), and is now wrapped or unavailable`;
 }
 
 /** A failure breaks the stream. If `doStream` rejected, `streamText()` would only log that, and return the text so far. */

@@ -13,6 +13,7 @@ export interface ProviderModel {
 /** One request to a model. */
 export interface ModelCall {
   readonly prompt: readonly { readonly role: string; readonly content: unknown }[];
+  readonly tools?: readonly { readonly name: string }[] | undefined;
   readonly maxOutputTokens?: number | undefined;
   readonly abortSignal?: AbortSignal | undefined;
 }
@@ -54,6 +55,17 @@ export class PartRecorder {
     else this.#deltas.delete(block);
     this.#parts.push(part);
   }
+}
+
+/** A provider's package supplies the last part even if the connection closes early. It then has no reason and no usage. */
+export function isComplete(parts: readonly ModelPart[]): boolean {
+  const finish = parts.findLast(({ type }) => type === 'finish');
+  if (finish === undefined) return false;
+  const { finishReason, usage } = finish as {
+    finishReason?: { unified?: string; raw?: string };
+    usage?: { outputTokens?: { total?: number } };
+  };
+  return finishReason?.unified !== 'other' || Boolean(finishReason.raw || usage?.outputTokens?.total);
 }
 
 /** The request repeats the whole conversation, and the HTTP response repeats the content, so neither is recorded. */

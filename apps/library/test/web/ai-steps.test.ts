@@ -56,7 +56,14 @@ describe('durableModel()', () => {
         'start-step tool-input-available tool-input-available tool-output-available tool-output-available start-step text-start text-delta text-end',
       );
     const run = await runHandler(agent, null, { crashTest: { verify } });
-    expect(run.steps.map(({ name }) => name)).toEqual(['model 1', 'tool a a', 'tool b b', 'model 2']);
+    expect(run.steps.map(({ name }) => name)).toEqual([
+      'model 1',
+      'tool a a request',
+      'tool b b request',
+      'tool a a',
+      'tool b b',
+      'model 2',
+    ]);
 
     const before = [model.doStreamCalls.length, execute.mock.calls.length];
     const replayed = await runHandler(agent, null, { steps: run.steps });
@@ -67,13 +74,26 @@ describe('durableModel()', () => {
   test.each<[string, Part[]]>([
     ['an error part', [{ type: 'error', error: { type: 'overloaded_error' } }]],
     ['a stream that ends early', []],
+    [
+      "a last part that the provider's package has made up",
+      [
+        {
+          type: 'finish',
+          finishReason: { unified: 'other', raw: undefined },
+          usage: { inputTokens: {}, outputTokens: {} },
+        } as Part,
+      ],
+    ],
   ])('voids the partial text of a call with %s, and tries again', async (_, end) => {
     const model = createModel(() =>
       model.doStreamCalls.length === 1 ? [...say('Wro'), ...end] : [...say('Ri', 'ght'), finish()],
     );
     const run = await runHandler(defineAgent(model), null);
     expect([run.result, listChunks(run).flatMap(({ delta }) => delta ?? [])]).toEqual(['Right', ['Ri', 'ght']]);
-    expect(run.steps[0]?.value).toContainEqual(expect.objectContaining({ delta: 'Right' }));
+    expect(run.steps[0]?.value).toHaveProperty(
+      'content',
+      expect.arrayContaining([expect.objectContaining({ delta: 'Right' })]),
+    );
   });
 
   test.each([
@@ -108,7 +128,7 @@ describe('durableModel()', () => {
   });
 
   test('passes its keys and the estimated cost to each step', async () => {
-    const step = jest.fn(async (..._: unknown[]) => [finish()]);
+    const step = jest.fn(async (..._: unknown[]) => ({ content: [finish()], continues: false, unwrapped: [] }));
     const context = {
       step,
       stream: () => {},
@@ -166,12 +186,13 @@ describe('durableModel()', () => {
 
 describe('durableTools()', () => {
   test('reports a failed tool, an unknown one and an unwrapped one to the model and the chat', async () => {
-    const model = createToolUser(callTool('broken'), callTool('unknown'), callTool('own'));
+    const model = createToolUser(callTool('broken'), callTool('shown'), callTool('unknown'), callTool('own'));
     const execute = jest.fn(async (): Promise<string> => Promise.reject(new RangeError('No such order')));
     const agent = durableHandler({
       async run(_: null, context) {
         const own = tool({ inputSchema, execute: () => context.sleep('nap', '1d').then(() => 'awake') });
-        const tools = { ...durableTools({ broken: tool({ inputSchema, execute }) }, context), own };
+        const broken = tool({ inputSchema, execute });
+        const tools = { ...durableTools({ broken, shown: broken }, context, { shown: { showError: true } }), own };
         const result = await new ToolLoopAgent({ model: durableModel(model, context), tools }).stream({ prompt: 'Hi' });
         return result.text;
       },
@@ -181,13 +202,14 @@ describe('durableTools()', () => {
       type: 'error-text',
       value: expect.stringMatching(/^(RangeError: )?No such order$/),
     });
-    expect(execute).toHaveBeenCalledTimes(1);
+    expect(execute).toHaveBeenCalledTimes(2);
     const outcomes = listChunks(run).filter(({ type }) => type.startsWith('tool-output'));
-    expect(outcomes).toHaveLength(3);
+    expect(outcomes).toHaveLength(4);
     expect(outcomes).toEqual(
       expect.arrayContaining([
-        { type: 'tool-output-error', toolCallId: 'broken', errorText: 'No such order' },
-        { type: 'tool-output-error', toolCallId: 'unknown', errorText: expect.stringContaining('unknown') },
+        { type: 'tool-output-error', toolCallId: 'broken', errorText: 'An error occurred.' },
+        { type: 'tool-output-error', toolCallId: 'shown', errorText: 'No such order' },
+        { type: 'tool-output-error', toolCallId: 'unknown', errorText: 'An error occurred.' },
         { type: 'tool-output-available', toolCallId: 'own', output: 'awake' },
       ]),
     );

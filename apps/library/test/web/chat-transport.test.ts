@@ -30,17 +30,27 @@ function openChat(server: FakeConsole, options: Partial<ReeveChatTransportOption
     resume: token,
     ...options,
   });
-  const chat = new Chat({ id: 'chat', transport, messages });
-  const { id, stop, resumeStream, addToolApprovalResponse } = chat;
+  const errors: Error[] = [];
+  const chat = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
+  const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate } = chat;
   const setMessages = (update: (messages: UIMessage[]) => UIMessage[]) => {
     chat.messages = update(chat.messages);
   };
-  const attached = transport.attach({ id, stop, resumeStream, addToolApprovalResponse, setMessages });
+  const attached = transport.attach({
+    id,
+    stop,
+    resumeStream,
+    addToolApprovalResponse,
+    sendMessage,
+    regenerate,
+    setMessages,
+  });
   const describe = (part: UIMessage['parts'][number]) =>
     'toolCallId' in part ? part.state : 'text' in part ? part.text : [];
   return {
     chat,
     attached,
+    errors,
     show: () => chat.messages.map(({ parts }) => parts.flatMap(describe).join('|')).join(' / '),
   };
 }
@@ -189,6 +199,77 @@ test('resuming outlasts an error of the application, and does nothing without a 
   const { chat } = openChat(new FakeConsole(), { resume });
   await chat.resumeStream();
   expect([chat.status, chat.messages, resume.mock.calls.length]).toEqual(['ready', [], 2]);
+});
+
+test.each(['at once', 'during the approval', 'after a reload'])(
+  'a second question that is refused %s leaves the answer attached',
+  async (when) => {
+    const server = new FakeConsole();
+    server.send(...askApproval('a'), toWaits('a'));
+    const send = jest.fn<ReeveChatTransportOptions['send']>().mockRejectedValue(new Error('task_duplicate'));
+    if (when !== 'after a reload') send.mockResolvedValueOnce(toToken(1));
+    const { chat, attached, errors, show } = openChat(server, { send });
+    void (when === 'after a reload' ? chat.resumeStream() : attached.sendMessage({ text: 'One' }));
+    if (when !== 'at once') await until(() => show().includes('approval-requested'));
+    await attached.sendMessage({ text: 'Two' });
+    await until(() => chat.status === 'streaming' && show().includes('approval-requested'));
+    await attached.addToolApprovalResponse({ id: 'a', approved: true });
+    server.send(...text('two', 'More'));
+    await until(() => show().includes('approval-responded|More'));
+    expect([errors.length, chat.messages.filter(({ role }) => role === 'assistant').length]).toEqual([1, 1]);
+    await attached.stop();
+    expect([server.writes.map(([path]) => path), server.readers]).toEqual([['/signals/approve', '/cancel'], 0]);
+  },
+);
+
+test('a resume that finds nothing leaves the answer attached', async () => {
+  const server = new FakeConsole();
+  server.send(...text('one', 'One'));
+  const resume = jest.fn<ReeveChatTransportOptions['resume']>().mockResolvedValueOnce(toToken(1));
+  const { chat, show } = openChat(server, { resume });
+  void chat.resumeStream();
+  await until(() => show() === 'One');
+  await chat.resumeStream();
+  server.send(...text('two', 'Two'));
+  await until(() => show() === 'One|Two' && chat.status === 'streaming');
+});
+
+const REFUNDED = chunks(
+  'refund',
+  { type: 'tool-input-available', toolCallId: 'a', toolName: 'refund', input: {} },
+  { type: 'tool-output-available', toolCallId: 'a', output: 1 },
+);
+
+/** Has a first answer with a refund, and reads later answers from a second console. */
+async function openAnsweredChat(end: object, options: Partial<ReeveChatTransportOptions>) {
+  const [first, next] = [new FakeConsole(), new FakeConsole()];
+  first.send(...REFUNDED, ...text('one', 'Old'), end);
+  const send = jest.fn<ReeveChatTransportOptions['send']>().mockResolvedValueOnce(toToken(1));
+  const fetch: FakeConsole['fetch'] = (...request) => (first.reads.length === 0 ? first : next).fetch(...request);
+  const opened = openChat(first, { fetch, send: send.mockResolvedValue(toToken(2)), ...options });
+  await opened.attached.sendMessage({ text: 'Hi' });
+  return { ...opened, next, send };
+}
+
+test('regenerate() retries the task of a failed answer once, and keeps the answer if that fails', async () => {
+  const retry = jest.fn(async (_: object) => toToken(1)).mockRejectedValueOnce(new Error('502'));
+  const { attached, next, send, show } = await openAnsweredChat({ type: 'finished', outcome: 'failed' }, { retry });
+  await attached.regenerate();
+  expect(show()).toBe('Hi / output-available|Old');
+  next.send(...REFUNDED, ...text('one', 'New'), SUCCEEDED);
+  await Promise.all([attached.regenerate(), attached.regenerate()]);
+  expect([show(), send.mock.calls.length]).toEqual(['Hi / output-available|New', 1]);
+  expect(retry.mock.calls).toEqual(Array(2).fill([{ chatId: 'chat', taskId: toTaskId(1) }]));
+});
+
+test.each(['regenerate', 'edit'])('a new task for a request to %s gets the finished tool calls', async (action) => {
+  const retry = async () => toToken(1);
+  const { chat, attached, next, send, show } = await openAnsweredChat(SUCCEEDED, { retry });
+  next.send(...text('one', 'New'), SUCCEEDED);
+  const messageId = chat.messages[0]?.id as string;
+  await (action === 'edit' ? attached.sendMessage({ text: 'Hi', messageId }) : attached.regenerate());
+  expect(show()).toBe('Hi / output-available / New');
+  expect(send.mock.lastCall?.[0].messages).toEqual(chat.messages.slice(0, 2));
 });
 
 test('a transport that is not attached says so, also in the log, before it submits', async () => {

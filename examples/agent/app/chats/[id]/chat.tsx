@@ -3,7 +3,7 @@
 import { useChat } from '@ai-sdk/react';
 import { ReeveChatTransport } from 'reeve/ai';
 import type { ChatMessage } from '../../../agent/tools';
-import { resume, send } from '../../actions';
+import { resume, retry, send } from '../../actions';
 
 interface ChatProps {
   readonly id: string;
@@ -19,7 +19,7 @@ const REFUND_STATES: Readonly<Record<string, string>> = {
 };
 
 export function Chat({ id, initialMessages, consoleUrl }: ChatProps) {
-  const transport = new ReeveChatTransport<ChatMessage>({ console: consoleUrl, send, resume });
+  const transport = new ReeveChatTransport<ChatMessage>({ console: consoleUrl, send, resume, retry });
   const chat = transport.attach(useChat({ id, messages: initialMessages, transport, resume: true }));
   const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
 
@@ -53,7 +53,14 @@ export function Chat({ id, initialMessages, consoleUrl }: ChatProps) {
           {message.parts.map(renderPart)}
         </article>
       ))}
-      {chat.error && <p role="alert">{chat.error.message}</p>}
+      {chat.error && (
+        <p role="alert">
+          {chat.error.message}{' '}
+          <button type="button" onClick={() => chat.regenerate()}>
+            Try again
+          </button>
+        </p>
+      )}
       <form action={(form) => void chat.sendMessage({ text: String(form.get('text')) })}>
         <input name="text" aria-label="Question" defaultValue="Refund orders 4711 and 4712" maxLength={500} required />
         <button type="submit" disabled={isBusy}>

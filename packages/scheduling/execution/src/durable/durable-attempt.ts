@@ -30,7 +30,7 @@ import { ABORTED, isInterrupted, type WaitRequest } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
-import { MisuseError } from './misuse-error.ts';
+import { MisuseError, misuse } from './misuse-error.ts';
 import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
@@ -431,7 +431,17 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       );
     },
   };
+  addFailAsChanged(members.step, replay);
   return members as DurableMembers;
+}
+
+/** For `reeve/ai`, which can tell from its records that the code has changed. It may be another copy of this package. */
+function addFailAsChanged(step: object, replay: Replay): void {
+  Reflect.set(step, Symbol.for('reeve.step.fail-as-changed'), (message: string) => {
+    const error = misuse('step_changed', message);
+    replay.fail(error);
+    throw error;
+  });
 }
 
 /** The task had got past the place of this new wait, so a signal is a better stand-in than a timeout. */

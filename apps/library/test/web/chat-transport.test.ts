@@ -232,6 +232,7 @@ test('a resume that finds nothing leaves the answer attached', async () => {
   await chat.resumeStream();
   server.send(...text('two', 'Two'));
   await until(() => show() === 'One|Two' && chat.status === 'streaming');
+  await chat.stop();
 });
 
 const REFUNDED = chunks(

@@ -80,6 +80,23 @@ describe('an HTTP worker', () => {
     }
   });
 
+  test('gets the context of a task, with the defaults of its handler, from any console', async () => {
+    const register = (defaults: object) => first.ask<Registered>('/workers', { ...worker, queues: ['own'], defaults });
+    expect(await register({ other: {} })).toMatchObject({ status: 400, code: 'invalid_argument' });
+    expect(await register({ double: { timeout: 'soon' } })).toMatchObject({ status: 400, code: 'invalid_argument' });
+    const { workerId, lease } = await register({ double: { retries: 3, timeout: '5m' } });
+    const task = await reeve.submit('double', 1, { queue: 'own', tags: { customer: 'ada' }, timeout: '1m' });
+    const take = async () =>
+      (await second.ask<TurnAnswer>(`/workers/${workerId}/turn`, { lease, free: 1, waitMs: 1_000 })).tasks[0];
+    expect(await eventually(take, { what: 'the task is delivered' })).toMatchObject({
+      taskId: task.taskId,
+      retriesLeft: 3,
+      timeoutMs: 60_000,
+      tags: { customer: 'ada' },
+      submittedAt: expect.any(Number),
+    });
+  });
+
   test('may use any host name and send large reports', async () => {
     const asked = { ...worker, leaseMs: 40_000, host: "Ada's Mac / 2", queues: ['wordy'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
-import type { TakenTask } from '@reeve/execution/remote';
+import type { RunOptionsByHandler, TakenTask } from '@reeve/execution/remote';
 import { seal, unseal } from '@reeve/sdk/following';
 import type { BlobReference } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
@@ -20,6 +20,8 @@ export interface Lease {
   readonly stops: readonly string[];
   /** The slots that the worker has registered with. Its record also counts those that it lends. */
   readonly slots?: number;
+  /** The options of its handlers, which its record lacks. */
+  readonly runOptions?: RunOptionsByHandler;
   /** When a response last had `unstored` tasks, in epoch milliseconds. */
   readonly unstoredAt?: number | undefined;
   /** When the worker considers this lease expired, in epoch milliseconds. */

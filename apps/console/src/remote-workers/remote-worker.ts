@@ -74,6 +74,7 @@ export class RemoteWorker {
     this.#store = new RemoteWorkerStore(client, workerId, layout);
     this.#pool = new RemotePool({
       taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
+      handlers: { names: record.handlers, runOptions: lease.runOptions ?? {} },
       graceMs: GRACE_MS,
       onEnd: (spec, end) => this.#session.ended(spec, end),
       announceStart: (spec) => this.#session.requests.announceStart(spec),

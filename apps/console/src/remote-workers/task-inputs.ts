@@ -93,13 +93,17 @@ function readInput({ work, checkpoint }: AttemptSpec, of: 'payload' | 'saved'): 
 }
 
 function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
-  const { attempt, work, queue, timeoutMs, repeat, trace, deferrals } = spec;
+  const { attempt, work, queue, timeoutMs, repeat, trace, deferrals, submittedAt, retriesLeft, tags, schedule } = spec;
   return {
     taskId,
     fence,
     attempt,
     handler: work.kind === 'handler' ? work.handler : '',
     queue,
+    ...(submittedAt !== undefined && { submittedAt }),
+    ...(retriesLeft && repeat !== 'once' && { retriesLeft }),
+    ...(tags && { tags }),
+    ...(schedule && { schedule }),
     ...(deferrals && { deferrals }),
     ...(timeoutMs > 0 && { timeoutMs }),
     ...(spec.shard && { shard: spec.shard }),

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { taskOptions } from '../api/schemas/task-request.ts';
 
 const HANDLERS_MAX = 1_000;
 const SLOTS_MAX = 1_000;
@@ -18,6 +19,12 @@ export const registration = z
       .min(1)
       .max(HANDLERS_MAX)
       .describe('Names of the handlers that the worker can run.'),
+    defaults: z
+      .record(z.string(), z.strictObject(taskOptions))
+      .optional()
+      .describe(
+        'Task options by handler. `retries`, `backoff`, `backoffMax`, `timeout`, `once`, `keepOrder` and `retain` apply to tasks that were submitted without them.',
+      ),
     slots: z
       .int()
       .min(1)
@@ -169,6 +176,20 @@ export const turnAnswer = z
           payloadReference: z.string().optional().describe('Replaces `payload`, which the worker downloads.'),
           queue: z.string(),
           timeoutMs: z.int().optional(),
+          submittedAt: z.number().optional().describe('When the task was submitted, in epoch milliseconds.'),
+          retriesLeft: z.int().optional().describe('Retries that remain if this attempt fails. Default: 0.'),
+          tags: LABELS.optional().describe('The tags that the task was submitted with.'),
+          schedule: z
+            .object({
+              name: z.string(),
+              at: z.number().describe('The scheduled time, in epoch milliseconds.'),
+              previousAt: z.number().optional(),
+              lateMs: z.number(),
+              missed: z.int(),
+              reason: z.enum(['tick', 'run', 'backfill']),
+            })
+            .optional()
+            .describe('The schedule run that submitted the task.'),
           shard: z
             .object({ index: z.int(), count: z.int() })
             .optional()

@@ -11,6 +11,7 @@ import { translateError } from '@reeve/sdk/connecting';
 import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
+import { toRunOptions } from './handler-options.ts';
 import { interrupted } from './interrupted.ts';
 import { type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
 import { RemoteWorker, type WaitOptions } from './remote-worker.ts';
@@ -73,6 +74,7 @@ export class TurnWorkers {
     const { layout } = this.#options;
     this.#requireCapacity();
     const record = buildRecord(registration);
+    const runOptions = toRunOptions(registration);
     return this.#translated(async () => {
       const client = await this.#open(registration.leaseMs);
       try {
@@ -82,7 +84,8 @@ export class TurnWorkers {
         await new WorkerStore(client, workerId, layout).register(record);
         const { sessionKey: session, sessionTimeoutMs: leaseMs } = client;
         client.detach();
-        const lease = sealLease(key, { workerId, session, leaseMs, tasks: [], stops: [], slots: record.slots });
+        const { slots } = record;
+        const lease = sealLease(key, { workerId, session, leaseMs, tasks: [], stops: [], slots, runOptions });
         return { workerId, leaseMs, lease, inlineBytesMax: INLINE_BYTES_MAX };
       } catch (error) {
         await client.close();
@@ -331,7 +334,15 @@ function verifyLease(key: Buffer, text: string, workerId: string): Lease {
 
 /** @throws ApiError `invalid_argument` */
 function buildRecord(registration: Registration): WorkerRecord {
-  const { leaseMs: _lease, handlers, memoryMb: memoryMaxMb, host = hostname(), pid = 0, ...given } = registration;
+  const {
+    leaseMs: _lease,
+    defaults: _defaults,
+    handlers,
+    memoryMb: memoryMaxMb,
+    host = hostname(),
+    pid = 0,
+    ...given
+  } = registration;
   const memory = memoryMaxMb === undefined ? {} : { memoryMaxMb };
   const known = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   try {

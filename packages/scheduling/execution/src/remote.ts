@@ -1,4 +1,5 @@
 /** Workers that pull their attempts over HTTP. */
+export type { RunOptionsByHandler } from './handler/run-options.ts';
 export * from './remote/remote-pool.ts';
 export * from './remote/remote-worker-store.ts';
 export { tryRecordStop } from './session/record-stop.ts';

@@ -23,7 +23,7 @@ export interface WorkerPool {
   readonly extraSlots: number;
   /** Whether one of those attempts holds resources. */
   readonly hasBlockedHolder?: boolean;
-  /** The loaded handlers. HTTP workers have none. */
+  /** The loaded handlers, or those that an HTTP worker has registered. */
   readonly handlers?: Pick<
     HandlerCatalog,
     'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'isPinned' | 'onceNames' | 'pinnedNames' | 'queues'

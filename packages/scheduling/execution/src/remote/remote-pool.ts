@@ -3,6 +3,8 @@ import type { TaskError } from '@reeve/tasks';
 import { type AttemptResult, abortError, notDurableFailure, timeoutError } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
+import type { RunOptionsByHandler } from '../handler/run-options.ts';
+import { HandlerCatalog } from '../pool/handler-catalog.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
 import { diffPoll, type FencesByTask } from './poll-diff.ts';
 
@@ -40,6 +42,8 @@ interface Delivery extends DeliveredTask {
 interface RemotePoolOptions extends Pick<PoolEvents, 'onEnd' | 'announceStart'> {
   /** The tasks in the worker's latest lease. It may be running them. */
   readonly taken: readonly TakenTask[];
+  /** The handlers that the worker has registered. */
+  readonly handlers?: { readonly names: readonly string[]; readonly runOptions: RunOptionsByHandler };
   /** How long a stopped attempt has to report its result. */
   readonly graceMs: number;
   /** Called when a waiting poll may have something to return. */
@@ -62,6 +66,7 @@ export interface PollRequest {
 export class RemotePool implements WorkerPool {
   /** The slots that the worker fills with other tasks while results wait for the blob store. */
   extraSlots = 0;
+  readonly handlers = new HandlerCatalog();
   readonly #options: RemotePoolOptions;
   readonly #waiting = new Map<string, AttemptSpec>();
   readonly #delivered = new Map<string, Delivery>();
@@ -73,6 +78,7 @@ export class RemotePool implements WorkerPool {
 
   constructor(options: RemotePoolOptions) {
     this.#options = options;
+    if (options.handlers !== undefined) this.handlers.replace(options.handlers.names, options.handlers.runOptions);
   }
 
   add(spec: AttemptSpec): void {

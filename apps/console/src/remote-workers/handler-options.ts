@@ -1,0 +1,25 @@
+import { messageOf } from '@reeve/base';
+import type { RunOptionsByHandler } from '@reeve/execution/remote';
+import type { HandlerDefaults } from '@reeve/sdk';
+import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { ApiError } from '../api/api-error.ts';
+import type { Registration } from './turn-schemas.ts';
+
+/**
+ * Collects what a registration says about single handlers. The lease carries it, so handlers without options are omitted.
+ *
+ * @throws ApiError `invalid_argument`
+ */
+export function toRunOptions({ handlers, defaults = {} }: Registration): RunOptionsByHandler {
+  const entries = Object.entries(defaults).map(([name, given]) => {
+    const refuse = (reason: string) =>
+      new ApiError({ code: 'invalid_argument' }, `Invalid defaults of the handler "${name.slice(0, 200)}": ${reason}`);
+    if (!handlers.includes(name)) throw refuse('it is not listed in "handlers"');
+    try {
+      return [name, { defaults: toAttemptOptions(given as HandlerDefaults) }] as const;
+    } catch (error) {
+      throw refuse(messageOf(error));
+    }
+  });
+  return Object.fromEntries(entries.filter(([, options]) => Object.keys(options.defaults).length > 0));
+}

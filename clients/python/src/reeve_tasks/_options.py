@@ -1,0 +1,234 @@
+"""Task options, and their form in the HTTP API. The console validates their values."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime
+from typing import Any, Literal, TypedDict, cast
+from uuid import UUID
+
+from ._durations import Duration, to_ms
+from ._errors import ReeveError, quote, suggest
+from ._ids import parse_task_id
+from ._json import InvalidValueError, to_json
+
+
+@dataclass(frozen=True)
+class Unique:
+    """Deduplication: at most one unfinished task has the key."""
+
+    key: str
+    _: KW_ONLY
+    then: Literal["join", "refuse", "replace"] | None = None
+    """What a submit does if the key is held. Default: `join`, which returns the existing task."""
+    scope: Literal["handler", "all"] | None = None
+    while_: Literal["unfinished", "waiting"] | None = None
+    """How long the task holds the key. Default: `unfinished`."""
+    for_: Duration | None = None
+    """The minimum time to hold the key after the submit."""
+    replace_within: Duration | None = None
+    """With `then="replace"` and a delay: the latest start after the first task that was replaced."""
+
+
+@dataclass(frozen=True)
+class Debounce:
+    """Collapses submits in quick succession into one run with the last payload."""
+
+    key: str
+    _: KW_ONLY
+    wait: Duration
+    max_wait: Duration | None = None
+
+
+class ShardOption(TypedDict):
+    """One shard of a task. `index` counts from 0."""
+
+    index: int
+    count: int
+
+
+class ScheduledOptions(TypedDict, total=False):
+    """The task options that a schedule can set. None is the same as leaving an option out."""
+
+    queue: str | None
+    priority: int | None
+    fairness_key: str | int | None
+    timeout: Duration | None
+    start_within: Duration | None
+    deadline: Duration | None
+    retries: int | None
+    backoff: Duration | None
+    backoff_max: Duration | None
+    once: bool | None
+    keys: Sequence[str] | None
+    keep_order: bool | None
+    cost: Mapping[str, int] | None
+    unique: str | Unique | None
+    debounce: Debounce | None
+    on: Mapping[str, str] | None
+    memory: int | str | None
+    needs: Mapping[str, float | str] | None
+    shards: int | None
+    each_host: bool | None
+    parallel: int | None
+    tags: Mapping[str, str] | None
+    retain: Duration | Mapping[str, Duration] | None
+    notify: str | None
+
+
+class HandlerOptions(ScheduledOptions, total=False):
+    """The task options that a handler can set for all of its tasks."""
+
+    delay: Duration | None
+    trace: Literal["link", "child"] | None
+
+
+class TaskOptions(HandlerOptions, total=False):
+    """When, where and how often a task runs."""
+
+    id: str | UUID | None
+    run_at: datetime | str | None
+    retry_of: str | UUID | None
+    shard: ShardOption | None
+
+
+TASK_OPTIONS = TaskOptions.__optional_keys__
+HANDLER_OPTIONS = HandlerOptions.__optional_keys__
+SCHEDULED_OPTIONS = ScheduledOptions.__optional_keys__
+
+_DURATIONS = ("delay", "timeout", "start_within", "deadline", "backoff", "backoff_max")
+
+# An option of a submit, and the defaults that it replaces besides its own because they cannot be combined.
+_REPLACES = {
+    "runAt": ("delayMs", "debounce"),
+    "delayMs": ("debounce",),
+    "shard": ("shards", "eachHost", "parallel"),
+    "shards": ("eachHost",),
+    "eachHost": ("shards",),
+    "unique": ("debounce",),
+    "debounce": ("unique", "delayMs"),
+}
+
+_CELERY_ADVICE = {
+    "countdown": "Use `delay`.",
+    "eta": "Use `run_at`.",
+    "expires": "Use `start_within`.",
+    "max_retries": "Use `retries`.",
+    "time_limit": "Use `timeout`.",
+    "task_id": "Use `id` with new_task_id(), or `unique` to deduplicate by your own key.",
+}
+
+
+def to_wire_options(options: Mapping[str, object], known: frozenset[str] = TASK_OPTIONS) -> dict[str, Any]:
+    """Returns the options under their canonical names in the HTTP API. Raises `invalid_task`."""
+    wire: dict[str, Any] = {}
+    for name, value in options.items():
+        if name not in known:
+            raise _unknown_option(name, known)
+        if value is None:
+            continue
+        if name in _DURATIONS:
+            wire[f"{to_camel_case(name)}Ms"] = to_ms(value, name, code="invalid_task", clamp=name == "delay")
+        elif name == "once":
+            wire["repeat"] = _convert_once(value)
+        else:
+            wire[to_camel_case(name)] = _CONVERTERS.get(name, _convert_plain)(value, name)
+    return wire
+
+
+def merge_defaults(defaults: Mapping[str, Any], options: Mapping[str, Any]) -> dict[str, Any]:
+    """Merges the defaults of a handler with the options of one submit. Both are in their wire form."""
+    replaced = {other for name in options for other in _REPLACES.get(name, ())}
+    if options.get("repeat") == "once":
+        replaced.add("retries")
+    return {**{name: value for name, value in defaults.items() if name not in replaced}, **options}
+
+
+def to_camel_case(name: str) -> str:
+    first, *rest = name.split("_")
+    return first + "".join(word.capitalize() for word in rest)
+
+
+def without_none(**fields: object) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def to_time(value: object, name: str, *, code: str = "invalid_task") -> str:
+    """Refuses a naive datetime, whose meaning depends on the host, and a number, which could be seconds or not."""
+    if isinstance(value, str):
+        return value.strip()
+    if isinstance(value, datetime) and value.utcoffset() is not None:
+        return value.isoformat(timespec="milliseconds")
+    advice = "Use a datetime with a time zone, such as datetime.now(timezone.utc), or ISO 8601 with an offset."
+    raise ReeveError(code, f"Invalid {name} {quote(value)}.", advice=advice)
+
+
+def _unknown_option(name: str, known: frozenset[str]) -> ReeveError:
+    if name in TASK_OPTIONS:
+        return ReeveError(
+            "invalid_task", f"The option {name!r} describes a single task.", advice="Pass it to submit()."
+        )
+    advice = _CELERY_ADVICE.get(name) or suggest(name, known)
+    return ReeveError("invalid_task", f"Unknown task option {quote(name)}.", advice=advice)
+
+
+def _invalid(name: str, value: object, advice: str) -> ReeveError:
+    return ReeveError("invalid_task", f"Invalid {name} {quote(value)}.", advice=advice)
+
+
+def _convert_plain(value: object, name: str) -> Any:
+    try:
+        return to_json(value)
+    except InvalidValueError as error:
+        raise ReeveError("invalid_task", f"Invalid {name}: {error}.") from None
+
+
+def _convert_once(value: object) -> str:
+    if not isinstance(value, bool):
+        raise _invalid("once", value, "Use True or False.")
+    return "once" if value else "repeatable"
+
+
+def _convert_duration(value: object, name: str) -> int | None:
+    return None if value is None else to_ms(value, name, code="invalid_task")
+
+
+def _convert_unique(value: object, name: str) -> Any:
+    if isinstance(value, str | UUID):
+        return str(value)
+    if not isinstance(value, Unique):
+        raise _invalid(name, value, 'Use a string, or Unique("order-42", then="refuse").')
+    fields = without_none(
+        key=value.key,
+        then=value.then,
+        scope=value.scope,
+        forMs=_convert_duration(value.for_, "unique.for_"),
+        replaceWithinMs=_convert_duration(value.replace_within, "unique.replace_within"),
+        **{"while": value.while_},
+    )
+    return _convert_plain(fields, name)
+
+
+def _convert_debounce(value: object, name: str) -> Any:
+    if not isinstance(value, Debounce):
+        raise _invalid(name, value, 'Use Debounce("user-42", wait="5s").')
+    wait, max_wait = _convert_duration(value.wait, "debounce.wait"), _convert_duration(value.max_wait, "max_wait")
+    return _convert_plain(without_none(key=value.key, wait=wait, maxWait=max_wait), name)
+
+
+def _convert_retain(value: object, name: str) -> Any:
+    if not isinstance(value, Mapping):
+        return _convert_duration(value, name)
+    by_outcome = cast("Mapping[str, object]", value)
+    return {outcome: _convert_duration(time, f"{name}.{outcome}") for outcome, time in by_outcome.items()}
+
+
+_CONVERTERS: dict[str, Callable[[object, str], Any]] = {
+    "id": lambda value, _: parse_task_id(value),
+    "retry_of": lambda value, _: parse_task_id(value),
+    "run_at": to_time,
+    "unique": _convert_unique,
+    "debounce": _convert_debounce,
+    "retain": _convert_retain,
+}

@@ -2,6 +2,7 @@ import { messageOf } from '@reeve/base';
 import type { RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
 import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { FALLBACK_HANDLER, RELEASE_LABEL } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Registration } from './turn-schemas.ts';
 
@@ -10,7 +11,21 @@ import type { Registration } from './turn-schemas.ts';
  *
  * @throws ApiError `invalid_argument`
  */
-export function toRunOptions({ handlers, defaults = {} }: Registration): RunOptionsByHandler {
+export function toRunOptions(registration: Registration): RunOptionsByHandler {
+  const { handlers, durable = {}, labels } = registration;
+  const options = new Map(Object.entries(toDefaults(registration)));
+  for (const [name, { pinned, source }] of Object.entries(durable)) {
+    const refuse = (reason: string) =>
+      new ApiError({ code: 'invalid_argument' }, `The durable handler "${name.slice(0, 200)}" ${reason}.`);
+    if (!handlers.includes(name) || name === FALLBACK_HANDLER) throw refuse('must be listed by its name in "handlers"');
+    if (options.get(name)?.defaults?.repeat === 'once') throw refuse('cannot run at most once');
+    if (pinned && !labels?.[RELEASE_LABEL]) throw refuse(`is pinned, but the worker has no label "${RELEASE_LABEL}"`);
+    options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }), ...(source && { source }) });
+  }
+  return Object.fromEntries(options);
+}
+
+function toDefaults({ handlers, defaults = {} }: Registration): RunOptionsByHandler {
   const entries = Object.entries(defaults).map(([name, given]) => {
     const refuse = (reason: string) =>
       new ApiError({ code: 'invalid_argument' }, `Invalid defaults of the handler "${name.slice(0, 200)}": ${reason}`);

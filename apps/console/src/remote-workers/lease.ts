@@ -3,6 +3,7 @@ import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { RunOptionsByHandler, TakenTask } from '@reeve/execution/remote';
 import { seal, unseal } from '@reeve/sdk/following';
+import type { ChildPlacement } from '@reeve/sdk/in-handler';
 import type { BlobReference } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { StoredValue } from './worker-values.ts';
@@ -35,6 +36,8 @@ export interface ValueReference {
   readonly of: 'payload' | 'saved' | 'upload';
   readonly blob: BlobReference;
 }
+
+type Attempt = Pick<ValueReference, 'taskId' | 'fence'>;
 
 /** The key with which all consoles of a namespace encrypt leases. The first console that needs it creates it. */
 export async function leaseKey(client: Coordination, root: string): Promise<Buffer> {
@@ -81,8 +84,17 @@ export class ValueReferences {
     return unseal<ValueReference>(this.#key, text, this.#scope);
   }
 
+  /** Names a child for the attempt that has submitted it. */
+  sealChild({ taskId, fence }: Attempt, child: ChildPlacement): string {
+    return seal(this.#key, child, `children of ${taskId} ${fence}`);
+  }
+
+  openChild({ taskId, fence }: Attempt, text: string): ChildPlacement | undefined {
+    return unseal<ChildPlacement>(this.#key, text, `children of ${taskId} ${fence}`);
+  }
+
   /** Resolves a reference that the worker reports for an attempt. */
-  toStored(text: string, { taskId, fence }: Pick<ValueReference, 'taskId' | 'fence'>): StoredValue {
+  toStored(text: string, { taskId, fence }: Attempt): StoredValue {
     const found = this.open(text);
     if (found?.of === 'upload' && found.taskId === taskId && found.fence === fence)
       return { kind: 'blob', blob: found.blob };

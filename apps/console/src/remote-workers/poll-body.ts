@@ -3,7 +3,7 @@ import { isRecord, jsonStringEnd, readJson } from '@reeve/base';
 import { decodeUtf8, parseJson, parseJsonBody } from '../api/request-text.ts';
 
 /** The places in a poll for what a handler has produced. `*` is any index. */
-const VALUE_PATH = /^\/(?:running|finished)\/\*\/(?:result|error|save|tryAfterMs|writes\/\*\/value)$/;
+const VALUE_PATH = /^\/(?:running|finished)\/\*\/(?:result|error|save|tryAfterMs|exchange|writes\/\*\/value)$/;
 /** The depth of the deepest of these places. */
 const PATH_DEPTH_MAX = 5;
 
@@ -18,7 +18,7 @@ export class RefusedValue {
     this.#problem = problem;
   }
 
-  describe(what: 'result' | 'error' | 'state' | 'chunk'): string {
+  describe(what: 'result' | 'error' | 'state' | 'chunk' | 'call or result'): string {
     return `The ${what} ${this.#problem}`;
   }
 }
@@ -93,7 +93,9 @@ function restoreValues(node: unknown, path: string, values: readonly string[]): 
     const text = values[Number(node)] ?? '';
     if (path.endsWith('/tryAfterMs')) return Number(text);
     const value = readValue(text);
-    return value instanceof RefusedValue && path.endsWith('/error') ? { message: value.describe('error') } : value;
+    if (!(value instanceof RefusedValue)) return value;
+    if (path.endsWith('/exchange')) return { unreadable: value.describe('call or result') };
+    return path.endsWith('/error') ? { message: value.describe('error') } : value;
   }
   if (Array.isArray(node)) return node.map((item) => restoreValues(item, `${path}/*`, values));
   if (!isRecord(node)) return node;

@@ -3,8 +3,15 @@ import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
 import { completeSettings, WorkerSession, type WorkerSettings } from '@reeve/execution';
-import { RemotePool, RemoteWorkerStore } from '@reeve/execution/remote';
-import { type CompletionResult, TaskStore } from '@reeve/task-store';
+import {
+  type AuthorizeChild,
+  CallHosts,
+  ChildService,
+  type HostingBudget,
+  RemotePool,
+  RemoteWorkerStore,
+} from '@reeve/execution/remote';
+import { BlobWaits, type CompletionResult, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { Lease, ValueReferences } from './lease.ts';
@@ -26,6 +33,9 @@ export interface RemoteWorkerOptions {
   readonly lease: Lease;
   readonly values: WorkerValues;
   readonly references: ValueReferences;
+  readonly budget: HostingBudget;
+  /** The connect string, for error messages. */
+  readonly servers: string;
   readonly onAttempt: WorkerSettings['onAttempt'];
   /** This console can no longer serve the worker. Its next poll resumes the session or starts a new one. */
   readonly onClosed: () => void;
@@ -37,6 +47,7 @@ export interface WaitOptions {
   readonly signal: AbortSignal;
   /** Waits without counting against the limit on concurrent requests. */
   readonly whileWaiting: <T>(wait: () => Promise<T>) => Promise<T>;
+  readonly authorizeChild: AuthorizeChild;
 }
 
 /** The response to a poll, and the contents of the next lease. */
@@ -56,19 +67,21 @@ const RESEND = { withinMs: 3_000, waitMsMax: 500 };
 /** Holds the session of an HTTP worker while it polls this console. */
 export class RemoteWorker {
   readonly inputs: TaskInputs;
-  readonly blobWaits: WorkerSession['blobWaits'];
+  readonly blobWaits = new BlobWaits();
   readonly #options: RemoteWorkerOptions;
   readonly #pool: RemotePool;
   readonly #store: RemoteWorkerStore;
   readonly #session: WorkerSession;
   readonly #reports: TaskReports;
+  readonly #children: ChildService;
+  readonly #calls: CallHosts;
   readonly #slots: number;
   readonly #closed = new AbortController();
   #turn: symbol | undefined;
   #changed = deferred();
 
   constructor(options: RemoteWorkerOptions) {
-    const { client, layout, logger, record, lease, values, references, onAttempt } = options;
+    const { client, layout, logger, record, lease, values, references, budget, servers: connect, tls } = options;
     this.#options = options;
     const { workerId } = lease;
     this.#store = new RemoteWorkerStore(client, workerId, layout);
@@ -76,40 +89,38 @@ export class RemoteWorker {
       taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
       handlers: { names: record.handlers, runOptions: lease.runOptions ?? {} },
       graceMs: GRACE_MS,
-      onEnd: (spec, end) => this.#session.ended(spec, end),
+      durable: { hasRoom: () => budget.hasRoom, begin: (task) => this.#calls.begin(task) },
+      onEnd: (spec, end) => this.#calls.ended(spec, end),
       announceStart: (spec) => this.#session.requests.announceStart(spec),
       onChange: () => this.#notify(),
     });
     this.#slots = lease.slots ?? record.slots;
-    const { queues, fleet, labels, memoryMb: memoryMaxMb, host, pid } = record;
-    const name = workerId.replace(/-[^-]*$/, '');
-    const memory = memoryMaxMb === undefined ? {} : { memoryMaxMb };
-    const request = {
-      connect: '',
-      root: layout.root,
-      name,
-      slots: this.#slots,
-      queues,
-      fleet,
-      labels,
-      ...(options.tls && { tls: options.tls }),
-      ...memory,
-      ...(record.resources && { resources: record.resources }),
-      onAttempt,
-      logger,
-    };
+    const { blobWaits } = this;
+    const children = new ChildService({ client, root: layout.root, connect, tls, blobWaits });
+    this.#children = children;
     this.#session = new WorkerSession({
       client,
       store: this.#store,
       pool: this.#pool,
-      settings: completeSettings({ ...request, graceMs: GRACE_MS }),
+      settings: toSettings(options, this.#slots),
       handlers: () => record.handlers,
       startedAt: record.startedAt,
       logger,
       onLost: () => this.#close(),
-      remote: { host, pid, onReleased: (taskId, result) => this.#reports.released(taskId, result) },
+      blobWaits,
+      nameSkippedUndos: (taskId, error, signal) => children.nameSkippedUndos(taskId, error, signal),
+      awaitChild: (parent, child, signal) => children.awaitChild(parent, child, signal),
+      remote: {
+        host: record.host,
+        pid: record.pid,
+        onReleased: (taskId, result) => {
+          this.#calls.release(taskId);
+          this.#reports.released(taskId, result);
+        },
+      },
     });
-    this.blobWaits = this.#session.blobWaits;
+    const hosting = { pool: this.#pool, session: this.#session, children, references, budget, logger };
+    this.#calls = new CallHosts({ ...hosting, graceMs: GRACE_MS, onChange: () => this.#notify() });
     const shared = { pool: this.#pool, references, closed: this.#closed.signal };
     const lookUpResult = (taskId: TaskId) => this.#lookUpResult(taskId);
     this.#reports = new TaskReports({
@@ -140,6 +151,8 @@ export class RemoteWorker {
     this.#notify();
     if (reported.phase === 'draining') void this.#session.drain();
     this.#lendSlots(reported);
+    const poll = { authorize: waitOptions.authorizeChild, isDraining: reported.phase === 'draining' };
+    const isUrgent = this.#calls.receive(reported.running, poll);
     const { finished, unstored } = await this.#reports.record(reported, findStoreDeadline(lease));
     // The worker keeps a result that the blob store has not taken, so its task still counts as running.
     const request = {
@@ -148,7 +161,7 @@ export class RemoteWorker {
     };
     const unstoredAt = unstored.length > 0 ? Date.now() : lease.unstoredAt;
     const waitMsMax = Date.now() - (unstoredAt ?? 0) < RESEND.withinMs ? RESEND.waitMsMax : lease.leaseMs * WAIT_SHARE;
-    const waitMs = reported.finished.length > 0 ? 0 : Math.min(request.waitMs, waitMsMax);
+    const waitMs = isUrgent || reported.finished.length > 0 ? 0 : Math.min(request.waitMs, waitMsMax);
     const isOpen = () => this.#turn === turn && !waitOptions.signal.aborted;
     const updates = await this.#waitForUpdates({ request, lease, until: arrivedAt + waitMs, isOpen }, waitOptions);
     const leaseMs = this.#options.client.sessionDeadline - arrivedAt - lease.leaseMs * MARGIN_SHARE;
@@ -187,6 +200,8 @@ export class RemoteWorker {
     if (this.#closed.signal.aborted) return;
     this.#closed.abort();
     this.#session.end();
+    this.#calls.close();
+    void this.#children.close();
     void this.#pool.abortAll();
     this.#notify();
     this.#options.onClosed();
@@ -206,28 +221,35 @@ export class RemoteWorker {
       const tasks = this.inputs.toApiTasks(due, request);
       if (this.#closed.signal.aborted) throw interrupted();
       const stop = request.running.flatMap(({ taskId, fence }) => {
-        const why = this.#pool.reasonToStop(taskId, fence);
+        const why = this.#calls.findEnding({ taskId, fence }) ? undefined : this.#pool.reasonToStop(taskId, fence);
         return why === undefined ? [] : [{ taskId, why }];
       });
       const stops = stop.map(({ taskId, why }) => `${taskId} ${why}`);
-      const isNew = tasks.length > 0 || stops.some((one) => !lease.stops.includes(one));
+      const exchanges = this.#calls.answer(request.running);
+      const isNew = tasks.length + exchanges.length > 0 || stops.some((one) => !lease.stops.includes(one));
       const leftMs = until - monotonicClock.now();
       if (!isNew && leftMs > 0 && isOpen()) {
         await whileWaiting(() => waitForChange(changed, leftMs, signal));
         continue;
       }
-      const held = [...request.running, ...tasks].flatMap(({ taskId, fence }) => this.#pool.given(taskId, fence) ?? []);
+      const held = [...request.running, ...tasks].flatMap(
+        (task) => this.#pool.given(task.taskId, task.fence) ?? this.#calls.findEnding(task) ?? [],
+      );
       const has = held.map(({ taskId, fence, batch, at, hasReturned }) => ({ taskId, fence, batch, at, hasReturned }));
-      return { tasks, stop, nextLease: { tasks: has, stops } };
+      return { tasks, stop, ...(exchanges.length > 0 && { exchanges }), nextLease: { tasks: has, stops } };
     }
   }
 
-  /** Lets the primary fill the slots that the worker offers in place of tasks that only wait for an upload. */
+  /** Lets the primary fill the slots that the worker offers in place of tasks that only wait. */
   #lendSlots({ running, free }: TurnRequest): void {
-    const uploading = running.filter((task) => task.uploading === true).length;
-    const extraSlots = Math.max(0, Math.min(uploading, running.length + free - this.#slots));
-    if (extraSlots === this.#pool.extraSlots) return;
-    this.#pool.extraSlots = extraSlots;
+    const pool = this.#pool;
+    const idle = running.filter(({ uploading, blocked }) => uploading ?? blocked).length;
+    const extraSlots = Math.max(0, Math.min(idle, running.length + free - this.#slots));
+    const hasBlockedHolder = running.some(
+      ({ taskId, fence, blocked }) => blocked && pool.given(taskId, fence)?.spec.needs,
+    );
+    if (extraSlots === pool.extraSlots && hasBlockedHolder === pool.hasBlockedHolder) return;
+    Object.assign(pool, { extraSlots, hasBlockedHolder });
     this.#session.slotsChanged();
   }
 
@@ -245,6 +267,25 @@ interface PendingPoll {
   readonly lease: Lease;
   readonly until: number;
   readonly isOpen: () => boolean;
+}
+
+function toSettings({ record, lease, layout, tls, onAttempt, logger }: RemoteWorkerOptions, slots: number) {
+  const { queues, fleet, labels, memoryMb: memoryMaxMb, resources } = record;
+  return completeSettings({
+    connect: '',
+    root: layout.root,
+    name: lease.workerId.replace(/-[^-]*$/, ''),
+    slots,
+    queues,
+    fleet,
+    labels,
+    ...(tls && { tls }),
+    ...(memoryMaxMb !== undefined && { memoryMaxMb }),
+    ...(resources && { resources }),
+    onAttempt,
+    logger,
+    graceMs: GRACE_MS,
+  });
 }
 
 function findStop({ stops }: Lease, taskId: string) {

@@ -32,7 +32,7 @@ export class TaskInputs {
 
   /** Returns the tasks to send now. The lease omits the others, so the pool delivers them again. */
   toApiTasks(tasks: readonly DeliveredTask[], { downloads }: Pick<TurnRequest, 'downloads'>): ApiTask[] {
-    const { values, references } = this.#options;
+    const { pool, values, references } = this.#options;
     const isSeparate = (blob?: BlobReference) => downloads === true && (blob?.bytes ?? 0) > INLINE_BYTES_MAX;
     const sent: ApiTask[] = [];
     let room = RESPONSE_BYTES_TARGET;
@@ -46,6 +46,8 @@ export class TaskInputs {
         continue;
       }
       const one = toApiTask(task);
+      // The engine enforces it.
+      if (pool.handlers.isDurable(spec)) delete one.timeoutMs;
       for (const input of ['payload', 'saved'] as const) {
         const blob = blobs[input];
         if (blob !== undefined && isSeparate(blob))

@@ -150,7 +150,9 @@ export class TaskReports {
 
   /** Also voids the chunks of earlier attempts. Returns the failure of an attempt whose writes cannot be stored. */
   async #storeStreams(reported: ReportedRunning, { spec, at }: DeliveredTask): Promise<AttemptResult | undefined> {
-    const { requests } = this.#options;
+    const { pool, requests } = this.#options;
+    // The engine stores the writes of a durable handler, and keeps those of its recorded steps.
+    if (pool.handlers.isDurable(spec)) return undefined;
     if (!reported.writes?.length && spec.hasStreams !== true) return undefined;
     const writes = parseReportedWrites(reported);
     if (Array.isArray(writes)) for (const write of writes) requests.writeStream(spec, write);

@@ -1,6 +1,7 @@
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
 import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
+import { toChildAuthorizer } from './authorize-child.ts';
 import { parsePollBody } from './poll-body.ts';
 import * as schemas from './turn-schemas.ts';
 
@@ -50,7 +51,10 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     bodyBytesMax: TURN_BYTES_MAX,
     parseBody: parsePollBody,
     response: schemas.turnAnswer,
-    run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(workerIdParam(params), body, patience),
+    run: ({ state, caller, params, body, signal, whileWaiting }) => {
+      const authorizeChild = toChildAuthorizer({ state, caller });
+      return state.turnWorkers.turn(workerIdParam(params), body, { signal, whileWaiting, authorizeChild });
+    },
   }),
   route({
     method: 'POST',

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { taskOptions } from '../api/schemas/task-request.ts';
+import { exchangeAnswer, exchangeReport } from './exchange-schemas.ts';
 
 const HANDLERS_MAX = 1_000;
 const SLOTS_MAX = 1_000;
@@ -25,6 +26,19 @@ export const registration = z
       .describe(
         'Task options by handler. `retries`, `backoff`, `backoffMax`, `timeout`, `once`, `keepOrder` and `retain` apply to tasks that were submitted without them.',
       ),
+    durable: z
+      .record(
+        z.string(),
+        z.strictObject({
+          pinned: z.boolean().optional().describe('Pins its tasks to the label `release`.'),
+          source: z
+            .strictObject({ hash: z.string().max(64), changes: z.array(z.string().max(200)).max(100) })
+            .optional()
+            .describe('A hash of its text, and the names that stand literally in its `changed` calls.'),
+        }),
+      )
+      .optional()
+      .describe('The durable handlers by name. The console replays their tasks, and ends their attempts.'),
     slots: z
       .int()
       .min(1)
@@ -95,9 +109,11 @@ const running = z.strictObject({
     .describe(
       'The handler has returned, and a value of it is not stored yet. Stops the timeout, and `free` may include its slot.',
     ),
+  blocked: z.literal(true).optional().describe('The handler only waits, and `free` may include its slot.'),
   save,
   saveReference,
   writes,
+  exchange: exchangeReport.optional(),
 });
 
 const nestedError = z
@@ -220,6 +236,7 @@ export const turnAnswer = z
       .describe(
         'The tasks whose large result or state the blob store has not taken yet. Keep reporting them as running, and send the value again in a few seconds.',
       ),
+    exchanges: z.array(exchangeAnswer).optional().describe('Answers to the calls of running tasks.'),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
       .meta({ description: 'Running tasks to stop.' }),

@@ -5,7 +5,7 @@ import { codeOf, fallBackOn, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
-import { tryRecordStop } from '@reeve/execution/remote';
+import { HostingBudget, tryRecordStop } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk/connecting';
 import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
@@ -61,6 +61,7 @@ interface Connected {
 export class TurnWorkers {
   readonly #options: TurnWorkersOptions;
   readonly #workers = new Map<string, Connected>();
+  readonly #budget = new HostingBudget();
   #key: Promise<Buffer> | undefined;
 
   constructor(parts: TurnWorkersOptions) {
@@ -220,6 +221,8 @@ export class TurnWorkers {
         lease,
         values,
         references,
+        budget: this.#budget,
+        servers: this.#options.servers,
         onAttempt,
         tls: this.#options.tls,
         onClosed: over,
@@ -337,6 +340,7 @@ function buildRecord(registration: Registration): WorkerRecord {
   const {
     leaseMs: _lease,
     defaults: _defaults,
+    durable: _durable,
     handlers,
     memoryMb: memoryMaxMb,
     host = hostname(),

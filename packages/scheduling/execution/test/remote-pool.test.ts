@@ -9,6 +9,7 @@ const NOTHING: ReadonlyMap<string, number> = new Map();
 const payment = {
   taskId: '01989d2e-6f00-7abc-8def-0123456789ab',
   fence: 7,
+  work: { kind: 'handler', handler: 'pay', payload: null },
   timeoutMs: 0,
   repeat: 'once',
   start: 'announced',

@@ -8,6 +8,7 @@ import {
   findQueuedSite,
   findSurroundings,
   type Surroundings,
+  type Trace,
 } from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
 
@@ -34,7 +35,7 @@ export interface PastCall {
   /** The last call whose failure the handler had received by then. */
   readonly lastFailure: PastCall | undefined;
   /** Only steps, submits and `changed()` calls have one. */
-  readonly trace: Error | undefined;
+  readonly trace: Trace | undefined;
   endedAt?: number;
   /** The errors that its rejection stands for. */
   errors?: readonly unknown[];
@@ -254,7 +255,7 @@ export class CallHistory {
    */
   #findReactions(fatalAt: number | undefined): readonly PastCall[] {
     const calls = [...this.#calls].filter((call) => call.trace !== undefined && this.findPlace(call) === 'plain');
-    const surround = (call: PastCall): Surroundings => findSurroundings(call.trace as Error);
+    const surround = (call: PastCall): Surroundings => findSurroundings(call.trace as Trace);
     if (fatalAt === undefined) return calls.slice(calls.findLastIndex((call) => !surround(call).isInFailureBranch) + 1);
     const later = calls.filter(({ startedAt }) => startedAt > fatalAt);
     if (later.length === 0) return [];
@@ -340,7 +341,12 @@ function listCauses(error: unknown): Set<unknown> {
 /** Identifies the code that has created the error. Its message may contain counts that differ from run to run. */
 function findOrigin(error: unknown): string {
   const stack = read(error, 'stack');
-  const frames = typeof stack === 'string' ? stack.split('\n').filter((line) => /^\s+at (?!.*\bnode:)/.test(line)) : [];
+  const lines = typeof stack === 'string' ? stack.split('\n') : [];
+  // A traceback of Python ends with its innermost frame.
+  const frames = [
+    ...lines.filter((line) => /^\s+at (?!.*\bnode:)/.test(line)),
+    ...lines.filter((line) => line.startsWith('  File "')).reverse(),
+  ];
   return toHash(frames.slice(0, ORIGIN_FRAMES).join());
 }
 

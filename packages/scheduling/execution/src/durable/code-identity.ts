@@ -8,10 +8,18 @@ interface Source {
   readonly hash: string | undefined;
 }
 
+/** What a worker in another language reports about the text of a handler that calls `changed()`. */
+export interface HandlerSource {
+  readonly changes: readonly string[];
+  readonly hash: string;
+}
+
 export interface CodeIdentityOptions {
   readonly release: string | undefined;
   /** The function of the handler. */
   readonly run: object | undefined;
+  /** Replaces the text of `run`. */
+  readonly source?: HandlerSource | undefined;
   /** Stands for the handler and everything that it calls, if the host knows that they do not change. */
   readonly codeId: string | undefined;
 }
@@ -29,11 +37,11 @@ export class CodeIdentity {
   /** Whether the stamp also changes with the functions that the handler calls. */
   readonly #coversHelpers: boolean;
 
-  constructor({ release, run, codeId }: CodeIdentityOptions) {
-    const { changes, hash } = run === undefined ? NO_SOURCE : readSource(run);
+  constructor({ release, run, source, codeId }: CodeIdentityOptions) {
+    const { changes, hash } = source ?? (run === undefined ? NO_SOURCE : readSource(run));
     const sourceHash = codeId ?? hash;
     this.stamp = { ...(release !== undefined && { release }), ...(sourceHash !== undefined && { sourceHash }) };
-    this.#changes = changes;
+    this.#changes = new Set(changes);
     this.#coversHelpers = (release ?? codeId) !== undefined;
   }
 

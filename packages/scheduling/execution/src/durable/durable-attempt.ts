@@ -22,7 +22,7 @@ import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from 
 import type { Call } from './call.ts';
 import { ChangeGate } from './change-gate.ts';
 import { CodeChanges } from './code-changes.ts';
-import { CodeIdentity } from './code-identity.ts';
+import { CodeIdentity, type HandlerSource } from './code-identity.ts';
 import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
@@ -53,14 +53,15 @@ type DurableMembers = Pick<
   'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed'
 >;
 
-/** Lets `reeve/testing` replace the journal and observe the handler. */
+/** Lets `reeve/testing` replace the journal, and lets it and the console observe the handler. */
 export interface ReplayHooks {
-  openJournal(attempt: RunningAttempt): Journal;
-  readonly pace: Pace;
+  openJournal?(attempt: RunningAttempt): Journal;
+  readonly pace?: Pace;
   /** See `CodeIdentityOptions`. */
   readonly codeId?: string | undefined;
+  readonly source?: HandlerSource | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
-  readonly onCall: (name: string) => void;
+  readonly onCall?: (name: string) => void;
   /** Called before each pass through the handler. */
   onPass?(replay: Replay, steps: DurableSteps): void;
 }
@@ -104,8 +105,13 @@ export class DurableAttempt {
       const message = 'A durable handler cannot run at most once. Remove "once", and submit that work as a child task.';
       throw new AttemptError(failed('spec_invalid', message, 'never'));
     }
-    const journal = hooks?.openJournal(attempt) ?? attempt.journal;
-    const identity = new CodeIdentity({ release: attempt.message.release, run, codeId: hooks?.codeId });
+    const journal = hooks?.openJournal?.(attempt) ?? attempt.journal;
+    const identity = new CodeIdentity({
+      release: attempt.message.release,
+      run,
+      source: hooks?.source,
+      codeId: hooks?.codeId,
+    });
     const load = () => journal.load({ hasSchema: payload !== undefined, ...identity.stamp });
     const loaded = await withCallLimits(load, { signal: attempt.signal }).catch((error: unknown) => {
       throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;

@@ -5,6 +5,7 @@ export type MisuseCode =
   | 'clean_up_skipped'
   | 'payload_invalid'
   | 'restart_refused'
+  | 'result_invalid'
   | 'step_invalid'
   | 'step_duplicate'
   | 'step_nested'

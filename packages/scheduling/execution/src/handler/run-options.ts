@@ -1,5 +1,6 @@
 import { checkHandler, isDurable, toAttemptOptions } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
+import type { HandlerSource } from '../durable/code-identity.ts';
 import type { HostedHandler } from './run-handler.ts';
 
 /** The options of a handler that affect scheduling within a worker. */
@@ -12,6 +13,8 @@ export interface HandlerRunOptions {
   readonly durable?: true;
   /** Whether it pins its tasks to the worker's release. */
   readonly pinned?: true;
+  /** The text of a durable handler on an HTTP worker. */
+  readonly source?: HandlerSource;
   /** The options of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
   /** The queue that its tasks are submitted to by default. */

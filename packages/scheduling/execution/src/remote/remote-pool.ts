@@ -44,6 +44,8 @@ interface RemotePoolOptions extends Pick<PoolEvents, 'onEnd' | 'announceStart'> 
   readonly taken: readonly TakenTask[];
   /** The handlers that the worker has registered. */
   readonly handlers?: { readonly names: readonly string[]; readonly runOptions: RunOptionsByHandler };
+  /** Runs the engine for the attempts of durable handlers, which also enforces their timeouts. */
+  readonly durable?: { hasRoom(): boolean; begin(task: DeliveredTask): void };
   /** How long a stopped attempt has to report its result. */
   readonly graceMs: number;
   /** Called when a waiting poll may have something to return. */
@@ -64,8 +66,9 @@ export interface PollRequest {
  * It is not an `AttemptPool`, because the worker decides when and how many attempts start.
  */
 export class RemotePool implements WorkerPool {
-  /** The slots that the worker fills with other tasks while results wait for the blob store. */
+  /** The slots that the worker fills with other tasks while attempts wait for the blob store or for children. */
   extraSlots = 0;
+  hasBlockedHolder = false;
   readonly handlers = new HandlerCatalog();
   readonly #options: RemotePoolOptions;
   readonly #waiting = new Map<string, AttemptSpec>();
@@ -84,7 +87,7 @@ export class RemotePool implements WorkerPool {
   add(spec: AttemptSpec): void {
     const known = this.#findEarlierDelivery(spec);
     if (known !== undefined) this.#deliver(spec, known);
-    else if (spec.hasJournal === true) this.#options.onEnd(spec, notDurableFailure());
+    else if (spec.hasJournal === true && !this.handlers.isDurable(spec)) this.#options.onEnd(spec, notDurableFailure());
     else this.#waiting.set(spec.taskId, spec);
     this.#options.onChange();
   }
@@ -193,7 +196,10 @@ export class RemotePool implements WorkerPool {
   /** The tasks to deliver in response to a poll. */
   async take({ running, taken, free }: PollRequest): Promise<readonly DeliveredTask[]> {
     const given = new Map([...this.#delivered].map(([taskId, { fence }]) => [taskId, fence]));
-    const waiting = [...this.#waiting].filter(([, spec]) => !this.#withheld.has(spec)).map(([id]) => id);
+    const hasRoom = (spec: AttemptSpec) => !this.handlers.isDurable(spec) || this.#options.durable?.hasRoom() === true;
+    const waiting = [...this.#waiting]
+      .filter(([, spec]) => !this.#withheld.has(spec) && hasRoom(spec))
+      .map(([id]) => id);
     const { dropped, redeliver, next } = diffPoll({ reported: running, taken, given, waiting, free });
     for (const taskId of dropped) this.#drop(this.#delivered.get(taskId));
     const tasks = [
@@ -226,7 +232,9 @@ export class RemotePool implements WorkerPool {
   #deliver(spec: AttemptSpec, task: TakenTask): Delivery {
     const given: Delivery = { ...task, batch: spec.batch, spec };
     this.#delivered.set(task.taskId, given);
-    const { timeoutMs } = spec;
+    const isDurable = this.handlers.isDurable(spec);
+    const timeoutMs = isDurable ? 0 : spec.timeoutMs;
+    if (isDurable) this.#options.durable?.begin(given);
     // The first poll after a failover may bring the partial result of a handler that the previous console has stopped.
     if (task.stoppedFor !== undefined)
       this.#requestStop(given, task.stoppedFor === 'timed_out' ? timeoutError(timeoutMs) : abortError('cancelled'));

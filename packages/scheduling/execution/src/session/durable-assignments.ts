@@ -93,7 +93,8 @@ export class DurableAssignments {
   needsCleanUp(active: ActiveAssignment): boolean {
     const { attemptSpec, hasBegun } = active;
     if (this.#tasks.has(active)) return true;
-    if (!hasBegun || attemptSpec === undefined) return false;
+    // Another console may have run the first steps of an HTTP worker's attempt.
+    if (attemptSpec === undefined || !(hasBegun || this.#options.pool.wasDelivered?.(attemptSpec))) return false;
     return isWorkflow(active) || this.#options.pool.handlers?.isDurable(attemptSpec) === true;
   }
 

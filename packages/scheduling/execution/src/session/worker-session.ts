@@ -254,9 +254,13 @@ export class WorkerSession {
     if (active === undefined || end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
     else if (end.kind === 'failed' && end.error.code === 'worker_stopped') this.#onStopped(active, end);
-    // The console has stored a large result of an HTTP worker, or chosen to keep it inline.
-    else if (this.#options.remote !== undefined || !this.values.needsStore(end)) this.#finish(active, end);
+    else if (!this.#storesResult(active) || !this.values.needsStore(end)) this.#finish(active, end);
     else this.#transfers.upload(active, end, (stored) => this.#finish(active, stored));
+  }
+
+  /** The console has stored a large result that an HTTP worker has reported, or chosen to keep it inline. */
+  #storesResult(active: ActiveAssignment): boolean {
+    return this.#options.remote === undefined || this.#durable.hasRun(active);
   }
 
   /** Accepts no new tasks, requeues those that have not started or only wait, and waits until all results are recorded. */

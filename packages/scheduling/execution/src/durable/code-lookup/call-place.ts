@@ -5,14 +5,9 @@
 
 import { RACE_FRAME_PREFIX } from '../race-trace.ts';
 import { type Outline, outlineFunction, outlineScript, PARSED_CHARACTERS_MAX } from './catch-blocks.ts';
+import { type CallPlace, type CallSite, findReportedSite } from './reported-site.ts';
 import { readScript } from './script-texts.ts';
 import { contains } from './syntax-tree.ts';
-
-/**
- * `clean-up`: in a `finally` block, or in a `catch` block that throws afterwards. `catch`: in another `catch` block, such as
- * a fallback. `plain`: in neither.
- */
-export type CallPlace = 'clean-up' | 'catch' | 'unknown' | 'plain';
 
 /** What surrounds a call outside `catch` and `finally` blocks. */
 export interface Surroundings {
@@ -23,6 +18,8 @@ export interface Surroundings {
   /** Identifies each loop on its stack. */
   readonly loops: readonly string[];
 }
+
+export type Trace = Error | CallSite;
 
 interface Stack {
   /** Those of the application and its libraries. */
@@ -71,7 +68,9 @@ export async function enterHandler(run: () => unknown): Promise<unknown> {
 }
 
 /** V8 only records the frames. It builds their objects when `findPlace` asks for them. */
-export function captureTrace(): Error {
+export function captureTrace(): Trace {
+  const reported = findReportedSite();
+  if (reported !== undefined) return reported;
   const usual = Error.stackTraceLimit;
   Reflect.set(Error, 'stackTraceLimit', FRAMES_MAX);
   const trace = new Error();
@@ -88,7 +87,8 @@ export function preloadScripts(): void {
   }
 }
 
-export function findPlace(trace: Error): CallPlace {
+export function findPlace(trace: Trace): CallPlace {
+  if ('place' in trace) return trace.place;
   const { frames, isCutOff, isTruncated } = toStack(trace);
   const places = frames.map((frame, depth) => findPlaceOfFrame(frame, { isCaller: depth === 0 }));
   // Only the code around a queued callback shows whether it stands in a block, and that of a large script is not parsed.
@@ -96,7 +96,8 @@ export function findPlace(trace: Error): CallPlace {
   return PLACES.find((place) => places.includes(place)) ?? (frames.length === 0 || isPartial ? 'unknown' : 'plain');
 }
 
-export function findSurroundings(trace: Error): Surroundings {
+export function findSurroundings(trace: Trace): Surroundings {
+  if ('place' in trace) return { isInFailureBranch: false, isSequential: true, loops: [], ...trace };
   const stack = toStack(trace);
   const list = (kind: 'failureBranches' | 'loops') =>
     stack.frames.flatMap((frame) =>
@@ -115,7 +116,8 @@ export function findSurroundings(trace: Error): Surroundings {
  * Identifies the application's code through which a queue has made the call. Returns undefined if the handler awaits the call
  * itself. The frames of libraries are left out, because a queue starts its first job in another way than the later ones.
  */
-export function findQueuedSite(trace: Error): string | undefined {
+export function findQueuedSite(trace: Trace): string | undefined {
+  if ('place' in trace) return undefined;
   const { frames, isCutOff } = toStack(trace);
   const own = frames.filter((frame) => !frame.getFileName()?.includes('node_modules'));
   if (!isCutOff || own.length === 0) return undefined;
@@ -134,7 +136,8 @@ function toStack(trace: Error): Stack {
 }
 
 /** Returns none if the application has frozen `Error`. */
-function toFrames(trace: Error): readonly Frame[] {
+function toFrames(trace: Trace): readonly Frame[] {
+  if ('place' in trace) return [];
   const usual = Error.prepareStackTrace;
   Reflect.set(Error, 'prepareStackTrace', (_: Error, frames: readonly Frame[]) => frames);
   const frames: unknown = trace.stack;

@@ -1,6 +1,5 @@
 /** Answers the engine's questions about the handler's code, from stack traces and syntax. The engine imports only this file. */
 export {
-  type CallPlace,
   captureTrace,
   enterHandler,
   findPlace,
@@ -8,5 +7,7 @@ export {
   findSurroundings,
   preloadScripts,
   type Surroundings,
+  type Trace,
 } from './call-place.ts';
 export { assignsOutside } from './catch-blocks.ts';
+export type { CallPlace } from './reported-site.ts';

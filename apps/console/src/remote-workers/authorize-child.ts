@@ -1,0 +1,29 @@
+import { messageOf } from '@reeve/base';
+import type { AuthorizeChild } from '@reeve/execution/remote';
+import { ReeveError, type ReeveFacts, type TaskRequest } from '@reeve/sdk';
+import { ApiError } from '../api/api-error.ts';
+import type { RequestContext } from '../api/route.ts';
+import { authorizeSubmit, findForeignIds } from '../api/tasks/authorize-submit.ts';
+import { foreignTaskError, requireRight } from '../auth/caller.ts';
+
+/** A child is submitted with the rights of its worker's API key, not with those of the console. */
+export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown, unknown>, 'state' | 'caller'>) {
+  // The submit may outlast the poll that has carried it.
+  const context = { state, caller, signal: new AbortController().signal };
+  const authorize: AuthorizeChild = async (task) => {
+    try {
+      requireRight(caller, 'submit');
+      await authorizeSubmit(context, task as TaskRequest);
+      if ((await findForeignIds(context, [task as TaskRequest])).size > 0) throw foreignTaskError(caller);
+      return undefined;
+    } catch (error) {
+      const isCoded = error instanceof ApiError || error instanceof ReeveError;
+      return {
+        kind: 'failed',
+        facts: (isCoded ? error.facts : { code: 'refused' }) as ReeveFacts,
+        message: messageOf(error),
+      };
+    }
+  };
+  return authorize;
+}

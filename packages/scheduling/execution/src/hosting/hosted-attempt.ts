@@ -1,0 +1,199 @@
+import { createHash } from 'node:crypto';
+import { deferred, type Logger } from '@reeve/base';
+import { setTimeout } from '@reeve/base/timers';
+import { durableHandler } from '@reeve/sdk/handlers';
+import { estimateJsonSize, type JournalEntry } from '@reeve/tasks';
+import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { type AttemptResult, failed, toFailure } from '../attempt/attempt-result.ts';
+import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
+import type { HandlerSource } from '../durable/code-identity.ts';
+import type { Replay } from '../durable/replay.ts';
+import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
+import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
+import { RunningAttempt } from '../handler/running-attempt.ts';
+import { writeToWorkerLog } from '../handler/task-logger.ts';
+import { serveRequest } from '../pool/serve-request.ts';
+import {
+  type CallAnswer,
+  type ExchangeAnswer,
+  type ExchangeHost,
+  type ExchangeReport,
+  START_CALL,
+} from './exchange.ts';
+import { ProxyHandler } from './proxy-handler.ts';
+import { RemoteTries, toTryId } from './remote-tries.ts';
+
+/** Larger outcomes are not sent ahead, and cost a poll each. */
+const RECORDED_BYTES_MAX = 1024 * 1024;
+/** What one attempt may load and receive. */
+const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
+/** What the engine keeps for each call, beside its values. */
+const CALL_BYTES = 500;
+
+export interface HostedAttemptOptions {
+  readonly spec: AttemptSpec;
+  readonly requests: AttemptRequests;
+  readonly source: HandlerSource | undefined;
+  readonly graceMs: number;
+  readonly logger: Logger;
+  /** Called when `answer` may have something new. */
+  readonly onChange: () => void;
+  /** Called with the memory that the attempt has taken in addition. */
+  readonly onBytes: (bytes: number) => void;
+  readonly onEnd: (result: AttemptResult) => void;
+}
+
+/** Runs the engine for one attempt of a durable handler whose code is on an HTTP worker. */
+export class HostedAttempt implements ExchangeHost {
+  bytes = 0;
+  readonly #options: HostedAttemptOptions;
+  readonly #attempt: RunningAttempt;
+  readonly #tries: RemoteTries;
+  readonly #proxy: ProxyHandler;
+  readonly #loaded = deferred<void>();
+  /** The ids of permits as the worker session knows them, by the engine's. */
+  readonly #permits = new Map<number, number>();
+  #replay: Replay | undefined;
+  #start: CallAnswer | undefined;
+  #graceTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(options: HostedAttemptOptions) {
+    const { spec, source, graceMs, logger, onChange } = options;
+    this.#options = options;
+    const requests = { ...options.requests, journal: (_: AttemptSpec, request: DurableRequest) => this.#ask(request) };
+    const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), {
+      graceMs,
+      isIsolated: false,
+      send: (message) => serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
+      writeWorkerLog: (record) => writeToWorkerLog(logger, record),
+      // The worker knows better whether the code is still running.
+      onAbandon: () => {},
+    });
+    this.#attempt = attempt;
+    this.#tries = new RemoteTries(onChange);
+    const onMisuse = (error: Error) => this.#replay?.fail(error);
+    this.#proxy = new ProxyHandler({ attempt, tries: this.#tries, onAnswer: onChange, onMisuse });
+    attempt.onAbort = (error) => {
+      this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
+    };
+    const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
+    const replayHooks = { source, onPass: (replay: Replay) => this.#onPass(replay) };
+    runHandler(
+      attempt,
+      new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),
+    );
+    void Promise.resolve(attempt.result()).then((result) => this.#onEnd(result));
+  }
+
+  /** Resolves once the journal is loaded, so that the session knows which steps a failure has to undo. */
+  get loaded(): Promise<void> {
+    return this.#loaded.promise;
+  }
+
+  receive({ calls, tries }: ExchangeReport): boolean {
+    if (this.#attempt.ended) return false;
+    const { received } = this.#proxy;
+    const repeats = tries.map((report) => this.#tries.receive(report));
+    for (const call of calls) this.#proxy.add(call);
+    const added = [
+      ...calls.filter(({ id }) => id > received && id <= this.#proxy.received),
+      ...tries.filter(({ writes, end }, at) => !repeats[at] && (writes.length > 0 || end !== undefined)),
+    ];
+    this.#count(added);
+    if (this.bytes > ATTEMPT_BYTES_MAX) {
+      const message = `The calls, results and output of the attempt exceed ${ATTEMPT_BYTES_MAX} bytes. Move work into child tasks.`;
+      this.#attempt.end(failed('step_limit', message, 'never'));
+    }
+    return repeats.includes(true) || calls.some(({ id }) => id <= received);
+  }
+
+  answer({ calls, waiting, tries: reported }: ExchangeReport): ExchangeAnswer | undefined {
+    if (this.#attempt.ended) return undefined;
+    const { received, lastAnswer } = this.#proxy;
+    if ((calls.at(-1)?.id ?? 0) > received || waiting.some((id) => id > received)) return { resend: true };
+    const answers = [this.#start, lastAnswer].flatMap((answer) =>
+      answer && waiting.includes(answer.id) ? answer : [],
+    );
+    const tries = this.#tries.listRequests(reported);
+    return answers.length + tries.length === 0 ? undefined : { answers, tries };
+  }
+
+  /** Suspends the task before its next step. A step that has begun under another console is recorded first. */
+  handOver(): void {
+    if (!this.#tries.listUnrequested().some(({ id, name }) => id === this.#findNextTry(name))) this.#attempt.handOver();
+  }
+
+  /** Returns undefined if the step has its outcome. */
+  #findNextTry(name: string): string | undefined {
+    const { state = 'pending', failures = 0 } = this.#replay?.entries.find(name) ?? {};
+    return state === 'pending' ? toTryId(name, failures + 1) : undefined;
+  }
+
+  /** Abandons the attempt without a result. */
+  close(): void {
+    this.#isClosed = true;
+    this.#attempt.stop('session_lost');
+    this.#attempt.end(failed('worker_lost', 'The console no longer serves the attempt', 'policy'));
+  }
+
+  #onEnd(result: AttemptResult): void {
+    clearTimeout(this.#graceTimer);
+    this.#loaded.resolve();
+    if (!this.#isClosed) this.#options.onEnd({ ...result, startedAt: this.#attempt.startedAt });
+  }
+
+  /** The second pass of an undo runs no code of the handler. */
+  #onPass(replay: Replay): void {
+    this.#replay = replay;
+    if (this.#start !== undefined || this.#isClosed) return;
+    this.#count(replay.entries.all);
+    this.#start = { id: START_CALL, value: listRecorded(replay) };
+    this.#loaded.resolve();
+    this.#options.onChange();
+  }
+
+  #count(values: readonly unknown[]): void {
+    const bytes = values.reduce<number>((sum, value) => sum + CALL_BYTES + estimateJsonSize(value), 0);
+    this.bytes += bytes;
+    this.#options.onBytes(bytes);
+  }
+
+  /** A permit outlives the console that asked for it. Its id derives from its try, so that the next console takes it over. */
+  #ask(request: DurableRequest): Promise<DurableAnswer> {
+    const { spec, requests } = this.#options;
+    const toId = (id: number) => this.#permits.get(id) ?? id;
+    if (request.do === 'release') return requests.journal(spec, { ...request, id: toId(request.id) });
+    if (request.do === 'pause_permits') return requests.journal(spec, { ...request, ids: request.ids.map(toId) });
+    if (request.do !== 'acquire') return requests.journal(spec, request);
+    const tryId = this.#findNextTry(request.step) ?? toTryId(request.step, 1);
+    const id = createHash('sha256').update(tryId).digest().readUIntBE(0, 6);
+    this.#permits.set(request.id, id);
+    const granted = requests.journal(spec, { ...request, id });
+    // Waiting again could suspend the task, and lose the result of a try that has been admitted once.
+    return this.#tries.isBegun(tryId) ? Promise.resolve({ kind: 'done' }) : granted;
+  }
+}
+
+/**
+ * The outcomes that any replay receives unchanged, so that the worker need not wait for them. A manual retry may repeat the
+ * clean-up of an earlier run.
+ */
+function listRecorded({ entries, earlierRuns }: Replay) {
+  const cleanUp = new Set<number | undefined>([...(earlierRuns?.cleanUp ?? []), ...(earlierRuns?.suspected ?? [])]);
+  let room = RECORDED_BYTES_MAX;
+  const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {
+    const recorded = {
+      name,
+      kind,
+      value: signal === undefined ? value : { name: signal.name, payload: signal.payload },
+    };
+    const bytes = estimateJsonSize(recorded, RECORDED_BYTES_MAX);
+    if (bytes > room) return [];
+    room -= bytes;
+    return [recorded];
+  };
+  return entries.all
+    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:') && !cleanUp.has(entry.order))
+    .flatMap(toRecorded);
+}

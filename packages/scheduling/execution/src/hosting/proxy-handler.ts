@@ -1,0 +1,166 @@
+import { type Deferred, deferred, unreachable } from '@reeve/base';
+import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
+import type { TaskHandle } from '@reeve/sdk/in-handler';
+import { atSite } from '../durable/code-lookup/reported-site.ts';
+import { type MisuseError, misuse } from '../durable/misuse-error.ts';
+import type { RunningAttempt } from '../handler/running-attempt.ts';
+import { toCallError, unwrapEnd } from './call-errors.ts';
+import type { Call, CallAnswer, FunctionEnd, SubmitCall, TryRequest, Write } from './exchange.ts';
+import type { RemoteTries } from './remote-tries.ts';
+
+const MESSAGE_MAX = 4_096;
+
+type OpenCall = Exclude<Call, { readonly do: 'write' | 'end' | 'restart' }>;
+
+export interface ProxyHandlerOptions {
+  readonly attempt: RunningAttempt;
+  readonly tries: RemoteTries;
+  readonly onAnswer: () => void;
+  /** Ends the pass with an error that the handler cannot catch. */
+  readonly onMisuse: (error: MisuseError) => void;
+}
+
+/**
+ * Stands for a durable handler that runs on an HTTP worker. It makes each call of that handler on the real context, in the
+ * same order. The engine checks the arguments, as it does for a handler in JavaScript.
+ */
+export class ProxyHandler {
+  /** The number of calls that have arrived. Their ids count from 1. */
+  received = 0;
+  /** The handler has one call open at a time, so it has had the earlier answers. */
+  lastAnswer: CallAnswer | undefined;
+  readonly #options: ProxyHandlerOptions;
+  readonly #queue: Call[] = [];
+  #arrived: Deferred<void> | undefined;
+  readonly #inAll = new Map<number, OpenCall>();
+  readonly #children = new Map<string, TaskHandle<unknown>>();
+  readonly #errors = new Map<number, unknown>();
+
+  constructor(options: ProxyHandlerOptions) {
+    this.#options = options;
+  }
+
+  /** Ignores a call that is not the next one. */
+  add(call: Call): void {
+    if (call.id !== this.received + 1) return;
+    this.received = call.id;
+    this.#queue.push(call);
+    this.#arrived?.resolve();
+  }
+
+  async run(context: DurableHandlerContext): Promise<unknown> {
+    for (;;) {
+      for (const call of this.#queue.splice(0)) {
+        if (call.do === 'end') return this.#end(call.end);
+        if (call.do === 'restart') return context.restart(call.payload);
+        if (call.do === 'write') this.#write(call.write);
+        else if ('inAll' in call && call.inAll === true) this.#inAll.set(call.id, call);
+        else await this.#answer(context, call);
+      }
+      this.#arrived = deferred();
+      if (this.#queue.length === 0) await this.#arrived.promise;
+    }
+  }
+
+  async #answer(context: DurableHandlerContext, call: OpenCall): Promise<void> {
+    const { id } = call;
+    try {
+      const value = await this.#begin(context, call);
+      this.lastAnswer = { id, value: call.do === 'submit' ? this.#keepChild(id, value as TaskHandle<unknown>) : value };
+    } catch (error) {
+      this.#errors.set(id, error);
+      this.lastAnswer = { id, error: toCallError(error) };
+    }
+    this.#options.onAnswer();
+  }
+
+  #begin(context: DurableHandlerContext, call: OpenCall): Promise<unknown> {
+    const name = ('name' in call ? call.name : undefined) as string;
+    switch (call.do) {
+      case 'step': {
+        const { id } = call;
+        const options = { ...call.options, ...(call.undo && this.#toUndo(id)) };
+        const run = this.#toFunction(id);
+        return atSite(call.site, () => context.step(name, run, options));
+      }
+      case 'sleep':
+        return 'until' in call
+          ? context.sleepUntil(name, call.until as number)
+          : context.sleep(name, call.duration as number);
+      case 'signal':
+        return context.waitForSignal(name, { ...call.options });
+      case 'changed':
+        return atSite(call.site, () => context.changed(name, { ...call.options }));
+      case 'submit':
+        return this.#submit(context, call);
+      case 'result':
+      case 'finished':
+        return this.#children.get(call.child)?.[call.do]() ?? this.#failUnknown(call.child);
+      case 'cancel':
+        return this.#children.get(call.child)?.cancel(call.options) ?? this.#failUnknown(call.child);
+      case 'all':
+        return context.all(call.items.map((item) => this.#beginItem(context, item)));
+      default:
+        return unreachable(call);
+    }
+  }
+
+  #beginItem(context: DurableHandlerContext, item: number | string): Promise<unknown> | TaskHandle<unknown> {
+    if (typeof item === 'string') return this.#children.get(item) ?? this.#failUnknown(item);
+    const call = this.#inAll.get(item);
+    this.#inAll.delete(item);
+    return call === undefined ? this.#failUnknown(item) : this.#begin(context, call);
+  }
+
+  #submit(context: DurableHandlerContext, call: SubmitCall & { readonly id: number }): Promise<unknown> {
+    const { id, task, childKey, detach, undo, site } = call;
+    const { handler, payload, ...given } = task;
+    const options = { ...given, childKey: childKey as string, detach: detach ?? false, ...(undo && this.#toUndo(id)) };
+    return atSite(site, () => context.submit(handler as string, payload, options));
+  }
+
+  #keepChild(id: number, handle: TaskHandle<unknown>) {
+    const child = String(id);
+    this.#children.set(child, handle);
+    return { child, taskId: handle.taskId, joined: handle.joined };
+  }
+
+  /** The engine keeps these functions, so they are built where they cannot hold on to the call. */
+  #toFunction(call: number) {
+    return (step: StepContext) => this.#runTry({ call }, step);
+  }
+
+  #toUndo(call: number) {
+    return { undo: (result: unknown, step: StepContext) => this.#runTry({ call, undo: { result } }, step) };
+  }
+
+  async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
+    const { attempt, tries } = this.#options;
+    const name = attempt.durableScope?.findStep()?.name ?? '';
+    const end = await tries.run({ ...subject, name, step, onWrite: (write) => this.#write(write) });
+    return this.#end(end);
+  }
+
+  #end(end: FunctionEnd): unknown {
+    if (end.misuse === undefined) return unwrapEnd(end, this.#errors);
+    const error = misuse(end.misuse, (end.error?.message ?? '').slice(0, MESSAGE_MAX));
+    if (this.#options.attempt.durableScope?.findStep() === undefined) return this.#fail(error);
+    throw error;
+  }
+
+  #write({ log, stream, value }: Write): void {
+    const { attempt } = this.#options;
+    if (log !== undefined) attempt.output.write('log', log);
+    else if (stream === undefined) attempt.context.publish(value);
+    else void attempt.context.stream(stream).write(value);
+  }
+
+  #failUnknown(item: number | string): Promise<never> {
+    return this.#fail(misuse('step_invalid', `The worker refers to the unknown call or child ${item}.`));
+  }
+
+  #fail(error: MisuseError): Promise<never> {
+    this.#options.onMisuse(error);
+    return new Promise(() => {});
+  }
+}

@@ -1,0 +1,247 @@
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, test } from '@jest/globals';
+import type { Logger } from '@reeve/base';
+import type { JournalEntry } from '@reeve/tasks';
+import type { AttemptResult } from '../src/attempt/attempt-result.ts';
+import type { AttemptRequests, AttemptSpec } from '../src/attempt/attempt-spec.ts';
+import type { DurableAnswer, DurableRequest } from '../src/durable-rpc/durable-messages.ts';
+import type { Call, CallAnswer, ExchangeReport, FunctionEnd, TryRequest } from '../src/hosting/exchange.ts';
+import { HostedAttempt } from '../src/hosting/hosted-attempt.ts';
+
+const NEVER = new Promise<never>(() => {});
+const RETRY = { attemptsMax: 3, backoffMs: 0, backoffMaxMs: 0 };
+const PLAIN = { place: 'plain' } as const;
+const SPEC = { taskId: 'task', fence: 1, attempt: 1, timeoutMs: 0, repeat: 'repeatable', retriesLeft: 2, redriven: 0 };
+const POLLS_MAX = 1_000;
+/** Waits that are due end at once, and the others never. */
+const CLOCK_ERROR_MS = 20;
+
+/** What outlives a console. */
+class Cluster {
+  readonly entries = new Map<string, JournalEntry>();
+  readonly signals = ['first', 'second'];
+  readonly permits = new Set<number>();
+  writes = 0;
+  /** The console dies at this write. */
+  crash: { readonly write: number; readonly when: 'before' | 'after' } | undefined;
+  host: HostedAttempt;
+  result: AttemptResult | undefined;
+
+  constructor() {
+    this.host = this.#open();
+  }
+
+  handOver(): void {
+    this.host.close();
+    this.host = this.#open();
+  }
+
+  #open(): HostedAttempt {
+    const journal = async (_: AttemptSpec, request: DurableRequest) => {
+      await setImmediate();
+      return this.host === host ? this.#answer(request) : NEVER;
+    };
+    const host: HostedAttempt = new HostedAttempt({
+      spec: { ...SPEC, work: { kind: 'handler', handler: 'order', payload: null } } as unknown as AttemptSpec,
+      requests: { journal, output: () => {} } as unknown as AttemptRequests,
+      source: undefined,
+      graceMs: 60_000,
+      logger: {} as Logger,
+      onChange: () => {},
+      onBytes: () => {},
+      onEnd: (result) => {
+        this.result = result;
+      },
+    });
+    return host;
+  }
+
+  #answer(request: DurableRequest): DurableAnswer | Promise<never> {
+    const now = Date.now();
+    if (request.do === 'load') {
+      const loaded = { entries: [...this.entries.values()], run: 0, hasSchema: false, retry: RETRY };
+      return { kind: 'done', value: { ...loaded, now, isCancelled: false } };
+    }
+    if (request.do === 'await_cancel') return NEVER;
+    if (request.do === 'wait' && (request.conditions.until ?? Number.POSITIVE_INFINITY) > now + CLOCK_ERROR_MS) return NEVER;
+    if (request.do === 'acquire') this.permits.add(request.id);
+    if (request.do === 'release') this.permits.delete(request.id);
+    if (request.do !== 'record' && request.do !== 'receive') return { kind: 'done' };
+    this.writes += 1;
+    const when = this.crash?.write === this.writes ? this.crash.when : undefined;
+    const { entry } = request;
+    const receive = () => ({ state: 'succeeded', signal: { name: entry.name, payload: this.signals.shift() } });
+    if (when !== 'before')
+      this.entries.set(entry.name, { ...entry, ...(request.do === 'receive' && receive()) } as JournalEntry);
+    if (when === undefined) return { kind: 'done', value: this.entries.get(entry.name) };
+    this.handOver();
+    return NEVER;
+  }
+}
+
+type Request = Call extends infer One ? (One extends unknown ? Omit<One, 'id'> : never) : never;
+type Script = Generator<readonly Request[], void, CallAnswer>;
+
+/** Follows the protocol as a worker does. A function takes two polls, so that a hand-over can fall into it. */
+class ScriptedWorker {
+  readonly ran: string[] = [];
+  polls = 0;
+  readonly #script: Script;
+  readonly #calls: Call[] = [];
+  readonly #tries = new Map<string, { end: FunctionEnd; endsAt: number; isSent: boolean }>();
+  #sent = 0;
+  #waiting = 0;
+
+  constructor(script: Script) {
+    this.#script = script;
+  }
+
+  /** @param resends whether it sends everything, as a worker does whose polls keep changing consoles */
+  async poll(cluster: Cluster, { losesResponse = false, resends = false } = {}): Promise<void> {
+    this.polls += 1;
+    if (resends) this.#reset();
+    const listed = [...this.#tries].filter(([, { isSent }]) => !isSent);
+    const tries = listed.map(([id, { end, endsAt }]) => ({
+      id,
+      from: 0,
+      writes: [],
+      ...(this.polls >= endsAt && { end }),
+    }));
+    const report: ExchangeReport = { calls: this.#calls.slice(this.#sent), waiting: [this.#waiting], tries };
+    const { host } = cluster;
+    host.receive(report);
+    for (let turns = 0; turns < 50 && host.answer(report) === undefined; turns += 1) await setImmediate();
+    if (losesResponse || cluster.host !== host) return;
+    this.#sent = this.#calls.length;
+    for (const [, state] of listed) state.isSent = this.polls >= state.endsAt;
+    const { resend, answers = [], tries: requests = [] } = host.answer(report) ?? {};
+    if (resend) this.#reset();
+    for (const request of requests) this.#run(request);
+    for (const answer of answers) {
+      this.#tries.clear();
+      for (const request of this.#script.next(answer).value ?? [])
+        this.#calls.push({ ...request, id: this.#calls.length + 1 });
+      this.#waiting = this.#calls.length;
+    }
+  }
+
+  #reset(): void {
+    this.#sent = 0;
+    for (const state of this.#tries.values()) state.isSent = false;
+  }
+
+  #run({ id }: TryRequest): void {
+    const known = this.#tries.get(id);
+    if (known === undefined) this.ran.push(id);
+    const isFailing = id === '1 flaky' || id.endsWith('broken');
+    const end = isFailing ? { error: { name: 'OSError', message: 'No route' } } : { result: id };
+    this.#tries.set(id, { end, endsAt: this.polls + 2, ...known, isSent: false });
+  }
+}
+
+const step = (name: string, more = {}) => ({ do: 'step', name, site: PLAIN, ...more }) as const;
+
+function* order(): Script {
+  const reserved = yield [step('reserve', { undo: true, options: { keys: ['stock:main'] } })];
+  const flaky = yield [step('flaky')];
+  const signal = yield [{ do: 'signal', name: 'approve' }];
+  const both = yield [step('a', { inAll: true }), step('b', { inAll: true }), { do: 'all', items: [4, 5] }];
+  const broken = yield [step('broken', { options: { retries: 0 } })];
+  const result = [reserved.value, flaky.value, signal.value, both.value, broken.error?.code];
+  yield [{ do: 'end', end: { result } }];
+}
+
+async function run(script: Script, cluster: Cluster, before: (poll: number) => object | undefined = () => undefined) {
+  const worker = new ScriptedWorker(script);
+  while (cluster.result === undefined && worker.polls < POLLS_MAX) await worker.poll(cluster, before(worker.polls));
+  return worker;
+}
+
+describe('HostedAttempt runs each try once and consumes one signal', () => {
+  const check = (cluster: Cluster, { ran }: ScriptedWorker) => {
+    const result = ['1 reserve', '2 flaky', { name: 'approve', payload: 'first' }, ['1 a', '1 b'], 'step_failed'];
+    expect(cluster.result).toEqual({ kind: 'succeeded', result, startedAt: expect.any(Number) });
+    expect(ran).toEqual(['1 reserve', '1 flaky', '2 flaky', '1 a', '1 b', '1 broken']);
+    expect(cluster.signals).toEqual(['second']);
+    expect([...cluster.permits]).toEqual([]);
+  };
+
+  test.each(['hand-over', 'lost response'])('with a %s at any poll', async (fault) => {
+    const { polls } = await run(order(), new Cluster());
+    expect(polls).toBeGreaterThan(10);
+    for (let at = 0; at < polls; at += 1) {
+      const cluster = new Cluster();
+      const disturb = () => (fault === 'hand-over' ? void cluster.handOver() : { losesResponse: true });
+      check(cluster, await run(order(), cluster, (poll) => (poll === at ? disturb() : undefined)));
+    }
+  });
+
+  test.each(['before', 'after'] as const)('if the console dies %s any write', async (when) => {
+    const undisturbed = new Cluster();
+    await run(order(), undisturbed);
+    expect(undisturbed.writes).toBeGreaterThan(7);
+    for (let write = 1; write <= undisturbed.writes; write += 1) {
+      const cluster = Object.assign(new Cluster(), { crash: { write, when } });
+      check(cluster, await run(order(), cluster));
+    }
+  });
+
+  test('if every poll reaches another console', async () => {
+    const cluster = new Cluster();
+    const moveOn = () => {
+      cluster.handOver();
+      return { resends: true };
+    };
+    check(cluster, await run(order(), cluster, moveOn));
+  });
+});
+
+test('HostedAttempt sends the recorded outcomes with the start, so that a replay needs no poll for them', async () => {
+  const cluster = new Cluster();
+  await run(order(), cluster);
+  cluster.handOver();
+  await cluster.host.loaded;
+  const [start] = cluster.host.answer({ calls: [], waiting: [0], tries: [] })?.answers ?? [];
+  expect(start?.value).toEqual([
+    { name: 'reserve', kind: 'step', value: '1 reserve' },
+    { name: 'flaky', kind: 'step', value: '2 flaky' },
+    { name: 'approve', kind: 'signal', value: { name: 'approve', payload: 'first' } },
+    { name: 'a', kind: 'step', value: '1 a' },
+    { name: 'b', kind: 'step', value: '1 b' },
+  ]);
+  cluster.host.close();
+});
+
+test('HostedAttempt fails for good if the handler passes on the failure of a step', async () => {
+  function* script(): Script {
+    const { id } = yield [step('broken', { options: { retries: 0 } })];
+    yield [{ do: 'end', end: { error: { message: 'ignored', call: id } } }];
+  }
+  const cluster = new Cluster();
+  await run(script(), cluster);
+  const error = { code: 'step_failed', cause: { name: 'OSError', message: 'No route' } };
+  expect(cluster.result).toMatchObject({ kind: 'failed', retry: 'never', error });
+});
+
+test('HostedAttempt holds back a retry that no longer reaches the step of a reported finally block', async () => {
+  function* cleansUp(): Script {
+    yield [step('lock')];
+    yield [step('unlock', { site: { place: 'clean-up' } })];
+    yield [{ do: 'end', end: { error: { message: 'A passing fault' } } }];
+  }
+  function* continues(): Script {
+    yield [step('lock')];
+    yield [step('work')];
+  }
+  const cluster = new Cluster();
+  await run(cleansUp(), cluster);
+  expect(cluster.result).toMatchObject({ retry: 'policy' });
+  const unlock = cluster.entries.get('unlock')?.order;
+  expect([...cluster.entries.values()].at(-1)?.value).toMatchObject({ guarded: [unlock] });
+  cluster.result = undefined;
+  cluster.handOver();
+  const worker = new ScriptedWorker(continues());
+  for (let polls = 0; polls < 10; polls += 1) await worker.poll(cluster);
+  expect(worker.ran).toEqual([]);
+  cluster.host.close();
+});

@@ -1,0 +1,212 @@
+"""The second argument of a handler."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import math
+import threading
+import warnings
+from collections.abc import Callable, Generator, Mapping
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from typing import Any, Literal
+
+from ._errors import ReeveError
+from ._worker.link import StopReason
+from ._worker.outcome import VALUE_BYTES_MAX, serialize
+from ._worker.run import Run
+
+CHUNK_BYTES_MAX = 64 * 1024
+NOTE_LENGTH_MAX = 120
+STREAM_NAME_LENGTH_MAX = 200
+
+
+@dataclass(frozen=True)
+class ScheduleTick:
+    """The run of a schedule that has submitted a task."""
+
+    name: str
+    at: datetime
+    """The scheduled time, not the actual start time."""
+    previous_at: datetime | None
+    missed: int
+    """The number of missed ticks that this run also covers."""
+    reason: Literal["tick", "run", "backfill"]
+
+
+@dataclass(frozen=True)
+class Shard:
+    """One part of a task with the option `shards`. `index` runs from 0 to `count` - 1."""
+
+    index: int
+    count: int
+
+
+class Stored:
+    """Await it in an `async def` handler. In a `def` handler, the call that returns it has already waited."""
+
+    def __init__(self, run: Run, condition: Callable[[], bool]) -> None:
+        self._run, self._condition = run, condition
+        if not condition() and not _is_on_event_loop():
+            run.when(condition).result()
+
+    def __await__(self) -> Generator[Any, None, None]:
+        if not self._condition():
+            yield from asyncio.wrap_future(self._run.when(self._condition)).__await__()
+
+
+class StreamWriter:
+    """A named stream of the running task."""
+
+    def __init__(self, run: Run, name: str) -> None:
+        self._run, self._name = run, str(name)[:STREAM_NAME_LENGTH_MAX]
+
+    def write(self, chunk: object) -> Stored:
+        """Appends up to 64 KiB of JSON. It waits only while many chunks are not stored yet."""
+        text = serialize(chunk, what="chunk", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        return Stored(self._run, self._run.write(self._name, text))
+
+
+class TaskContext:
+    """Information about the current attempt."""
+
+    def __init__(self, run: Run) -> None:
+        self._run = run
+
+    @property
+    def task_id(self) -> str:
+        """The same in all attempts, so it can serve as an idempotency key."""
+        return self._run.task["taskId"]
+
+    @property
+    def handler(self) -> str:
+        """The name of the handler."""
+        return self._run.task["handler"]
+
+    @property
+    def queue(self) -> str:
+        """The queue of the task."""
+        return self._run.task["queue"]
+
+    @property
+    def worker_id(self) -> str:
+        """The id under which this worker is registered."""
+        return self._run.task["workerId"]
+
+    @property
+    def attempt(self) -> int:
+        """The attempt number, starting at 1."""
+        return self._run.task["attempt"]
+
+    @property
+    def retries_left(self) -> int:
+        """How many retries remain if this attempt fails; 0 in the last attempt."""
+        return self._run.task.get("retriesLeft", 0)
+
+    @property
+    def deferrals(self) -> int:
+        """How many earlier attempts have raised `RetryAfter`."""
+        return self._run.task.get("deferrals", 0)
+
+    @property
+    def fence(self) -> int:
+        """The fencing token, which increases with every attempt. Let external systems reject older ones."""
+        return self._run.task["fence"]
+
+    @property
+    def tags(self) -> Mapping[str, str]:
+        """The tags that the task was submitted with."""
+        return dict(self._run.task.get("tags", {}))
+
+    @property
+    def submitted_at(self) -> datetime:
+        """When the task was submitted, in UTC."""
+        return _to_datetime(self._run.task["submittedAt"])
+
+    @property
+    def schedule(self) -> ScheduleTick | None:
+        """The run of the schedule that has submitted the task, if any."""
+        tick = self._run.task.get("schedule")
+        if tick is None:
+            return None
+        previous = _to_datetime(tick["previousAt"]) if "previousAt" in tick else None
+        return ScheduleTick(tick["name"], _to_datetime(tick["at"]), previous, tick["missed"], tick["reason"])
+
+    @property
+    def shard(self) -> Shard | None:
+        """With the option `shards`: the part of the work that this task does."""
+        shard = self._run.task.get("shard")
+        return None if shard is None else Shard(shard["index"], shard["count"])
+
+    @property
+    def trace(self) -> Mapping[str, str]:
+        """The W3C headers `traceparent` and `tracestate` of the submit, if it was traced."""
+        return {name: value for name, value in self._run.task.get("trace", {}).items() if name != "as"}
+
+
+class Context(TaskContext):
+    """The second argument of a `def` or `async def` handler. Any thread of the handler may use it."""
+
+    @property
+    def saved(self) -> Any:
+        """The last checkpoint of an earlier attempt, as plain JSON, or None."""
+        return self._run.task.get("saved")
+
+    @functools.cached_property
+    def stopped(self) -> threading.Event:
+        """Set when the handler has to stop. A `def` handler checks it, or sleeps with `stopped.wait(seconds)`."""
+        event = threading.Event()
+        self._run.on_stop(event.set)
+        return event
+
+    @property
+    def stop_reason(self) -> StopReason | None:
+        """Why the handler has to stop: `cancelled`, `timed_out`, `draining`, `taken` or `failed`."""
+        return self._run.stop_reason
+
+    def raise_if_stopped(self) -> None:
+        """Raises `ReeveError` with the code `aborted` if the handler has to stop."""
+        if (reason := self._run.stop_reason) is not None:
+            raise ReeveError("aborted", f"The attempt was stopped: {reason}.", reason=reason)
+
+    def progress(self, fraction: float, note: str = "") -> None:
+        """Reports progress from 0 to 1. Cheap enough to call often: only the latest value is kept."""
+        fraction = float(fraction)
+        if fraction > 1.000001:
+            warnings.warn("Progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
+        fraction = 0.0 if math.isnan(fraction) else min(1.0, max(0.0, fraction))
+        self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
+
+    def log(self, *values: object) -> None:
+        """Writes a line to the task's log only, like `print`. The records of `logging` go there too."""
+        self._run.log(" ".join(map(str, values)))
+
+    def save(self, state: object) -> Stored:
+        """Saves up to 32 MiB of JSON for the next attempt, and waits until that is durable.
+
+        Raises `attempt_over` if this attempt no longer owns the task. It still saves shortly after a stop, so call
+        `raise_if_stopped()` first if an interrupted call may have returned partial output.
+        """
+        text = serialize(state, what="state", code="state_invalid", bytes_max=VALUE_BYTES_MAX)
+        return Stored(self._run, self._run.save(text))
+
+    def stream(self, name: str) -> StreamWriter:
+        """Returns the stream with this name. When the task runs again, the chunks of earlier attempts are void."""
+        return StreamWriter(self._run, name)
+
+    def publish(self, state: object) -> None:
+        """Replaces the task's published state with up to 64 KiB of JSON. Cheap enough to call often."""
+        self._run.link.publish(serialize(state, what="state", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX))
+
+
+def _to_datetime(epoch_ms: float) -> datetime:
+    return datetime.fromtimestamp(epoch_ms / 1000, timezone.utc)
+
+
+def _is_on_event_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True

@@ -1,0 +1,212 @@
+"""The poller's side of an attempt: what its handler has sent, until a console acknowledges it."""
+
+from __future__ import annotations
+
+import math
+import threading
+import time
+from collections.abc import Callable
+
+from .._json import dumps
+from .link import Control, Exchange, Json, Outcome, StopReason
+from .outcome import to_stopped
+from .part import Part, to_members
+
+STOP_SECONDS = 1.5
+"""A console waits two seconds for a stopped attempt. One that is reported in time keeps its log."""
+LOG_LENGTH_MAX, SUCCESS_LOG_LENGTH_MAX = 16 * 1024 + 1, 1024 + 1
+"""Just above what a console stores, so that it marks the cut."""
+
+
+class Attempt:
+    """It is a `Link`, whose methods the handler's side calls. The poller calls the others."""
+
+    def __init__(self, task: Json, wake: Callable[[], None], exchange: Exchange | None = None) -> None:
+        self.id: str = task["taskId"]
+        self.fence: int = task["fence"]
+        self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
+        self.is_once = "once" in task
+        self.progress_members = b""
+        self.end: Part | None = None
+        """Set when the handler has returned."""
+        self.failure: Part | None = None
+        """Reported before the handler has returned, or in place of a value that cannot be transferred."""
+        self.is_over = False
+        """The attempt has lost its task, or has failed. Its values are dropped."""
+        self.stop_reason: StopReason | None = None
+        self.give_up_at = math.inf
+        self.resend_at = 0.0
+        self.saving: Part | None = None
+        """The checkpoint that is being sent."""
+        self._wake = wake
+        self._lock = threading.Lock()
+        self._control: Control | None = None
+        self._state: Part | None = None
+        self._writes: list[Part] = []
+        self._published: bytes | None = None
+        self._exchange = exchange
+        self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
+        self._log = ""
+
+    def progress(self, fraction: float, note: str) -> None:
+        self.progress_members = to_members({"progress": fraction, "note": note})
+
+    def log(self, text: str) -> None:
+        with self._lock:
+            self._log = (self._log + text)[-LOG_LENGTH_MAX:]
+
+    def save(self, state: bytes) -> None:
+        with self._lock:
+            if self._is_open():
+                self._saves += 1
+                self._state = Part("checkpoint", b'"save":' + state, self._saves)
+        self._wake()
+
+    def write(self, stream: str, chunk: bytes) -> None:
+        with self._lock:
+            if self._is_open():
+                text = b'"serial":%d,"stream":%b,"value":%b' % (self._serial, dumps(stream), chunk)
+                self._writes.append(Part("chunk", text))
+                self._serial += 1
+        self._wake()
+
+    def publish(self, state: bytes) -> None:
+        with self._lock:
+            if self._is_open():
+                self._published = state
+        self._wake()
+
+    def post(self, message: Json) -> None:
+        with self._lock:
+            if self._exchange is not None and self._is_open():
+                self._exchange.post(message)
+        self._wake()
+
+    def finish(self, outcome: Outcome) -> None:
+        with self._lock:
+            # What a stopped handler returns may be partial.
+            if self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
+                self.end = Part.from_failure(self._describe_stop())
+            elif isinstance(outcome, bytes):
+                self.end = Part("result", b'"result":' + outcome)
+            else:
+                self.end = Part.from_failure(self._with_log(outcome))
+        self._wake()
+
+    @property
+    def is_started(self) -> bool:
+        return self._control is not None or self.end is not None
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether it only waits for another task."""
+        return self._exchange is not None and self._is_open() and self._exchange.is_blocked
+
+    @property
+    def has_news(self) -> bool:
+        """Whether the handler has ended, or waits for a poll."""
+        if self.end is not None or self._saves > self._stored_saves:
+            return True
+        return self._exchange is not None and not self.is_over and self._exchange.has_news
+
+    @property
+    def is_left_to_primary(self) -> bool:
+        """An at-most-once task that a shutdown has interrupted may have run, so it must not be handed back."""
+        return self.is_once and self.stop_reason == "draining"
+
+    def format_success_log(self) -> bytes:
+        """Apart from the result, which may be uploaded."""
+        return to_members({"log": self._log[-SUCCESS_LOG_LENGTH_MAX:]}) if self._log else b""
+
+    def start(self, begin: Callable[[], Control]) -> None:
+        """Starts the handler, unless the attempt was stopped while its inputs were downloaded."""
+        if self.stop_reason is not None:
+            self.finish(to_stopped())
+            return
+        control = begin()
+        with self._lock:
+            self._control, reason, is_over = control, self.stop_reason, self.is_over
+            saves, chunks = self._stored_saves, self._stored_chunks
+            # After a download, this is another thread, and the poller may have been faster.
+            if saves or chunks:
+                control.acknowledge(saves, chunks)
+        if reason is not None:
+            control.stop(reason)
+        if is_over:
+            control.close()
+
+    def list_unsent(self) -> list[Part]:
+        """Returns what the console has yet to acknowledge, in the order in which it must arrive."""
+        with self._lock:
+            if self.is_over:
+                return [] if self.failure is None else [self.failure]
+            if self._published is not None and not any(part.kind != "chunk" for part in self._writes):
+                self._writes.append(
+                    Part("published state", b'"serial":%d,"value":%b' % (self._serial, self._published))
+                )
+                self._serial, self._published = self._serial + 1, None
+            # An upload continues although there is a later checkpoint, or none might ever be stored.
+            if self.saving is None or not self.saving.is_uploading:
+                self.saving = self._state
+            parts = self._writes + ([self.saving] if self.saving else [])
+            is_complete = self.saving is self._state and self._published is None
+            return [*parts, self.end] if self.end and is_complete and not self.is_left_to_primary else parts
+
+    def report_calls(self, room: int) -> Json | None:
+        with self._lock:
+            return None if self._exchange is None or self.is_over else self._exchange.report(room)
+
+    def answer_calls(self, report: Json | None, answer: Json | None) -> None:
+        with self._lock:
+            messages = [] if self._exchange is None or self.is_over else self._exchange.answered(report, answer)
+        for message in messages:
+            if self._control is not None:
+                self._control.deliver(message)
+
+    def acknowledge(self, writes: int, checkpoint: Part | None) -> None:
+        with self._lock:
+            self._stored_chunks += sum(part.kind == "chunk" for part in self._writes[:writes])
+            del self._writes[:writes]
+            if checkpoint is not None:
+                self._stored_saves, self.saving = checkpoint.number, None
+                if self._state is checkpoint:
+                    self._state = None
+            control, saves, chunks = self._control, self._stored_saves, self._stored_chunks
+        if control is not None:
+            control.acknowledge(saves, chunks)
+
+    def stop(self, reason: StopReason) -> None:
+        """Asks the handler to stop. Its checkpoints are still stored."""
+        with self._lock:
+            if self.stop_reason is not None or self.end is not None:
+                return
+            self.stop_reason, self.give_up_at, control = reason, time.monotonic() + STOP_SECONDS, self._control
+        if control is not None:
+            control.stop(reason)
+
+    def give_up(self) -> None:
+        """Reports a handler that ignores its stop. It keeps its slot until it returns."""
+        self.give_up_at = math.inf
+        if self.end is None and not self.is_left_to_primary:
+            self.abandon(self._describe_stop())
+
+    def abandon(self, failure: Json | None = None) -> None:
+        """Stops the handler, and drops its values. Without a failure, nothing is reported."""
+        self.stop("taken" if failure is None else "failed")
+        with self._lock:
+            if self.is_over:
+                return
+            self.failure = None if failure is None else Part.from_failure(failure)
+            self.is_over, self.give_up_at, control = True, math.inf, self._control
+        if control is not None:
+            control.close()
+        self._wake()
+
+    def _is_open(self) -> bool:
+        return self.end is None and not self.is_over
+
+    def _describe_stop(self) -> Json:
+        return self._with_log({"returned": True} if self.stop_reason == "draining" else to_stopped())
+
+    def _with_log(self, fields: Json) -> Json:
+        return {**fields, "log": self._log} if self._log else fields

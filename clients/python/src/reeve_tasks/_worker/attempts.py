@@ -1,0 +1,194 @@
+"""The attempts that a worker holds: what the next poll says about them, and what its response changes."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from .._json import dumps
+from .attempt import Attempt
+from .consoles import RequestError
+from .link import Json
+from .part import Part
+
+POLL_BYTES_MAX = 512 * 1024
+"""Of the values in one poll. Proxies often refuse more than 1 MiB."""
+FINISHED_MAX = 50
+HELD_BYTES_MAX = 128 * 1024 * 1024
+"""Beyond it, an attempt keeps its slot while its result waits for the blob store."""
+RESEND_SECONDS = 2.0
+"""The pause after the blob store has not taken a value."""
+CALLS_BYTES_PLAIN = 256
+"""Up to this size, the report of an attempt's calls is not treated as a value."""
+WAIT_MS, RESEND_WAIT_MS, STOP_WAIT_MS = 10_000, 1_000, 200
+
+
+@dataclass
+class Poll:
+    room: int
+    free: int
+    is_bare: bool
+    """It carries no values."""
+    inline_bytes_max: float
+    wait_ms: int = WAIT_MS
+    running: list[bytes] = field(default_factory=list[bytes])
+    finished: list[bytes] = field(default_factory=list[bytes])
+    carried: dict[Attempt, list[Part]] = field(default_factory=dict[Attempt, list[Part]])
+    """The values in it, which are resent until a poll that carries them is answered."""
+    calls: dict[Attempt, Json] = field(default_factory=dict[Attempt, Json])
+    held_bytes: int = 0
+    blocked: int = 0
+    unstarted: int = 0
+
+    def carry(self, attempt: Attempt, part: Part) -> None:
+        self.carried.setdefault(attempt, []).append(part)
+        self.room -= part.size
+
+    def has_room(self, size: int) -> bool:
+        """The first value always fits."""
+        return not self.is_bare and (size <= self.room or not self.carried)
+
+
+class Attempts:
+    """Only the poller's thread uses it."""
+
+    def __init__(self, *, slots: int, blocked_max: int, upload: Callable[[Attempt, Part], None]) -> None:
+        self._slots, self._blocked_max, self._upload = slots, blocked_max, upload
+        self._by_id: dict[str, Attempt] = {}
+        self._replaced: list[Attempt] = []
+        """Those whose handlers still run, although the next attempt of their task has arrived."""
+        self._call_parts: dict[Attempt, Part] = {}
+        self._poll_bytes_max = POLL_BYTES_MAX
+        """Shrinks when polls fail, until the value at fault travels alone."""
+
+    def add(self, attempt: Attempt) -> None:
+        if (earlier := self._by_id.get(attempt.id)) is not None:
+            earlier.abandon()
+            self._replaced.append(earlier)
+        self._by_id[attempt.id] = attempt
+
+    def find(self, task_id: str) -> Attempt | None:
+        return self._by_id.get(task_id)
+
+    def list_all(self) -> list[Attempt]:
+        """Also forgets those that have neither a handler nor anything to report."""
+        self._replaced = [one for one in self._replaced if one.end is None]
+        for one in [one for one in self._by_id.values() if one.is_over and one.end and not one.failure]:
+            del self._by_id[one.id]
+        return [*self._by_id.values(), *self._replaced]
+
+    def build_poll(self, *, is_bare: bool, inline_bytes_max: float) -> Poll:
+        self.list_all()
+        poll = Poll(self._poll_bytes_max, self._slots - len(self._replaced), is_bare, inline_bytes_max)
+        now = time.monotonic()
+        for attempt in self._by_id.values():
+            if attempt.give_up_at <= now:
+                attempt.give_up()
+            elif attempt.give_up_at < math.inf:
+                poll.wait_ms = min(poll.wait_ms, STOP_WAIT_MS)
+            self._report(poll, attempt)
+        poll.free = max(0, poll.free)
+        return poll
+
+    def acknowledge(self, poll: Poll, unstored: list[str]) -> None:
+        """Forgets the values of an answered poll, and the attempts that it has finished."""
+        if poll.carried:
+            self._poll_bytes_max = min(POLL_BYTES_MAX, self._poll_bytes_max * 5 // 4 + 1024)
+        for attempt, parts in poll.carried.items():
+            self._call_parts.pop(attempt, None)
+            self._move_to_back(attempt)
+            is_stored = attempt.id not in unstored
+            if not is_stored:
+                attempt.resend_at = time.monotonic() + RESEND_SECONDS
+            if not parts[-1].is_end:
+                checkpoint = next((part for part in parts if part.kind == "checkpoint" and is_stored), None)
+                attempt.acknowledge(sum(part.is_write for part in parts), checkpoint)
+            elif is_stored and attempt.end is not None:
+                del self._by_id[attempt.id]
+            elif is_stored:  # The handler keeps its slot until it returns.
+                attempt.failure = None
+        self._call_parts = {one: part for one, part in self._call_parts.items() if not one.is_over and not one.end}
+
+    def isolate(self, poll: Poll, error: RequestError, renewals: int) -> None:
+        """After a failed poll, halves the next one, or blames the only value in it."""
+        parts = [(attempt, part) for attempt, own in poll.carried.items() for part in own]
+        if len(parts) > 1 and (error.code is None or error.is_refusal):
+            self._poll_bytes_max = sum(part.size for _, part in parts) // 2
+        elif len(parts) == 1:
+            attempt, part = parts[0]
+            failure = part.blame(error, renewals)
+            if failure is not None and part is attempt.failure:
+                if part.size <= len(dumps(failure)) + 1000:  # Not even a short error gets through.
+                    raise error.error
+                attempt.failure = Part.from_failure(failure)
+            elif failure is not None:
+                attempt.abandon(failure)
+        for attempt in poll.carried:
+            self._move_to_back(attempt)
+
+    def _report(self, poll: Poll, attempt: Attempt) -> None:
+        members, writes, is_waiting = [attempt.identity], list[bytes](), False
+        last: Part | None = None
+        for part in attempt.list_unsent():
+            is_waiting = self._waits_for_store(attempt, part, poll.inline_bytes_max)
+            if is_waiting or not poll.has_room(part.size) or (part.is_end and len(poll.finished) == FINISHED_MAX):
+                poll.wait_ms = min(poll.wait_ms, RESEND_WAIT_MS)
+                break
+            poll.carry(attempt, part)
+            poll.wait_ms, last = 0, part
+            (writes if part.is_write else members).append(part.text)
+        if writes:
+            members.append(b'"writes":[{%b}]' % b"},{".join(writes))
+        if last is not None and last.is_end:
+            if last.kind == "result" and (log := attempt.format_success_log()):
+                members.append(log)
+                poll.room -= len(log)
+            poll.finished.append(b"{%b}" % b",".join(members))
+            poll.free -= attempt.end is None
+            return
+        if attempt.progress_members:
+            members.append(attempt.progress_members)
+        poll.free -= 1
+        poll.unstarted += not attempt.is_started
+        if attempt.end is None:
+            members += self._report_calls(poll, attempt)
+        elif is_waiting and poll.inline_bytes_max < math.inf:
+            members.append(b'"uploading":true')
+            poll.held_bytes += attempt.end.size + (attempt.saving.size if attempt.saving else 0)
+            poll.free += poll.held_bytes <= HELD_BYTES_MAX
+        poll.running.append(b"{%b}" % b",".join(members))
+
+    def _report_calls(self, poll: Poll, attempt: Attempt) -> list[bytes]:
+        report = attempt.report_calls(0 if poll.is_bare else max(poll.room, 0 if poll.carried else 1))
+        if report is None:
+            return []
+        text = b'"exchange":' + dumps(report)
+        if len(text) > CALLS_BYTES_PLAIN and not poll.has_room(len(text)):
+            poll.wait_ms = 0
+            report = attempt.report_calls(0) or {}
+            text = b'"exchange":' + dumps(report)
+        elif len(text) > CALLS_BYTES_PLAIN:
+            # The same part until a poll is answered, because it counts the failures.
+            part = self._call_parts.setdefault(attempt, Part("call", text))
+            part.replace(text)
+            poll.carry(attempt, part)
+        poll.calls[attempt] = report
+        if not attempt.is_blocked or poll.blocked == self._blocked_max:
+            return [text]
+        poll.blocked, poll.free = poll.blocked + 1, poll.free + 1
+        return [text, b'"blocked":true']
+
+    def _waits_for_store(self, attempt: Attempt, part: Part, inline_bytes_max: float) -> bool:
+        """Whether a poll cannot carry a value yet. Starts the upload of a large one."""
+        if part.kind != "result" and part.kind != "checkpoint":
+            return False
+        if not part.is_uploading and part.size > inline_bytes_max:
+            part.is_uploading = True
+            self._upload(attempt, part)
+        return (part.is_uploading and not part.is_uploaded) or time.monotonic() < attempt.resend_at
+
+    def _move_to_back(self, attempt: Attempt) -> None:
+        """Lets the values of other attempts go first."""
+        self._by_id[attempt.id] = self._by_id.pop(attempt.id)

@@ -1,0 +1,148 @@
+"""Finds handlers in modules, and finds the same handlers again in a child process."""
+
+from __future__ import annotations
+
+import importlib
+import importlib.util
+import inspect
+import os
+import sys
+import types
+from collections.abc import Iterable
+from typing import Any, TypeAlias, cast
+
+from .._codec import find_decoder
+from .._definitions import Handler
+from .._errors import ReeveError, quote, suggest
+
+HandlerSource: TypeAlias = "Handler[Any, Any] | types.ModuleType | str"
+
+Sources: TypeAlias = tuple[list[str], dict[str, tuple[str, str]]]
+"""The modules to import in this order, and the module and variable of each handler. A script is given by its path."""
+
+is_child_process = False
+
+_MAIN_ALIAS = "__mp_main__"
+"""As in multiprocessing."""
+
+
+def invalid_options(message: str, advice: str | None = None) -> ReeveError:
+    return ReeveError("worker_options_invalid", message, advice=advice)
+
+
+class Catalog:
+    """The handlers of a worker."""
+
+    def __init__(self, sources: Iterable[HandlerSource]) -> None:
+        self.handlers: dict[str, Handler[Any, Any]] = {}
+        self._modules: list[types.ModuleType] = []
+        for source in sources:
+            for handler in self._find(source):
+                self._add(handler)
+        if not self.handlers:
+            raise invalid_options("The worker has no handlers.", "Pass handlers, or the modules that declare them.")
+
+    def locate(self) -> Sources:
+        """Raises `worker_options_invalid` for a handler that a child process cannot import."""
+        places: dict[str, tuple[str, str]] = {}
+        for name, handler in self.handlers.items():
+            candidates = [*self._modules, sys.modules.get(handler.function.__module__), sys.modules["__main__"]]
+            found = [
+                (_name_module(module), variable)
+                for module in candidates
+                if module is not None
+                for variable, value in vars(module).items()
+                if value is handler
+            ]
+            if not found or not found[0][0]:
+                advice = "With `processes`, declare each handler at the top level of a module."
+                raise invalid_options(f"A child process cannot import the handler {name!r}.", advice)
+            places[name] = found[0]
+        return [_name_module(module) for module in self._modules], places
+
+    def _find(self, source: object) -> list[Handler[Any, Any]]:
+        if isinstance(source, Handler):
+            return [cast("Handler[Any, Any]", source)]
+        if not isinstance(source, str | types.ModuleType):
+            advice = "Pass a function that is decorated with @handler, a module, or the name of a module."
+            raise invalid_options(f"Invalid handler {quote(source)}.", advice)
+        name, _, variable = source.strip().partition(":") if isinstance(source, str) else ("", "", "")
+        module = _import_given(name) if isinstance(source, str) else source
+        self._modules.append(module)
+        members: dict[str, Any] = {key: value for key, value in vars(module).items() if type(value) is Handler}
+        wanted: Iterable[str] = [variable] if variable else getattr(module, "__all__", members)
+        found = [members[key] for key in wanted if key in members]
+        if found:
+            return found
+        if variable:
+            message = f"The module {module.__name__!r} has no handler {quote(variable)}."
+            raise invalid_options(message, suggest(variable, members))
+        advice = "List them in its __all__." if members else "Decorate a function with @handler, or import one into it."
+        raise invalid_options(f"The module {module.__name__!r} exports no handlers.", advice)
+
+    def _add(self, handler: Handler[Any, Any]) -> None:
+        name, function = handler.name, inspect.unwrap(handler.function)
+        other = self.handlers.setdefault(name, handler)
+        if other is not handler:
+            places = f"in {other.function.__module__} and in {handler.function.__module__}"
+            raise invalid_options(f"Two handlers are named {name!r}, {places}.", 'Rename one: @handler(name="…").')
+        is_wrapped = function is not handler.function
+        if not is_wrapped and (inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)):
+            raise invalid_options(f"The handler {name!r} is a generator.", "Use return, or context.stream().")
+        try:
+            find_decoder(handler.payload_type)
+            find_decoder(handler.result_type)
+        except TypeError as error:
+            raise invalid_options(f"The handler {name!r} has an unsupported annotation: {error}") from error
+
+
+def load_sources(sources: Sources) -> dict[str, Handler[Any, Any]]:
+    modules, places = sources
+    _set_up_django()
+    for name in modules:
+        _import_located(name)
+    return {name: getattr(_import_located(module), variable) for name, (module, variable) in places.items()}
+
+
+def _import_given(text: str) -> types.ModuleType:
+    """Also takes a path below the working directory, as a shell completes it."""
+    name = text
+    if text.endswith(".py") or "/" in text or os.sep in text:
+        name = os.path.relpath(text).removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
+    advice = "Name a module such as app.tasks, and start the worker in the directory that contains app."
+    if not name or name.startswith("."):
+        raise invalid_options(f"Invalid module {quote(text)}.", advice)
+    _set_up_django()
+    try:
+        return importlib.import_module(name)
+    except ModuleNotFoundError as error:
+        # Otherwise the module exists, and one of its own imports has failed.
+        if not f"{name}.".startswith(f"{error.name}."):
+            raise
+        raise invalid_options(f"Cannot find the module {quote(name)} from {os.getcwd()}.", advice) from None
+
+
+def _set_up_django() -> None:
+    """A module that imports models cannot be loaded before this."""
+    if os.environ.get("DJANGO_SETTINGS_MODULE") and importlib.util.find_spec("django") is not None:
+        registry: Any = importlib.import_module("django.apps").apps
+        if not registry.ready and not registry.loading:
+            importlib.import_module("django").setup()
+
+
+def _name_module(module: types.ModuleType) -> str:
+    if module.__name__ != "__main__":
+        return module.__name__
+    path: str | None = getattr(module, "__file__", None)
+    return module.__spec__.name if module.__spec__ else os.path.abspath(path) if path else ""
+
+
+def _import_located(name: str) -> types.ModuleType:
+    if not os.path.isabs(name):
+        return importlib.import_module(name)
+    if _MAIN_ALIAS not in sys.modules or getattr(sys.modules[_MAIN_ALIAS], "__file__", None) != name:
+        module = sys.modules[_MAIN_ALIAS] = sys.modules["__main__"] = types.ModuleType(_MAIN_ALIAS)
+        module.__file__ = name
+        with open(name, "rb") as script:
+            exec(compile(script.read(), name, "exec", dont_inherit=True), vars(module))
+    return sys.modules[_MAIN_ALIAS]

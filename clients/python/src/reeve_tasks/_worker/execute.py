@@ -1,0 +1,65 @@
+"""Calls a handler: validates its payload, gives it a context, and describes its outcome."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from .._codec import decode
+from .._context import Context
+from .._definitions import Handler
+from .._http.io import run_blocking
+from .._json import InvalidValueError
+from .link import Outcome
+from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
+from .run import Run
+from .task_log import capture_logging, current_log, log
+from .tracing import start_span
+
+
+async def execute_async(run: Run, handler: Handler[Any, Any]) -> Outcome:
+    """Runs a handler in the current asyncio task. Never raises."""
+    return await _execute(run, handler, lambda awaitable: awaitable)
+
+
+def execute_sync(run: Run, handler: Handler[Any, Any], wait: Callable[[Awaitable[Any]], Any]) -> Outcome:
+    """Runs a `def` handler in this thread. `wait` resolves an awaitable that it returns. Never raises."""
+
+    async def settle(awaitable: Awaitable[Any]) -> Any:
+        return wait(awaitable)
+
+    return run_blocking(_execute(run, handler, settle))
+
+
+def read_payload(run: Run, handler: Handler[Any, Any]) -> Any:
+    try:
+        return decode(run.task.get("payload"), handler.payload_type)
+    except InvalidValueError as error:
+        raise RefusedValueError("payload_invalid", f"Invalid payload: {error}.") from None
+
+
+async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Awaitable[Any]], Awaitable[Any]]) -> Outcome:
+    if run.stop_reason is not None:
+        return to_stopped()
+    capture_logging()
+    token, span = current_log.set(run.log), None
+    try:
+        span = start_span(run.task)
+        result = handler(read_payload(run, handler), Context(run))
+        if inspect.isawaitable(result):
+            result = await settle(result)
+        annotation = handler.result_type
+        outcome = serialize(
+            result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation
+        )
+    except BaseException as error:  # Includes cancellation and sys.exit().
+        outcome = describe_exception(error)
+    current_log.reset(token)
+    if span is not None:
+        span.end(outcome)
+    if isinstance(outcome, dict) and run.stop_reason is None and outcome.get("again") != "later":
+        task, error = run.task, outcome["error"]
+        details = error.get("stack", error["message"]).rstrip()
+        log.warning("attempt %d of task %s (%s) failed: %s", task["attempt"], task["taskId"], handler.name, details)
+    return outcome

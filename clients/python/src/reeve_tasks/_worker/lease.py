@@ -1,0 +1,24 @@
+"""One registration of a worker."""
+
+from __future__ import annotations
+
+import math
+
+from .link import Json
+
+
+class Lease:
+    def __init__(self, registered: Json, sent: float) -> None:
+        self.worker_id: str = registered["workerId"]
+        self.path = f"/workers/{self.worker_id}"
+        self.seconds: float = registered["leaseMs"] / 1000
+        self.renewals = 0
+        self.renew(registered, sent)
+
+    def renew(self, answer: Json, sent: float) -> None:
+        """Takes over the lease of a response. It counts from when the request was sent."""
+        self.text: str = answer["lease"]
+        self.until: float = sent + answer["leaseMs"] / 1000
+        self.inline_bytes_max: float = answer.get("inlineBytesMax", math.inf)
+        """A larger value gets its own request, unless the console is too old for that."""
+        self.renewals += 1

@@ -1,0 +1,96 @@
+"""Runs handlers in this process."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import threading
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from .._definitions import Handler
+from .event_loop import HandlerLoop
+from .execute import execute_async, execute_sync
+from .link import Json, Link, Outcome
+from .outcome import NESTING_MAX, describe_exception, to_stopped
+from .run import Run
+from .task_log import log
+from .threads import Threads
+
+
+class LocalExecutor:
+    """Gives each `def` handler a thread, and runs all `async def` handlers on one event loop."""
+
+    blocked_max = 1000
+
+    def __init__(
+        self,
+        handlers: Mapping[str, Handler[Any, Any]],
+        *,
+        loop: asyncio.AbstractEventLoop | None = None,
+        start_job: Callable[[Callable[[], object]], None] | None = None,
+    ) -> None:
+        self._handlers, self._given_loop = handlers, loop
+        self._start_job = start_job or Threads("reeve-handler").start
+        self._loop: HandlerLoop | None = None
+        self._lock = threading.Lock()
+
+    def offer(self, free: int, promised: int) -> int:
+        return free
+
+    def start(self, task: Json, link: Link) -> Run:
+        run, handler = Run(task, link), self._handlers[task["handler"]]
+        try:
+            if handler.is_async:
+                self._get_loop().start(run, lambda: execute_async(run, handler), lambda done: _settle(run, done))
+            else:
+                self._start_job(lambda: self._run_sync(run, handler))
+        except RuntimeError as error:  # No more threads, or the loop is closed.
+            _finish(run, describe_exception(error))
+        return run
+
+    def close(self) -> None:
+        if self._loop is not None:
+            self._loop.close()
+
+    def _get_loop(self) -> HandlerLoop:
+        with self._lock:
+            self._loop = self._loop or HandlerLoop(self._given_loop)
+            return self._loop
+
+    def _run_sync(self, run: Run, handler: Handler[Any, Any]) -> None:
+        try:
+            outcome = execute_sync(run, handler, lambda awaitable: self._get_loop().wait(run, awaitable))
+        except BaseException as error:  # From a logging filter or a span processor of the application.
+            outcome = describe_exception(error)
+        _close_django_connections()
+        _finish(run, outcome)
+
+
+def allow_deep_values() -> None:
+    """Each level of a value takes a few calls to convert, and one deep payload must not make a poll unreadable."""
+    sys.setrecursionlimit(max(sys.getrecursionlimit(), 3 * NESTING_MAX))
+
+
+def _settle(run: Run, task: asyncio.Task[Outcome]) -> None:
+    if task.cancelled():
+        _finish(run, to_stopped())
+    else:
+        error = task.exception()
+        _finish(run, task.result() if error is None else describe_exception(error))
+
+
+def _finish(run: Run, outcome: Outcome) -> None:
+    run.close()
+    run.link.finish(outcome)
+
+
+def _close_django_connections() -> None:
+    """Django does this after each request. Without it, a thread would keep a broken connection for ever."""
+    database: Any = sys.modules.get("django.db")
+    settings: Any = getattr(sys.modules.get("django.conf"), "settings", None)
+    try:
+        if database is not None and settings.configured:
+            database.close_old_connections()
+    except Exception:
+        log.exception("cannot close Django's database connections")

@@ -1,0 +1,98 @@
+"""Turns what a handler returns or raises into what a poll reports."""
+
+from __future__ import annotations
+
+import os
+import traceback
+from collections.abc import Sequence
+from typing import Any
+
+from .._codec import encode
+from .._errors import ReeveError
+from .._failures import DoNotRetry, RetryAfter
+from .._json import InvalidValueError, dumps
+from .link import Json
+
+VALUE_BYTES_MAX = 32 * 1024 * 1024
+NESTING_MAX = 1000
+MESSAGE_LENGTH_MAX, NESTED_MESSAGE_LENGTH_MAX, STACK_LENGTH_MAX = 4000, 500, 8000
+NESTED_DEPTH_MAX, MEMBERS_MAX = 3, 10
+
+_OWN_DIRECTORY = os.path.dirname(os.path.dirname(__file__)) + os.sep
+
+
+class RefusedValueError(ReeveError):
+    """A value of this attempt cannot be used. A retry would not change that."""
+
+
+def serialize(value: object, *, what: str, code: str, bytes_max: int, annotation: object = Any) -> bytes:
+    """Returns the JSON text, which the handler can no longer change. Raises `RefusedValueError`."""
+    try:
+        text = dumps(encode(value, annotation))
+    except (InvalidValueError, RecursionError) as error:
+        raise RefusedValueError(code, f"The {what} is invalid: {error}.") from None
+    if len(text) > bytes_max:
+        message = f"The {what} has {len(text)} bytes; the limit is {bytes_max}."
+        raise RefusedValueError(code, message, advice="Store it elsewhere, and keep a reference to it.")
+    return text
+
+
+def to_failure(code: str, message: str, *, is_final: bool = False) -> Json:
+    return {"error": {"code": code, "message": message}, **({"again": "never"} if is_final else {})}
+
+
+def to_stopped() -> Json:
+    """The console replaces it with the reason for which it has stopped the attempt."""
+    return to_failure("handler_failed", "The attempt was stopped")
+
+
+def describe_exception(error: BaseException) -> Json:
+    """Never raises."""
+    is_refusal = isinstance(error, RefusedValueError)
+    is_plain = is_refusal or type(error) in (DoNotRetry, RetryAfter)
+    text, name = _read_message(error), type(error).__name__
+    message = (text if is_plain else text and f"{name}: {text}") or name
+    details = {"message": message[:MESSAGE_LENGTH_MAX], **_describe_nested(error, NESTED_DEPTH_MAX)}
+    if stack := _format_stack(error):
+        details["stack"] = stack
+    if isinstance(error, RefusedValueError):
+        return {"error": {"code": error.code, **details}, "again": "never"}
+    if isinstance(error, RetryAfter):
+        return {"error": details, **getattr(error, "fields", {"again": "later"})}
+    return {"error": details, **({"again": "never"} if isinstance(error, DoNotRetry) else {})}
+
+
+def _read_message(error: BaseException) -> str:
+    try:
+        return str(error)
+    except Exception:
+        return "(the message cannot be displayed)"
+
+
+def _format_stack(error: BaseException) -> str:
+    """Starts at the handler. The end of a long traceback says most."""
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_code.co_filename.startswith(_OWN_DIRECTORY):
+        frames = frames.tb_next
+    if frames is None:
+        return ""
+    try:
+        lines = traceback.format_exception(type(error), error, frames)
+    except Exception:
+        lines = traceback.format_tb(frames)
+    # A long message must not push the frames out.
+    return "".join(line if len(line) <= 2000 else f"{line[:2000]}…\n" for line in lines)[-STACK_LENGTH_MAX:]
+
+
+def _describe_nested(error: BaseException, depth: int) -> Json:
+    def describe(inner: BaseException, depth: int) -> Json:
+        message = _read_message(inner)[:NESTED_MESSAGE_LENGTH_MAX]
+        return {"name": type(inner).__name__[:100], "message": message, **_describe_nested(inner, depth)}
+
+    nested: Json = {}
+    if depth > 0 and error.__cause__ is not None:
+        nested["cause"] = describe(error.__cause__, depth - 1)
+    if depth > 0 and any(cls.__name__ == "BaseExceptionGroup" for cls in type(error).__mro__):
+        members: Sequence[BaseException] = getattr(error, "exceptions", ())
+        nested["errors"] = [describe(member, 0) for member in members[:MEMBERS_MAX]]
+    return nested

@@ -1,0 +1,245 @@
+"""Registers a worker and keeps its lease. It runs no handler code, so a handler that blocks cannot stop it."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import math
+import random
+import time
+from concurrent.futures import Future
+
+from .._errors import ReeveError
+from .._json import dumps
+from .attempt import STOP_SECONDS, Attempt
+from .attempts import Attempts, Poll
+from .consoles import Consoles, RequestError
+from .lease import Lease
+from .link import Executor, Json
+from .outcome import to_stopped
+from .part import Part, to_members
+from .shutdown import Shutdown
+from .task_log import log
+from .threads import Threads
+from .transfers import Transfers, has_downloads
+
+REGISTER_SECONDS, LEAVE_SECONDS = 10.0, 3.0
+POLLS_MAX = 4
+"""In flight, including those that a newer one has superseded."""
+LINGER_SECONDS, LINGER_SECONDS_EACH, LINGER_SECONDS_MAX = 0.002, 0.0001, 0.01
+HAND_BACK_SECONDS = STOP_SECONDS + 0.5
+
+_random = random.SystemRandom()
+
+
+class Poller:
+    def __init__(self, *, consoles: Consoles, executor: Executor, registration: Json, shutdown: Shutdown) -> None:
+        self._consoles, self._executor, self._registration, self._shutdown = consoles, executor, registration, shutdown
+        self._news = shutdown.news
+        self._threads = Threads("reeve-request")
+        self._transfers = Transfers(consoles, self._news.announce)
+        self._attempts = Attempts(slots=registration["slots"], blocked_max=executor.blocked_max, upload=self._upload)
+        self._lease: Lease
+        self._in_flight: list[Future[Json]] = []
+        self._leave_at = math.inf
+
+    def run(self) -> None:
+        """Returns when the worker has drained. Raises `ReeveError` if a console refuses the worker."""
+        while (lease := self._register()) is not None:
+            self._lease, self._in_flight = lease, []
+            log.info("worker %s is registered", lease.worker_id)
+            try:
+                is_drained = self._poll_until_over()
+            finally:  # Without waiting for the polls in flight.
+                for attempt in self._attempts.list_all():
+                    attempt.abandon()
+                    attempt.failure = None
+            if is_drained:
+                self._leave()
+                return
+            log.warning("worker %s has lost its lease; its tasks are stopped, and will be reassigned", lease.worker_id)
+
+    def _register(self) -> Lease | None:
+        body, pause, untrusted = dumps(self._registration), 0.1, 0
+        while not self._shutdown.draining.is_set():
+            sent = time.monotonic()
+            try:
+                return Lease(self._consoles.send("POST", "/workers", body, REGISTER_SECONDS), sent)
+            except RequestError as error:
+                untrusted = untrusted + 1 if error.is_untrusted else 0
+                if error.is_permanent or untrusted == self._consoles.count:
+                    raise _explain_refusal(error) from None
+                log.warning("cannot register, retrying in %.1f s: %s", pause, error)
+            self._shutdown.draining.wait(pause)
+            pause = min(5.0, pause * 1.5)
+        return None
+
+    def _poll_until_over(self) -> bool:
+        """Returns whether the worker has drained. Otherwise its lease has expired."""
+        lease, failures = self._lease, 0
+        while time.monotonic() < lease.until:
+            self._news.clear()
+            if self._is_drained():
+                return True
+            sent = time.monotonic()
+            left = max(0.1, lease.until - sent)
+            # After a failure, a poll without values secures the lease. Chance keeps the polls with values from
+            # always meeting the same dead console behind a load balancer.
+            is_bare = failures > 0 and (left < lease.seconds / 2 or _random.random() < 0.5)
+            poll = self._attempts.build_poll(is_bare=is_bare, inline_bytes_max=lease.inline_bytes_max)
+            self._in_flight = [call for call in self._in_flight if not call.done()]
+            # The lease has to survive a failover to the next console.
+            poll.wait_ms = min(poll.wait_ms, round(left * 1000 / 3))
+            if len(self._in_flight) >= POLLS_MAX - 1 or failures > 0:
+                poll.wait_ms = 0
+            call = self._send(self._format(poll), left / 2)
+            if not self._await(call, poll):
+                continue
+            try:
+                answer = call.result()
+            except RequestError as error:
+                if error.code == "worker_gone":
+                    return False
+                failures += 1
+                self._on_failure(poll, error, failures)
+            else:
+                # A process that was paused may read an answer after the lease has expired.
+                if time.monotonic() >= lease.until:
+                    break
+                failures = 0
+                lease.renew(answer, sent)
+                self._attempts.acknowledge(poll, answer.get("unstored", []))
+                self._linger(self._apply(poll, answer))
+        return False
+
+    def _format(self, poll: Poll) -> bytes:
+        fields: Json = {"lease": self._lease.text}
+        if self._shutdown.draining.is_set():
+            poll.wait_ms = min(1000, poll.wait_ms)
+            fields.update(phase="draining", free=0)
+        else:
+            fields["free"] = self._executor.offer(poll.free, poll.unstarted)
+        if self._lease.inline_bytes_max < math.inf:
+            fields["downloads"] = True
+        members = to_members({**fields, "waitMs": poll.wait_ms})
+        return b'{%b,"running":[%b],"finished":[%b]}' % (members, b",".join(poll.running), b",".join(poll.finished))
+
+    def _send(self, body: bytes, seconds: float) -> Future[Json]:
+        call, path = Future[Json](), f"{self._lease.path}/turn"
+
+        def send() -> None:
+            try:
+                call.set_result(self._consoles.send("POST", path, body, seconds))
+            except Exception as error:
+                call.set_exception(error)
+            self._news.interrupt()
+
+        self._in_flight.append(call)
+        self._threads.start(send)
+        return call
+
+    def _await(self, call: Future[Json], poll: Poll) -> bool:
+        """Returns whether the poll has ended. A long poll is superseded when there is news to report."""
+        is_long = poll.wait_ms > 0
+
+        def find_end() -> float:
+            is_handing_back = self._leave_at < math.inf
+            return min(self._lease.until, self._leave_at if is_handing_back else self._shutdown.deadline)
+
+        self._news.wait(lambda: call.done() or (is_long and self._news.is_pending), find_end, on_news=is_long)
+        return call.done()
+
+    def _on_failure(self, poll: Poll, error: RequestError, failures: int) -> None:
+        if error.code is not None and error.is_permanent and not (poll.carried and error.is_refusal):
+            raise error.error from None
+        # One failure is routine, as when a console hands the worker over to another.
+        if failures == 2 or failures % 25 == 0:
+            log.warning("poll failed %d times, retrying: %s", failures, error)
+        self._attempts.isolate(poll, error, self._lease.renewals)
+        time.sleep(0.01 if error.is_refusal else 0.2)
+
+    def _apply(self, poll: Poll, answer: Json) -> list[Attempt]:
+        """Returns the attempts whose handlers have something new to do."""
+        answers = {(one["taskId"], one["fence"]): one for one in answer.get("exchanges", ())}
+        for attempt, report in poll.calls.items():
+            attempt.answer_calls(report, answers.get((attempt.id, attempt.fence)))
+        for stop in answer["stop"]:
+            if (attempt := self._attempts.find(stop["taskId"])) is None:
+                continue
+            if stop["why"] == "taken":
+                attempt.abandon()
+            else:
+                attempt.stop(stop["why"])
+        resumed = [one for one in poll.calls if (one.id, one.fence) in answers and not one.is_over]
+        return resumed + [self._accept(task) for task in answer["tasks"]]
+
+    def _accept(self, task: Json) -> Attempt:
+        task["workerId"] = self._lease.worker_id
+        attempt = Attempt(task, self._news.announce)
+        self._attempts.add(attempt)
+        if self._leave_at < math.inf:
+            # From a poll that was lost. Its handler has not run, so even an at-most-once task can go back.
+            attempt.finish({"returned": True})
+        elif has_downloads(task):
+            self._threads.start(functools.partial(self._download, self._lease, attempt, task))
+        else:
+            attempt.start(lambda: self._executor.start(task, attempt))
+        return attempt
+
+    def _download(self, lease: Lease, attempt: Attempt, task: Json) -> None:
+        try:
+            self._transfers.download(lease, attempt, task)
+        except BaseException:
+            attempt.finish(to_stopped())
+            raise
+        attempt.start(lambda: self._executor.start(task, attempt))
+
+    def _upload(self, attempt: Attempt, part: Part) -> None:
+        self._threads.start(functools.partial(self._transfers.upload, self._lease, attempt, part))
+
+    def _linger(self, attempts: list[Attempt]) -> None:
+        """Gives short handlers a moment, so that one poll reports them all, and no poll is superseded at once."""
+        if not attempts:
+            return
+        end = time.monotonic() + min(LINGER_SECONDS_MAX, LINGER_SECONDS + LINGER_SECONDS_EACH * len(attempts))
+
+        def have_all_news() -> bool:
+            while attempts and attempts[-1].has_news:
+                attempts.pop()
+            return not attempts
+
+        self._news.wait(have_all_news, lambda: end, on_news=True)
+
+    def _is_drained(self) -> bool:
+        """At the end of the grace period, stops the handlers, and reports them for a moment more."""
+        if not self._shutdown.draining.is_set():
+            return False
+        now, attempts = time.monotonic(), self._attempts.list_all()
+        if attempts and now >= self._shutdown.deadline and self._leave_at == math.inf:
+            log.warning("stopping %d unfinished tasks, and handing them back", len(attempts))
+            self._leave_at = now + HAND_BACK_SECONDS
+            for attempt in attempts:
+                attempt.stop("draining")
+        if self._leave_at == math.inf:
+            return not attempts
+        return now >= self._leave_at or all(_has_nothing_to_report(one) for one in attempts)
+
+    def _leave(self) -> None:
+        """If no console answers, the tasks are reassigned when the lease expires."""
+        body, end = dumps({"lease": self._lease.text}), time.monotonic() + LEAVE_SECONDS
+        for tries_left in range(self._consoles.count + 1, 0, -1):
+            with contextlib.suppress(RequestError):
+                self._consoles.send("DELETE", self._lease.path, body, (end - time.monotonic()) / min(2, tries_left))
+                return
+        log.warning("cannot unregister worker %s; its lease will expire", self._lease.worker_id)
+
+
+def _has_nothing_to_report(attempt: Attempt) -> bool:
+    return (attempt.is_over or attempt.end is not None) and not attempt.list_unsent()
+
+
+def _explain_refusal(error: RequestError) -> ReeveError:
+    cause = error.error
+    return ReeveError(
+        cause.code, f"Cannot register the worker: {cause.message}", advice=cause.advice, reason=cause.reason
+    )

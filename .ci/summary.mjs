@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
-/** These steps run Jest, so a missing report is a failure. */
-const JEST_STEPS = ['test', 'simulation', 'integration', 'package'];
+/** These steps run tests, so a missing report is a failure. */
+const TEST_STEPS = ['test', 'simulation', 'integration', 'python', 'package'];
 const SLOWEST_SHOWN = 10;
 
 const hasFailed = ({ status }) => status === 'failed';
@@ -17,7 +17,7 @@ for (const { name, code, seconds, files } of steps) {
   const failures = (files ?? []).filter(hasFailed).flatMap(describeFailures);
   const tests = (files ?? []).flatMap((file) => file.assertionResults);
   const count = (status) => tests.filter((test) => test.status === status).length;
-  const isBroken = code !== 0 || (JEST_STEPS.includes(name) && files === undefined);
+  const isBroken = code !== 0 || (TEST_STEPS.includes(name) && files === undefined);
   passed += count('passed');
   failed += Math.max(failures.length, Number(isBroken));
   notes.push(...failures.map((text) => `failed: ${text}`));
@@ -38,10 +38,29 @@ function readSteps(out) {
   const lines = readFileSync(join(out, 'steps'), 'utf8').trim().split('\n');
   return lines.map((line) => {
     const [name, code, seconds] = line.split(' ');
-    const report = join(out, `${name}.json`);
-    const files = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : undefined;
-    return { name, code: Number(code), seconds: Number(seconds), files };
+    return { name, code: Number(code), seconds: Number(seconds), files: readReport(join(out, name)) };
   });
+}
+
+function readReport(stem) {
+  if (existsSync(`${stem}.json`)) return JSON.parse(readFileSync(`${stem}.json`, 'utf8')).testResults;
+  return existsSync(`${stem}.xml`) ? parsePytestReport(readFileSync(`${stem}.xml`, 'utf8')) : undefined;
+}
+
+/** Converts pytest's JUnit report to Jest's results per file. It escapes `<`, `>` and `"` in texts and attributes. */
+function parsePytestReport(xml) {
+  const files = new Map();
+  for (const text of xml.split('<testcase').slice(1)) {
+    const read = (attribute) => new RegExp(` ${attribute}="([^"]*)"`).exec(text)?.[1] ?? '';
+    const name = `clients/python/${read('classname').replaceAll('.', '/')}.py`;
+    const file = files.get(name) ?? { name, status: 'passed', startTime: 0, endTime: 0, assertionResults: [] };
+    const status = /<(failure|error)/.test(text) ? 'failed' : text.includes('<skipped') ? 'pending' : 'passed';
+    file.assertionResults.push({ fullName: read('name'), status, failureMessages: [read('message')] });
+    file.endTime += 1_000 * Number(read('time'));
+    if (status === 'failed') file.status = status;
+    files.set(name, file);
+  }
+  return [...files.values()];
 }
 
 /** Returns one line per failed test, or one for the file if it failed outside any test. */

@@ -1,5 +1,5 @@
 // Bundles the console's web pages. Usage: node build.mjs DIRECTORY [METAFILE]
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -48,6 +48,4 @@ const page = readFileSync(join(root, sources, 'index.html'), 'utf8').replaceAll(
   (_, name) => `/assets/${names.get(name)}`,
 );
 writeFileSync(join(folder, 'index.html'), page);
-for (const client of ['python/reeve_worker.py', 'go/reeve/worker.go'])
-  copyFileSync(join(root, 'clients', client), join(folder, basename(client)));
 if (metafilePath !== undefined) writeFileSync(metafilePath, JSON.stringify(metafile));

@@ -35,7 +35,7 @@ import urllib.parse
 import uuid
 import warnings
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Awaitable, Callable, Dict, Iterator, List, Optional, Tuple, Union
+from typing import Any, Awaitable, Callable, Dict, Iterator, List, Optional, Tuple, Union, cast
 
 log = logging.getLogger("reeve")
 RESULT_BYTES_MAX = STATE_BYTES_MAX = 32 * 1024 * 1024
@@ -244,7 +244,8 @@ def encode_json(value: Any) -> bytes:
 
 def to_error(response: http.client.HTTPResponse, answer: Any, sent_bytes: int) -> ReeveError:
     """Converts a console's problem details, or a proxy's page."""
-    problem = answer if isinstance(answer, dict) and isinstance(answer.get("code"), str) else {}
+    fields = cast(Dict[str, Any], answer if isinstance(answer, dict) else {})
+    problem: Dict[str, Any] = fields if isinstance(fields.get("code"), str) else {}
     if response.status == 413 and problem.get("code") != "too_large":
         detail = f"A proxy refused a request of {sent_bytes} bytes with HTTP 413."
         problem = {"code": "too_large", "detail": detail, "advice": PROXY_ADVICE}
@@ -290,12 +291,12 @@ def to_json_value(value: Any, what: str, bytes_max: int) -> Any:
 
 
 def check_nesting(value: Any) -> None:
-    level = [value]
+    level: List[Any] = [value]
     for _ in range(NESTING_MAX + 1):
-        containers = [one.values() if isinstance(one, dict) else one for one in level if isinstance(one, (dict, list))]
+        containers: List[Any] = [one for one in level if isinstance(one, (dict, list))]
         if not containers:
             return
-        level = [item for container in containers for item in container]
+        level = [item for one in containers for item in (one.values() if hasattr(one, "values") else one)]
     raise ValueError(f"it is nested more than {NESTING_MAX} levels deep")
 
 
@@ -509,7 +510,7 @@ class Worker:
         sys.setrecursionlimit(max(sys.getrecursionlimit(), 2 * NESTING_MAX))
         if threading.current_thread() is threading.main_thread():
             # A signal can interrupt this thread while it holds an event's lock, so another thread calls drain().
-            signals: Any = queue.SimpleQueue()
+            signals: queue.SimpleQueue[int] = queue.SimpleQueue()
 
             def drain_on_signal() -> None:
                 signals.get()
@@ -593,7 +594,8 @@ class Worker:
         carried: Dict[Task, List[Part]] = {}
         has_transfers = self._inline_bytes_max < math.inf
         for task in self._tasks.values():
-            unsent, update = task.list_unsent(), {"taskId": task.id, "fence": task.report["fence"]}
+            unsent = task.list_unsent()
+            update: Dict[str, Any] = {"taskId": task.id, "fence": task.report["fence"]}
             is_waiting = is_finished = False
             for part in unsent:
                 is_waiting = self._waits_for_store(task, part)

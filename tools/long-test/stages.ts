@@ -49,6 +49,11 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
       commands: [jest('--selectProjects', 'third-party')],
     },
     {
+      name: 'python',
+      description: 'All tests of the Python SDK, on the oldest and the newest Python that it supports',
+      commands: [['bash', '.ci/check-python', 'long']],
+    },
+    {
       name: 'installers',
       description: 'Installation with pnpm, from a git URL, and on the newest LTS release of Node.js',
       commands: [jest('--selectProjects', 'installers'), ['bash', '.ci/test-node-lts']],

@@ -3,6 +3,7 @@
 // `prepare` script, because npm warns about that script in every tarball that it installs.
 import { rmSync } from 'node:fs';
 import { bundle } from './bundle.ts';
+import { bundleClients } from './clients.ts';
 import { declare } from './declarations.ts';
 import { OUT } from './entries.ts';
 import { collectLicences } from './licences.ts';
@@ -14,4 +15,5 @@ writeProject();
 const bundles = bundle();
 declare();
 collectLicences([...(await bundles), bundlePages()]);
+bundleClients();
 rmSync(PROJECT);

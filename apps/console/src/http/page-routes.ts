@@ -1,17 +1,16 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { loadPages, PAGE_HEADERS, type PageFile } from './pages.ts';
+import { loadClients, loadPages, PAGE_HEADERS, type PageFile } from './pages.ts';
 
 /** Asset names include a content hash, so their content never changes. */
 const IMMUTABLE = 'public, max-age=31536000, immutable';
-/** Downloadable worker libraries. */
-const CLIENTS: ReadonlySet<string> = new Set(['reeve_worker.py', 'worker.go']);
 const NOT_BUILT = 'The console\'s web pages are not built. Run "npm run build". The API is available at /api/v1.\n';
 
 /** Serves the web pages without authentication. They contain no data, and deep links must load before sign-in. */
 export function addPages(app: FastifyInstance): void {
   const pages = loadPages();
+  let clients: ReturnType<typeof loadClients> | undefined;
   const index = pages.get('index.html');
   app.get('/assets/:name', (request, reply) => {
     const file = pages.get((request.params as { readonly name: string }).name);
@@ -20,7 +19,8 @@ export function addPages(app: FastifyInstance): void {
   });
   app.get('/clients/:name', (request, reply) => {
     const { name } = request.params as { readonly name: string };
-    const file = CLIENTS.has(name) ? pages.get(name) : undefined;
+    clients ??= loadClients();
+    const file = clients.get(name) ?? clients.get(`${name}.html`);
     if (file === undefined) throw notFound(request.url);
     return sendFile(request, reply.header('cache-control', 'no-cache'), file);
   });

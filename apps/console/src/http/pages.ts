@@ -44,8 +44,17 @@ export const PAGE_HEADERS = {
 
 /** Loads the built files by name. Returns none in a checkout whose pages are not built. */
 export function loadPages(): ReadonlyMap<string, PageFile> {
+  return loadDirectory('.');
+}
+
+/** Loads the clients for other languages, which the package has beside the pages. */
+export function loadClients(): ReadonlyMap<string, PageFile> {
+  return loadDirectory('../clients/');
+}
+
+function loadDirectory(path: string): ReadonlyMap<string, PageFile> {
   try {
-    const directory = fileURLToPath(new URL('.', import.meta.resolve('#console-pages/index.html')));
+    const directory = fileURLToPath(new URL(path, import.meta.resolve('#console-pages/index.html')));
     return new Map(readdirSync(directory).map((name) => [name, loadFile(join(directory, name))]));
   } catch {
     return new Map();

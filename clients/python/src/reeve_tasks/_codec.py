@@ -8,6 +8,7 @@ import datetime
 import decimal
 import enum
 import functools
+import inspect
 import pathlib
 import re
 import sys
@@ -92,7 +93,7 @@ def _build_decoder(annotation: Any) -> Decoder:
 
 
 def _build_class(cls: Any, annotation: Any) -> Decoder:
-    if not isinstance(cls, type) or is_model(cls) or hasattr(cls, "__pydantic_validator__"):
+    if not inspect.isclass(cls) or hasattr(cls, "__pydantic_validator__"):
         return _build_adapter(annotation)
     if issubclass(cls, enum.Flag):
         return _build_scalar(f"a value of {cls.__name__}", (int,), cls)
@@ -323,7 +324,7 @@ def _build_adapter(annotation: object) -> Decoder:
     advice = "Use JSON types, dataclasses, TypedDicts or Pydantic 2 models."
     unsupported = TypeError(f"The type {quote(annotation)} has no JSON form. {advice}")
     pydantic = sys.modules.get("pydantic")
-    if pydantic is None or not hasattr(pydantic, "TypeAdapter") or annotation in (bytes, bytearray):
+    if pydantic is None or not hasattr(pydantic, "TypeAdapter") or annotation is bytes:
         raise unsupported
     try:
         adapter = pydantic.TypeAdapter(annotation)
@@ -349,8 +350,8 @@ def _check_classes(value: Any, decoded: Any) -> None:
         if sent is not received:
             advice = "name its class in the annotation, and tell classes apart by a Literal field"
             raise InvalidValueError(f"this {sent.__name__} would arrive as {received.__name__}; {advice}")
-        names = [field.name for field in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else vars(value)
-        members = ((name, getattr(value, name), getattr(decoded, name, None)) for name in names)
+        names: Iterable[str] = getattr(sent, "__dataclass_fields__", None) or value.__dict__
+        members = ((name, getattr(value, name, None), getattr(decoded, name, None)) for name in names)
     elif sent in (list, tuple) and received in (list, tuple):
         members = zip(range(len(value)), value, decoded, strict=False)
     elif sent is dict and received is dict:
@@ -360,5 +361,5 @@ def _check_classes(value: Any, decoded: Any) -> None:
             _decode_member(functools.partial(_check_classes, member), counterpart, step)
 
 
-def _is_record(cls: type) -> bool:
+def _is_record(cls: type[Any]) -> bool:
     return dataclasses.is_dataclass(cls) or is_model(cls)

@@ -48,9 +48,7 @@ class ShardOption(TypedDict):
     count: int
 
 
-class ScheduledOptions(TypedDict, total=False):
-    """The task options that a schedule can set. None is the same as leaving an option out."""
-
+class _CommonOptions(TypedDict, total=False):
     queue: str | None
     priority: int | None
     fairness_key: str | int | None
@@ -69,28 +67,39 @@ class ScheduledOptions(TypedDict, total=False):
     on: Mapping[str, str] | None
     memory: int | str | None
     needs: Mapping[str, float | str] | None
-    shards: int | None
-    each_host: bool | None
     parallel: int | None
     tags: Mapping[str, str] | None
     retain: Duration | Mapping[str, Duration] | None
     notify: str | None
 
 
-class HandlerOptions(ScheduledOptions, total=False):
-    """The task options that a handler can set for all of its tasks."""
-
+class _StartOptions(TypedDict, total=False):
     delay: Duration | None
     trace: Literal["link", "child"] | None
 
 
-class TaskOptions(HandlerOptions, total=False):
-    """When, where and how often a task runs."""
+class ScheduledOptions(_CommonOptions, total=False):
+    """The task options that a schedule can set."""
+
+    shards: int | None
+    each_host: bool | None
+
+
+class HandlerOptions(ScheduledOptions, _StartOptions):
+    """The task options that a handler can set for all of its tasks."""
+
+
+class SingleRunOptions(_CommonOptions, _StartOptions, total=False):
+    """The task options that leave the type of the result unchanged."""
 
     id: str | UUID | None
     run_at: datetime | str | None
     retry_of: str | UUID | None
     shard: ShardOption | None
+
+
+class TaskOptions(HandlerOptions, SingleRunOptions):
+    """When, where and how often a task runs. None is the same as leaving an option out."""
 
 
 TASK_OPTIONS = TaskOptions.__optional_keys__

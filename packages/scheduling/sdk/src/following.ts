@@ -46,6 +46,7 @@ export {
 export { Throttles } from './rates/throttles.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
 export { createStreamResponse } from './streams/stream-response.ts';
+export { withCallerTrace } from './submit/caller-trace.ts';
 export { isNotifyUrl } from './submit/notify-url.ts';
 export { seal, unseal } from './tokens/seal.ts';
 export { openToken, readTokenKey, sealToken, type TokenClaims } from './tokens/task-token.ts';

@@ -1,4 +1,5 @@
 import { checkTask, ReeveError, type TaskRequest } from '@reeve/sdk';
+import { withCallerTrace } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
@@ -32,7 +33,7 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
   about: ({ body }) => (body.dryRun ? undefined : summarizeSubmission(undefined)),
   run: async (context) => {
     const { state, caller, body, signal } = context;
-    const requests = body.tasks.map(parseTask);
+    const requests = body.tasks.map((task, index) => withCallerTrace(parseTask(task, index), context.headers));
     for (const request of requests) await authorizeSubmit(context, request);
     if ((await findForeignIds(context, requests)).size > 0) throw foreignTaskError(caller);
     if (body.dryRun) return { tasks: [] };

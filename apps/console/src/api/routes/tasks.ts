@@ -1,5 +1,5 @@
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { SubmittedTask } from '@reeve/sdk/following';
+import { SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
@@ -188,7 +188,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       const withKey = keyLines(context);
       const prepare = async (request: TaskRequest, line: number) => {
         await authorizeSubmit(context, request);
-        return withKey(request, line);
+        return withKey(withCallerTrace(request, context.headers), line);
       };
       const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
       const checks = { prepare, checkDuplicate, findForeignIds: findForeignIds.bind(undefined, context) };

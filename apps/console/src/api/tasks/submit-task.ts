@@ -1,5 +1,5 @@
 import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
-import { withSender } from '@reeve/sdk/following';
+import { withCallerTrace, withSender } from '@reeve/sdk/following';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
@@ -8,8 +8,9 @@ import { authorizeSubmit, findForeignIds } from './authorize-submit.ts';
 type SignalledRequest = HandlerRequest & { readonly signal: SubmitSignal };
 
 /** Submits a task after checking the caller's rights. */
-export async function submit(context: RequestContext<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
+export async function submit(context: RequestContext<unknown, unknown>, given: TaskRequest): Promise<TaskHandle> {
   const { state, caller, signal } = context;
+  const request = withCallerTrace(given, context.headers);
   await authorizeSubmit(context, request);
   if ((await findForeignIds(context, [request])).size > 0) throw foreignTaskError(caller);
   if ('signal' in request) return submitWithSignal(context, request as SignalledRequest);

@@ -38,7 +38,9 @@ class Request:
     wait: float = 0
     """For how many seconds the console may hold the request."""
     is_write: bool = False
-    """Whether it changes something. It must be safe to repeat."""
+    """Whether it changes something."""
+    is_repeatable: bool = True
+    """If not, it is repeated only while no try can have been carried out."""
     headers: Mapping[str, str] | None = None
     recover: Callable[[Failure], bool] | None = None
     """Whether an earlier try of the same request can have caused this failure, which then counts as success."""
@@ -61,6 +63,10 @@ class Transport:
         """Closes the idle connections. A later request opens a new one."""
         self._pool.clear()
 
+    def limit_wait(self, seconds: float) -> float:
+        """Returns how long the next long poll may wait."""
+        return seconds
+
     async def call(self, request: Request, deadline: Deadline | None = None) -> dict[str, Any]:
         """Returns the JSON of the response. Raises `ReeveError`."""
         deadline = deadline or Deadline(self.timeout + request.upload_seconds)
@@ -75,6 +81,8 @@ class Transport:
                 if may_have_run and request.recover is not None and request.recover(failure):
                     return {}
                 may_have_run = may_have_run or failure.may_have_run
+                if may_have_run and not request.is_repeatable:
+                    raise failure.error
                 await tries.fail(failure)
         except ReeveError as error:
             if request.is_write and may_have_run:
@@ -151,10 +159,10 @@ class Tries:
         self._untrusted = self._untrusted + 1 if failure.kind == "untrusted" else 0
         if failure.kind in ("final", "foreign") or self._untrusted == count:
             raise failure.error
-        # The deadline itself has ended this try, which says nothing about the console.
+        # Also at the deadline, or operations with a short one would never get past a silent console.
+        self._index = self._transport.current = (self._index + 1) % count
         deadline.check()
         deadline.obstacle = failure.error
-        self._index = self._transport.current = (self._index + 1) % count
         self._not_before = max(self._not_before, time.monotonic() + (failure.error.retry_after or 0))
         self._failures += 1
         if self._failures % count == 0:

@@ -24,6 +24,7 @@ import { LargeValues } from '../values/large-values.ts';
 import { checkLargePayload, isSameLargeInput, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
+import { findCallerTrace } from './caller-trace.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { withRequestIndex } from './invalid-task.ts';
 import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
@@ -384,6 +385,10 @@ function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[
 }
 
 function newTask(request: TaskRequest): OwnTask {
+  return withTrace(findCallerTrace(request), buildTask(request));
+}
+
+function buildTask(request: TaskRequest): OwnTask {
   const spec = buildSpec(request, Date.now());
   const ifTaken = parseUniqueThen(request.unique);
   const spans = request.trace;

@@ -1,0 +1,119 @@
+"""Submits tasks. Each gets its id here, which makes its request safe to repeat."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from .._definitions import Handler, find_result_type, to_task_fields
+from .._errors import ReeveError, invalid_argument, quote
+from .._http.transport import Request, Transport
+from .._ids import new_task_id
+from .._json import dumps
+from .._options import without_none
+from .requests import Signal, TaskRequest, check_name, to_value
+from .task_calls import TaskCalls
+from .tracing import trace_submit
+
+BATCH_DEFAULT, BATCH_MAX = 500, 1_000
+BATCH_BYTES_MAX = 1_000_000
+"""Below the 1 MiB that nginx accepts by default."""
+
+
+async def submit_one(
+    transport: Transport,
+    handler: Handler[Any, Any] | str,
+    payload: object,
+    options: Mapping[str, object],
+    *,
+    signal: Signal | None,
+) -> TaskCalls:
+    task = _with_id(to_task_fields(handler, payload, options))
+    result_type = find_result_type(handler, task)
+    body = {name: value for name, value in task.items() if name != "id"}
+    if signal is not None:
+        if isinstance(handler, Handler) and not handler.is_durable:
+            message = f"The handler {handler.name!r} cannot receive a signal."
+            raise ReeveError("invalid_task", message, advice="Declare it with @durable_handler.")
+        body["signal"] = _to_signal_fields(signal)
+    with trace_submit([task]) as headers:
+        try:
+            request = Request("PUT", f"/tasks/{task['id']}", dumps(body), is_write=True, headers=headers)
+            placed = await transport.call(request)
+        except ReeveError as error:
+            _rename(error)
+            if error.outcome_unknown and error.task_id is None:
+                error.task_id = task["id"]
+            raise
+    return TaskCalls(transport, placed["taskId"], result_type, placed)
+
+
+async def submit_many(
+    transport: Transport, requests: Sequence[TaskRequest[Any]], *, by: str | None, batch_max: int
+) -> list[TaskCalls]:
+    """Submits tasks in order. If one is invalid, it submits none."""
+    if type(batch_max) is not int or batch_max < 1:
+        raise invalid_argument(f"Invalid batch_max {quote(batch_max)}.", "Use a positive integer.")
+    tasks = [_with_id(_read_fields(request, index)) for index, request in enumerate(requests)]
+    batches = list(_split([dumps(task) for task in tasks], min(batch_max, BATCH_MAX)))
+    submitted: list[dict[str, Any]] = []
+    if not tasks:
+        return []
+
+    async def send(first: int, texts: list[bytes], *, dry_run: bool) -> list[dict[str, Any]]:
+        body = dumps(without_none(dryRun=dry_run, by=by))[:-1] + b',"tasks":[' + b",".join(texts) + b"]}"
+        try:
+            request = Request("POST", "/tasks/batch", body, is_write=not dry_run, headers=headers)
+            return (await transport.call(request))["tasks"]
+        except ReeveError as error:
+            if error.index is not None:
+                _rename(error)
+                error.index += first
+                error.message = f"Request {error.index}: {error.message}"
+            if submitted:
+                error.message += f" The first {len(submitted)} tasks were submitted."
+            raise
+
+    with trace_submit(tasks) as headers:
+        # The console checks a batch before it submits any of it, so the first needs no dry run.
+        for first, texts in batches[1:]:
+            await send(first, texts, dry_run=True)
+        for first, texts in batches:
+            submitted += await send(first, texts, dry_run=False)
+    pairs = zip(requests, submitted, strict=True)
+    return [TaskCalls(transport, placed["taskId"], request.result_type, placed) for request, placed in pairs]
+
+
+def _read_fields(request: object, index: int) -> Mapping[str, Any]:
+    if isinstance(request, TaskRequest):
+        return request.fields
+    advice = "Write TaskRequest(handler, payload)."
+    raise ReeveError("invalid_task", f"Request {index} is not a TaskRequest.", index=index, advice=advice)
+
+
+def _split(texts: Sequence[bytes], count_max: int) -> Iterator[tuple[int, list[bytes]]]:
+    """Yields each batch with the index of its first task."""
+    first = size = 0
+    for index, text in enumerate(texts):
+        if index > first and (index - first == count_max or size + len(text) > BATCH_BYTES_MAX):
+            yield first, list(texts[first:index])
+            first, size = index, 0
+        size += len(text) + 1
+    yield first, list(texts[first:])
+
+
+def _with_id(fields: Mapping[str, Any]) -> Mapping[str, Any]:
+    return fields if "id" in fields else {**fields, "id": new_task_id()}
+
+
+def _to_signal_fields(signal: object) -> dict[str, Any]:
+    if not isinstance(signal, Signal):
+        raise invalid_argument(f"Invalid signal {quote(signal)}.", 'Write signal=Signal("approve", payload).')
+    payload = to_value(signal.payload, "payload of the signal", "invalid_task")
+    return {"name": check_name(signal.name, "signal"), "payload": payload, **without_none(id=signal.id, by=signal.by)}
+
+
+def _rename(error: ReeveError) -> None:
+    """The HTTP API calls a task of the wrong shape an invalid argument, and the SDK an invalid task."""
+    if error.code == "invalid_argument":
+        error.code = "invalid_task"

@@ -1,0 +1,224 @@
+"""The handles of a task."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Generator, Sequence
+from contextlib import closing
+from typing import Any, Generic, TypeVar, overload
+
+from .._durations import Duration
+from .._http.io import run_blocking
+from .events import Chunk, Reset, TaskEvent
+from .stream_response import AsyncStreamResponse, StreamResponse
+from .task_calls import TaskCalls
+
+R = TypeVar("R")
+T = TypeVar("T")
+
+
+class _Handle:
+    def __init__(self, calls: TaskCalls) -> None:
+        self._calls = calls
+        self.id: str = calls.task_id
+        """The id of the task. Store it to get a handle later, or in another process."""
+        self.joined: bool = calls.joined
+        """Whether the submit has returned the task that already held its `unique` key."""
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.id}>"
+
+
+class Task(_Handle, Generic[R]):
+    """A handle of a task, from `Reeve`."""
+
+    def result(self, timeout: Duration | None = None) -> R:
+        """Waits for the result. Raises `task_failed`, `task_cancelled`, `task_lost` or `task_expired` without one.
+
+        After `timeout` it raises `deadline_exceeded`, and the task continues.
+        """
+        return run_blocking(self._calls.result(timeout))
+
+    def finished(self, timeout: Duration | None = None) -> dict[str, Any]:
+        """Waits for any outcome, and returns the final status as the HTTP API has it."""
+        return run_blocking(self._calls.finished(timeout))
+
+    def describe(self) -> dict[str, Any]:
+        """Returns the state, options, attempts and progress, as the HTTP API has them."""
+        return run_blocking(self._calls.describe())
+
+    def cancel(
+        self, reason: str | None = None, *, by: str | None = None, force: bool = False, cascade: bool = False
+    ) -> None:
+        """Requests cancellation. Raises `task_finished` if it is too late."""
+        run_blocking(self._calls.cancel(reason, by=by, force=force, cascade=cascade))
+
+    def send_signal(
+        self,
+        name: str,
+        payload: object = None,
+        *,
+        id: str | None = None,
+        wait: str | None = None,
+        by: str | None = None,
+    ) -> bool:
+        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
+        return run_blocking(self._calls.send_signal(name, payload, id=id, wait=wait, by=by))
+
+    def create_token(
+        self,
+        *,
+        streams: Sequence[str] = (),
+        signals: Sequence[str] = (),
+        cancel: bool = False,
+        expires: Duration | None = None,
+        by: str | None = None,
+    ) -> str:
+        """Returns a token with which a browser can follow this task. By default it expires after 15 minutes."""
+        return run_blocking(
+            self._calls.create_token(streams=streams, signals=signals, cancel=cancel, expires=expires, by=by)
+        )
+
+    @overload
+    def stream(
+        self, name: str, chunk_type: type[T], *, after: str | None = None, timeout: Duration | None = None
+    ) -> Generator[Chunk[T] | Reset, None, None]: ...
+    @overload
+    def stream(
+        self, name: str, chunk_type: object = Any, *, after: str | None = None, timeout: Duration | None = None
+    ) -> Generator[Chunk[Any] | Reset, None, None]: ...
+    def stream(
+        self, name: str, chunk_type: object = Any, *, after: str | None = None, timeout: Duration | None = None
+    ) -> Generator[Chunk[Any] | Reset, None, None]:
+        """Yields the chunks of one stream until the task finishes, with any outcome. A `Reset` voids earlier chunks."""
+        with closing(self._calls.open_reader(timeout, streams=[name], after=after)) as reader:
+            while not reader.is_over:
+                yield from run_blocking(self._calls.read_chunks(reader, chunk_type))
+
+    def events(
+        self,
+        *,
+        streams: Sequence[str] | None = None,
+        after: str | None = None,
+        waits: bool = False,
+        state: bool = False,
+        timeout: Duration | None = None,
+    ) -> Generator[TaskEvent[R], None, None]:
+        """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
+        with closing(
+            self._calls.open_reader(timeout, streams=streams, after=after, waits=waits, state=state)
+        ) as reader:
+            while not reader.is_over:
+                yield from run_blocking(self._calls.read_events(reader))
+
+    def stream_response(
+        self,
+        request: object,
+        *,
+        streams: Sequence[str] | None = None,
+        after: str | None = None,
+        waits: bool = False,
+        state: bool | None = None,
+        timeout: Duration | None = None,
+    ) -> StreamResponse:
+        """Answers the request of a browser with the events of the task, from where that browser has left off."""
+        return StreamResponse(
+            self._calls.open_relay(request, timeout, streams=streams, after=after, waits=waits, state=state)
+        )
+
+
+class AsyncTask(_Handle, Generic[R]):
+    """A handle of a task, from `AsyncReeve`."""
+
+    async def result(self, timeout: Duration | None = None) -> R:
+        """Waits for the result. Raises `task_failed`, `task_cancelled`, `task_lost` or `task_expired` without one.
+
+        After `timeout` it raises `deadline_exceeded`, and the task continues.
+        """
+        return await self._calls.result(timeout)
+
+    async def finished(self, timeout: Duration | None = None) -> dict[str, Any]:
+        """Waits for any outcome, and returns the final status as the HTTP API has it."""
+        return await self._calls.finished(timeout)
+
+    async def describe(self) -> dict[str, Any]:
+        """Returns the state, options, attempts and progress, as the HTTP API has them."""
+        return await self._calls.describe()
+
+    async def cancel(
+        self, reason: str | None = None, *, by: str | None = None, force: bool = False, cascade: bool = False
+    ) -> None:
+        """Requests cancellation. Raises `task_finished` if it is too late."""
+        await self._calls.cancel(reason, by=by, force=force, cascade=cascade)
+
+    async def send_signal(
+        self,
+        name: str,
+        payload: object = None,
+        *,
+        id: str | None = None,
+        wait: str | None = None,
+        by: str | None = None,
+    ) -> bool:
+        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
+        return await self._calls.send_signal(name, payload, id=id, wait=wait, by=by)
+
+    async def create_token(
+        self,
+        *,
+        streams: Sequence[str] = (),
+        signals: Sequence[str] = (),
+        cancel: bool = False,
+        expires: Duration | None = None,
+        by: str | None = None,
+    ) -> str:
+        """Returns a token with which a browser can follow this task. By default it expires after 15 minutes."""
+        return await self._calls.create_token(streams=streams, signals=signals, cancel=cancel, expires=expires, by=by)
+
+    @overload
+    def stream(
+        self, name: str, chunk_type: type[T], *, after: str | None = None, timeout: Duration | None = None
+    ) -> AsyncGenerator[Chunk[T] | Reset, None]: ...
+    @overload
+    def stream(
+        self, name: str, chunk_type: object = Any, *, after: str | None = None, timeout: Duration | None = None
+    ) -> AsyncGenerator[Chunk[Any] | Reset, None]: ...
+    async def stream(
+        self, name: str, chunk_type: object = Any, *, after: str | None = None, timeout: Duration | None = None
+    ) -> AsyncGenerator[Chunk[Any] | Reset, None]:
+        """Yields the chunks of one stream until the task finishes, with any outcome. A `Reset` voids earlier chunks."""
+        with closing(self._calls.open_reader(timeout, streams=[name], after=after)) as reader:
+            while not reader.is_over:
+                for event in await self._calls.read_chunks(reader, chunk_type):
+                    yield event
+
+    async def events(
+        self,
+        *,
+        streams: Sequence[str] | None = None,
+        after: str | None = None,
+        waits: bool = False,
+        state: bool = False,
+        timeout: Duration | None = None,
+    ) -> AsyncGenerator[TaskEvent[R], None]:
+        """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
+        with closing(
+            self._calls.open_reader(timeout, streams=streams, after=after, waits=waits, state=state)
+        ) as reader:
+            while not reader.is_over:
+                for event in await self._calls.read_events(reader):
+                    yield event
+
+    def stream_response(
+        self,
+        request: object,
+        *,
+        streams: Sequence[str] | None = None,
+        after: str | None = None,
+        waits: bool = False,
+        state: bool | None = None,
+        timeout: Duration | None = None,
+    ) -> AsyncStreamResponse:
+        """Answers the request of a browser with the events of the task, from where that browser has left off."""
+        return AsyncStreamResponse(
+            self._calls.open_relay(request, timeout, streams=streams, after=after, waits=waits, state=state)
+        )

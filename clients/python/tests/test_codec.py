@@ -126,7 +126,7 @@ def test_decode_reads_what_javascript_writes() -> None:
 @pytest.mark.parametrize(
     ("annotation", "data", "path"),
     [
-        (Order, {}, "lines"),
+        (Order, {"address": None}, "lines"),
         (Order, {"lines": [{"price": "1"}, {"price": "abc"}]}, "lines[1].price"),
         (Order, {"lines": [{"price": "1", "colour": "green"}]}, "lines[0].colour"),
         (Order, {"lines": [{"price": "-1"}]}, "lines[0]"),

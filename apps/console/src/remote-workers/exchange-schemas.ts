@@ -84,7 +84,12 @@ const call = z
     }),
     z.strictObject({ id, do: z.literal('all'), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
-    z.strictObject({ id, do: z.literal('end'), end }),
+    z.strictObject({
+      id,
+      do: z.literal('end'),
+      end,
+      during: z.int().optional().describe('With `misuse`: the open call, which must not delay the failure.'),
+    }),
     z.strictObject({ id, do: z.literal('restart'), payload: z.unknown().optional() }),
   ])
   .meta({ id: 'HandlerCall' });

@@ -1,7 +1,13 @@
 """The Python SDK of Reeve: submit tasks, run them, and await their results."""
 
+from ._calls.children import AsyncChild, Child
+from ._calls.wire import StepFailedError
 from ._context import Context, ScheduleTick, Shard, Stored, StreamWriter, TaskContext
 from ._definitions import Handler, durable_handler, handler
+from ._durable.calls import Call, DurableChild
+from ._durable.context import DurableContext, ReceivedSignal, StepOptions, StepStream
+from ._durable.ends import Suspended
+from ._durable.tries import Step
 from ._durations import Duration
 from ._errors import ReeveError
 from ._failures import DoNotRetry, RetryAfter
@@ -18,20 +24,26 @@ from ._producer.task import AsyncTask, Task
 from ._worker.worker import Worker
 
 __all__ = [
+    "AsyncChild",
     "AsyncReeve",
     "AsyncSchedules",
     "AsyncStreamResponse",
     "AsyncTask",
+    "Call",
+    "Child",
     "Chunk",
     "Context",
     "Debounce",
     "DoNotRetry",
+    "DurableChild",
+    "DurableContext",
     "Duration",
     "Finished",
     "Handler",
     "HandlerOptions",
     "InvalidValueError",
     "Published",
+    "ReceivedSignal",
     "Reeve",
     "ReeveError",
     "Reset",
@@ -42,9 +54,14 @@ __all__ = [
     "Shard",
     "Signal",
     "State",
+    "Step",
+    "StepFailedError",
+    "StepOptions",
+    "StepStream",
     "Stored",
     "StreamResponse",
     "StreamWriter",
+    "Suspended",
     "Task",
     "TaskContext",
     "TaskEvent",

@@ -7,19 +7,31 @@ import functools
 import math
 import threading
 import warnings
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Coroutine, Generator, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 
-from ._errors import ReeveError
+from ._calls.children import AsyncChild, Child, ChildCalls
+from ._calls.wire import to_submit
+from ._definitions import Handler
+from ._errors import ReeveError, invalid_argument
+from ._options import TaskOptions
 from ._worker.link import StopReason
 from ._worker.outcome import VALUE_BYTES_MAX, serialize
 from ._worker.run import Run
 
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = TypeVar("P")
+R = TypeVar("R")
+
 CHUNK_BYTES_MAX = 64 * 1024
 NOTE_LENGTH_MAX = 120
 STREAM_NAME_LENGTH_MAX = 200
+
+_children_lock = threading.Lock()
 
 
 @dataclass(frozen=True)
@@ -144,9 +156,19 @@ class TaskContext:
         """The W3C headers `traceparent` and `tracestate` of the submit, if it was traced."""
         return {name: value for name, value in self._run.task.get("trace", {}).items() if name != "as"}
 
+    def progress(self, fraction: float, note: str = "") -> None:
+        """Reports progress from 0 to 1. Cheap enough to call often: only the latest value is kept."""
+        fraction = float(fraction)
+        if fraction > 1.000001:
+            warnings.warn("Progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
+        fraction = 0.0 if math.isnan(fraction) else min(1.0, max(0.0, fraction))
+        self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
+
 
 class Context(TaskContext):
     """The second argument of a `def` or `async def` handler. Any thread of the handler may use it."""
+
+    _children: ChildCalls | None = None
 
     @property
     def saved(self) -> Any:
@@ -170,14 +192,6 @@ class Context(TaskContext):
         if (reason := self._run.stop_reason) is not None:
             raise ReeveError("aborted", f"The attempt was stopped: {reason}.", reason=reason)
 
-    def progress(self, fraction: float, note: str = "") -> None:
-        """Reports progress from 0 to 1. Cheap enough to call often: only the latest value is kept."""
-        fraction = float(fraction)
-        if fraction > 1.000001:
-            warnings.warn("Progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
-        fraction = 0.0 if math.isnan(fraction) else min(1.0, max(0.0, fraction))
-        self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
-
     def log(self, *values: object) -> None:
         """Writes a line to the task's log only, like `print`. The records of `logging` go there too."""
         self._run.log(" ".join(map(str, values)))
@@ -198,6 +212,54 @@ class Context(TaskContext):
     def publish(self, state: object) -> None:
         """Replaces the task's published state with up to 64 KiB of JSON. Cheap enough to call often."""
         self._run.link.publish(serialize(state, what="state", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX))
+
+    @overload
+    def submit(
+        self, handler: Handler[P, R], payload: P = ..., *, child_key: str | None = None, **options: Unpack[TaskOptions]
+    ) -> Coroutine[Any, Any, AsyncChild[R]]: ...
+    @overload
+    def submit(
+        self, handler: str, payload: object = None, *, child_key: str | None = None, **options: Unpack[TaskOptions]
+    ) -> Coroutine[Any, Any, AsyncChild[Any]]: ...
+    def submit(
+        self, handler: Handler[Any, Any] | str, payload: object = None, *, child_key: str | None = None, **options: Any
+    ) -> Coroutine[Any, Any, AsyncChild[Any]]:
+        """Submits a child task from an `async def` handler. A retry of the parent finds the same child again.
+
+        A child is identified by its `child_key`, or else by its position among the submits.
+        """
+        if not _is_on_event_loop():
+            raise invalid_argument("submit() has to be awaited.", "In a `def` handler, call submit_blocking().")
+        call, result_type = to_submit(handler, payload, child_key, options)
+        children = self._open_children()
+
+        async def submit(numbered: dict[str, Any]) -> AsyncChild[Any]:
+            return AsyncChild(children, await children.call_async(numbered), result_type)
+
+        return submit(children.number(call))
+
+    @overload
+    def submit_blocking(
+        self, handler: Handler[P, R], payload: P = ..., *, child_key: str | None = None, **options: Unpack[TaskOptions]
+    ) -> Child[R]: ...
+    @overload
+    def submit_blocking(
+        self, handler: str, payload: object = None, *, child_key: str | None = None, **options: Unpack[TaskOptions]
+    ) -> Child[Any]: ...
+    def submit_blocking(
+        self, handler: Handler[Any, Any] | str, payload: object = None, *, child_key: str | None = None, **options: Any
+    ) -> Child[Any]:
+        """Like `submit`, for a `def` handler."""
+        if _is_on_event_loop():
+            raise invalid_argument("submit_blocking() would block the event loop.", "Write `await context.submit()`.")
+        call, result_type = to_submit(handler, payload, child_key, options)
+        children = self._open_children()
+        return Child(children, children.call(children.number(call)), result_type)
+
+    def _open_children(self) -> ChildCalls:
+        with _children_lock:
+            self._children = self._children or ChildCalls(self._run)
+            return self._children
 
 
 def _to_datetime(epoch_ms: float) -> datetime:

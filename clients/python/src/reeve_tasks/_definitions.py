@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
     from ._context import Context
+    from ._durable.context import DurableContext
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -28,7 +29,13 @@ class Handler(Generic[P, R]):
     """A function that workers run, with its name, its default options and the types of its payload and result."""
 
     def __init__(
-        self, function: Callable[..., Any], *, name: str | None, is_durable: bool, options: Mapping[str, object]
+        self,
+        function: Callable[..., Any],
+        *,
+        name: str | None,
+        is_durable: bool,
+        options: Mapping[str, object],
+        is_pinned: bool = False,
     ) -> None:
         if not callable(function):
             raise invalid_argument(f"Expected a function; got {quote(function)}.", 'Write @handler(name="resize").')
@@ -37,6 +44,7 @@ class Handler(Generic[P, R]):
         """The undecorated function."""
         self.name: str = getattr(function, "__name__", "") if name is None else name
         self.is_durable = is_durable
+        self.is_pinned = is_pinned
         self.is_async = _is_async(function)
         self.defaults: Mapping[str, Any] = to_wire_options(options, HANDLER_OPTIONS)
         """The default options, as the HTTP API spells them."""
@@ -44,6 +52,9 @@ class Handler(Generic[P, R]):
             raise invalid_argument("The handler has no name.", 'Pass one: handler(name="resize")(function).')
         if is_durable and not self.is_async:
             raise invalid_argument(f"The durable handler {self.name!r} is not async.", "Declare it with `async def`.")
+        if is_durable and self.defaults.get("repeat") == "once":
+            advice = "Remove `once`, and submit the at-most-once work as a child task."
+            raise invalid_argument("A durable handler cannot run at most once.", advice)
         if self.defaults.get("repeat") == "once" and self.defaults.get("retries"):
             raise invalid_argument("An at-most-once task cannot have retries.", "Remove `once` or `retries`.")
         self._parameters = _list_parameters(function, self.name)
@@ -116,7 +127,7 @@ class HandlerDecorator(Protocol):
 class DurableDecorator(Protocol):
     """Turns a coroutine function into a durable handler."""
 
-    def __call__(self, function: Callable[[P, Any], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
+    def __call__(self, function: Callable[[P, DurableContext], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
 
 
 @overload
@@ -143,12 +154,17 @@ def handler(function: Any = None, /, *, name: str | None = None, **defaults: Any
 
 
 @overload
-def durable_handler(function: Callable[[P, Any], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
+def durable_handler(function: Callable[[P, DurableContext], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
 @overload
-def durable_handler(*, name: str | None = None, **defaults: Unpack[HandlerOptions]) -> DurableDecorator: ...
-def durable_handler(function: Any = None, /, *, name: str | None = None, **defaults: Any) -> Any:
-    """Declares a handler whose steps are recorded, so that it resumes after a crash, a sleep or a signal."""
-    declare = functools.partial(Handler[Any, Any], name=name, is_durable=True, options=defaults)
+def durable_handler(
+    *, name: str | None = None, pinned: bool = False, **defaults: Unpack[HandlerOptions]
+) -> DurableDecorator: ...
+def durable_handler(function: Any = None, /, *, name: str | None = None, pinned: bool = False, **defaults: Any) -> Any:
+    """Declares a handler whose steps are recorded, so that it resumes after a crash, a sleep or a signal.
+
+    With `pinned`, a task stays on workers of the release on which it has begun.
+    """
+    declare = functools.partial(Handler[Any, Any], name=name, is_durable=True, options=defaults, is_pinned=pinned)
     return declare if function is None else declare(function)
 
 

@@ -63,7 +63,8 @@ class Cluster {
       return { kind: 'done', value: { ...loaded, now, isCancelled: false } };
     }
     if (request.do === 'await_cancel') return NEVER;
-    if (request.do === 'wait' && (request.conditions.until ?? Number.POSITIVE_INFINITY) > now + CLOCK_ERROR_MS) return NEVER;
+    if (request.do === 'wait' && (request.conditions.until ?? Number.POSITIVE_INFINITY) > now + CLOCK_ERROR_MS)
+      return NEVER;
     if (request.do === 'acquire') this.permits.add(request.id);
     if (request.do === 'release') this.permits.delete(request.id);
     if (request.do !== 'record' && request.do !== 'receive') return { kind: 'done' };
@@ -96,10 +97,8 @@ class ScriptedWorker {
     this.#script = script;
   }
 
-  /** @param resends whether it sends everything, as a worker does whose polls keep changing consoles */
-  async poll(cluster: Cluster, { losesResponse = false, resends = false } = {}): Promise<void> {
+  async poll(cluster: Cluster, { losesResponse = false } = {}): Promise<void> {
     this.polls += 1;
-    if (resends) this.#reset();
     const listed = [...this.#tries].filter(([, { isSent }]) => !isSent);
     const tries = listed.map(([id, { end, endsAt }]) => ({
       id,
@@ -188,10 +187,7 @@ describe('HostedAttempt runs each try once and consumes one signal', () => {
 
   test('if every poll reaches another console', async () => {
     const cluster = new Cluster();
-    const moveOn = () => {
-      cluster.handOver();
-      return { resends: true };
-    };
+    const moveOn = () => void cluster.handOver();
     check(cluster, await run(order(), cluster, moveOn));
   });
 });

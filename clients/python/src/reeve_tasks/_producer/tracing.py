@@ -33,7 +33,7 @@ def trace_submit(tasks: Sequence[Mapping[str, Any]]) -> Generator[dict[str, str]
         attributes["messaging.batch.message_count"] = len(tasks)
     span = trace.get_tracer("reeve").start_span(name, kind=trace.SpanKind.PRODUCER, attributes=attributes)
     try:
-        yield _to_headers(span.get_span_context())
+        yield to_trace_headers(span.get_span_context())
     except ReeveError as error:
         span.set_attribute("error.type", error.code)
         span.set_status(trace.Status(trace.StatusCode.ERROR, error.message))
@@ -42,7 +42,7 @@ def trace_submit(tasks: Sequence[Mapping[str, Any]]) -> Generator[dict[str, str]
         span.end()
 
 
-def _to_headers(context: Any) -> dict[str, str]:
+def to_trace_headers(context: Any) -> dict[str, str]:
     if not context.is_valid:
         return {}
     headers = {"traceparent": f"00-{context.trace_id:032x}-{context.span_id:016x}-{context.trace_flags:02x}"}

@@ -7,8 +7,9 @@ import threading
 import time
 from collections.abc import Callable
 
+from .._calls.exchange import Exchange
 from .._json import dumps
-from .link import Control, Exchange, Json, Outcome, StopReason
+from .link import Control, Json, Outcome, StopReason
 from .outcome import to_stopped
 from .part import Part, to_members
 
@@ -21,7 +22,7 @@ LOG_LENGTH_MAX, SUCCESS_LOG_LENGTH_MAX = 16 * 1024 + 1, 1024 + 1
 class Attempt:
     """It is a `Link`, whose methods the handler's side calls. The poller calls the others."""
 
-    def __init__(self, task: Json, wake: Callable[[], None], exchange: Exchange | None = None) -> None:
+    def __init__(self, task: Json, wake: Callable[[], None]) -> None:
         self.id: str = task["taskId"]
         self.fence: int = task["fence"]
         self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
@@ -44,7 +45,8 @@ class Attempt:
         self._state: Part | None = None
         self._writes: list[Part] = []
         self._published: bytes | None = None
-        self._exchange = exchange
+        self._exchange: Exchange | None = None
+        self._undelivered: list[Json] = []
         self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
         self._log = ""
 
@@ -78,7 +80,8 @@ class Attempt:
 
     def post(self, message: Json) -> None:
         with self._lock:
-            if self._exchange is not None and self._is_open():
+            if self._is_open():
+                self._exchange = self._exchange or Exchange()
                 self._exchange.post(message)
         self._wake()
 
@@ -130,6 +133,8 @@ class Attempt:
             # After a download, this is another thread, and the poller may have been faster.
             if saves or chunks:
                 control.acknowledge(saves, chunks)
+            while self._undelivered:
+                control.deliver(self._undelivered.pop(0))
         if reason is not None:
             control.stop(reason)
         if is_over:
@@ -159,9 +164,11 @@ class Attempt:
     def answer_calls(self, report: Json | None, answer: Json | None) -> None:
         with self._lock:
             messages = [] if self._exchange is None or self.is_over else self._exchange.answered(report, answer)
+            if (control := self._control) is None:
+                self._undelivered += messages
+                return
         for message in messages:
-            if self._control is not None:
-                self._control.deliver(message)
+            control.deliver(message)
 
     def acknowledge(self, writes: int, checkpoint: Part | None) -> None:
         with self._lock:

@@ -9,9 +9,10 @@ from typing import Any
 from .._codec import decode
 from .._context import Context
 from .._definitions import Handler
+from .._durable.attempt import run_durable
 from .._http.io import run_blocking
 from .._json import InvalidValueError
-from .link import Outcome
+from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
 from .run import Run
 from .task_log import capture_logging, current_log, log
@@ -20,6 +21,8 @@ from .tracing import start_span
 
 async def execute_async(run: Run, handler: Handler[Any, Any]) -> Outcome:
     """Runs a handler in the current asyncio task. Never raises."""
+    if handler.is_durable:
+        return await _execute_durable(run, handler)
     return await _execute(run, handler, lambda awaitable: awaitable)
 
 
@@ -59,7 +62,24 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     if span is not None:
         span.end(outcome)
     if isinstance(outcome, dict) and run.stop_reason is None and outcome.get("again") != "later":
-        task, error = run.task, outcome["error"]
-        details = error.get("stack", error["message"]).rstrip()
-        log.warning("attempt %d of task %s (%s) failed: %s", task["attempt"], task["taskId"], handler.name, details)
+        _log_failure(run, outcome["error"])
     return outcome
+
+
+async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
+    """The console records the outcome, and then stops the attempt."""
+    if run.stop_reason is not None:
+        return to_stopped()
+    capture_logging()
+    span = start_span(run.task)
+    end = await run_durable(run, handler, lambda: read_payload(run, handler)) or {}
+    if span is not None:
+        span.end(end)
+    if "error" in end and end.get("again") != "later":
+        _log_failure(run, end["error"])
+    return to_stopped()
+
+
+def _log_failure(run: Run, error: Json) -> None:
+    task, details = run.task, error.get("stack", error["message"]).rstrip()
+    log.warning("attempt %d of task %s (%s) failed: %s", task["attempt"], task["taskId"], task["handler"], details)

@@ -39,18 +39,6 @@ class Control(Protocol):
         """Nothing more will be stored or answered."""
 
 
-class Exchange(Protocol):
-    """Numbers the calls that a handler posts, and resends them until they are answered."""
-
-    @property
-    def has_news(self) -> bool: ...
-    @property
-    def is_blocked(self) -> bool: ...
-    def post(self, message: Json) -> None: ...
-    def report(self, room: int) -> Json | None: ...
-    def answered(self, report: Json | None, answer: Json | None) -> list[Json]: ...
-
-
 class Executor(Protocol):
     """Runs handlers."""
 

@@ -9,12 +9,12 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from .._definitions import Handler
+from .django_connections import close_django_connections
 from .event_loop import HandlerLoop
 from .execute import execute_async, execute_sync
 from .link import Json, Link, Outcome
 from .outcome import NESTING_MAX, describe_exception, to_stopped
 from .run import Run
-from .task_log import log
 from .threads import Threads
 
 
@@ -63,7 +63,7 @@ class LocalExecutor:
             outcome = execute_sync(run, handler, lambda awaitable: self._get_loop().wait(run, awaitable))
         except BaseException as error:  # From a logging filter or a span processor of the application.
             outcome = describe_exception(error)
-        _close_django_connections()
+        close_django_connections()
         _finish(run, outcome)
 
 
@@ -83,14 +83,3 @@ def _settle(run: Run, task: asyncio.Task[Outcome]) -> None:
 def _finish(run: Run, outcome: Outcome) -> None:
     run.close()
     run.link.finish(outcome)
-
-
-def _close_django_connections() -> None:
-    """Django does this after each request. Without it, a thread would keep a broken connection for ever."""
-    database: Any = sys.modules.get("django.db")
-    settings: Any = getattr(sys.modules.get("django.conf"), "settings", None)
-    try:
-        if database is not None and settings.configured:
-            database.close_old_connections()
-    except Exception:
-        log.exception("cannot close Django's database connections")

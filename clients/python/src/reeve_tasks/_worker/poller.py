@@ -240,6 +240,8 @@ def _has_nothing_to_report(attempt: Attempt) -> bool:
 
 def _explain_refusal(error: RequestError) -> ReeveError:
     cause = error.error
+    if cause.code == "invalid_argument" and '"durable"' in cause.message:
+        cause.advice = "Durable handlers require consoles of version 1.3 or later. Upgrade all consoles."
     return ReeveError(
         cause.code, f"Cannot register the worker: {cause.message}", advice=cause.advice, reason=cause.reason
     )

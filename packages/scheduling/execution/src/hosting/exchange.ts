@@ -73,7 +73,8 @@ export type Call = { readonly id: number } & (
   /** Each item is the id of a call with `inAll`, or a child. */
   | { readonly do: 'all'; readonly items: readonly (number | string)[] }
   | { readonly do: 'write'; readonly write: Write }
-  | { readonly do: 'end'; readonly end: FunctionEnd }
+  /** `during`: the call that was still open, and whose answer the handler no longer needs. */
+  | { readonly do: 'end'; readonly end: FunctionEnd; readonly during?: number | undefined }
   | { readonly do: 'restart'; readonly payload?: unknown }
 );
 

@@ -32,6 +32,10 @@ export class ProxyHandler {
   readonly #options: ProxyHandlerOptions;
   readonly #queue: Call[] = [];
   #arrived: Deferred<void> | undefined;
+  /** The id of the latest call that has begun. */
+  #open: number | undefined;
+  /** A misuse during an open call. The calls before that one are still replayed, because an undo needs them. */
+  #cutOff: Extract<Call, { readonly do: 'end' }> | undefined;
   readonly #inAll = new Map<number, OpenCall>();
   readonly #children = new Map<string, TaskHandle<unknown>>();
   readonly #errors = new Map<number, unknown>();
@@ -46,11 +50,15 @@ export class ProxyHandler {
     this.received = call.id;
     this.#queue.push(call);
     this.#arrived?.resolve();
+    if (call.do !== 'end' || call.end.misuse === undefined || call.during === undefined) return;
+    this.#cutOff = call;
+    if (this.#open === call.during) void this.#end(call.end);
   }
 
   async run(context: DurableHandlerContext): Promise<unknown> {
     for (;;) {
       for (const call of this.#queue.splice(0)) {
+        if (call.id === this.#cutOff?.during) return this.#end(this.#cutOff.end);
         if (call.do === 'end') return this.#end(call.end);
         if (call.do === 'restart') return context.restart(call.payload);
         if (call.do === 'write') this.#write(call.write);
@@ -64,6 +72,7 @@ export class ProxyHandler {
 
   async #answer(context: DurableHandlerContext, call: OpenCall): Promise<void> {
     const { id } = call;
+    this.#open = id;
     try {
       const value = await this.#begin(context, call);
       this.lastAnswer = { id, value: call.do === 'submit' ? this.#keepChild(id, value as TaskHandle<unknown>) : value };

@@ -1,0 +1,1 @@
+"""The calls that a handler makes through its console."""

@@ -1,0 +1,143 @@
+"""The poller's side of an attempt's calls. It keeps whatever the next console would need to continue.
+
+The handler's side posts `start`, `calls`, `forget` and `try`, and receives `answer`, `run` and `stop`.
+"""
+
+from __future__ import annotations
+
+import itertools
+from dataclasses import dataclass, field
+
+from .._json import dumps
+from .._worker.link import Json
+
+START_CALL = 0
+OPEN_CALLS_MAX = 5_000
+"""Further calls of a plain handler are sent when earlier ones have their answers."""
+
+_Sized = tuple[Json, int]
+
+
+@dataclass
+class _Try:
+    writes: list[_Sized] = field(default_factory=list[_Sized])
+    end: _Sized | None = None
+    sent: int = 0
+    is_end_sent: bool = False
+    is_stopping: bool = False
+
+
+class _Room:
+    """The first item always fits, unless there is no room at all."""
+
+    def __init__(self, size: int) -> None:
+        self._left, self._is_empty = size, size > 0
+        self.is_exceeded = False
+
+    def take(self, size: int) -> bool:
+        self.is_exceeded = self.is_exceeded or (size > self._left and not self._is_empty)
+        self._left, self._is_empty = self._left - size, False
+        return not self.is_exceeded
+
+
+class Exchange:
+    """Does no I/O, and is not thread-safe."""
+
+    def __init__(self) -> None:
+        self.has_news = False
+        """Whether the handler has posted something since the last report."""
+        self._is_durable = False
+        self._kept: dict[int, _Sized] = {}
+        """All calls of a durable handler, because a console replays them. Of a plain one, those without an answer."""
+        self._unsent: dict[int, _Sized] = {}
+        self._awaited: dict[int, bool] = {}
+        """With whether the call lends the attempt's slot."""
+        self._tries: dict[str, _Try] = {}
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the attempt only waits."""
+        return not self._tries and any(self._awaited.values())
+
+    def post(self, message: Json) -> None:
+        self.has_news = True
+        if message["type"] == "start":
+            self._is_durable, self._awaited[START_CALL] = True, False
+        elif message["type"] == "calls":
+            for call in message["calls"]:
+                self._kept[call["id"]] = self._unsent[call["id"]] = _measure(call)
+            if "blocks" in message:
+                self._awaited[message["calls"][-1]["id"]] = message["blocks"]
+        elif message["type"] == "forget":
+            self._settle(message["id"])
+        elif (state := self._tries.get(message["id"])) is not None and state.end is None:
+            state.writes += map(_measure, message["writes"])
+            state.end = _measure(message["end"]) if "end" in message else None
+
+    def report(self, room: int) -> Json | None:
+        """Returns the field `exchange` of a poll, with about `room` bytes of calls and results."""
+        self.has_news = False
+        left = _Room(room)
+        waiting = [number for number in self._awaited if number not in self._unsent]
+        unsent = itertools.islice(self._unsent.values(), None if self._is_durable else OPEN_CALLS_MAX - len(waiting))
+        calls = [call for call, _ in itertools.takewhile(lambda sized: left.take(sized[1]), unsent)]
+        waiting += (call["id"] for call in calls if call["id"] in self._awaited)
+        tries = [_report_try(id, state, left) for id, state in self._tries.items() if not state.is_end_sent]
+        fields = {"calls": calls, "waiting": waiting, "tries": tries, "more": left.is_exceeded}
+        return {name: value for name, value in fields.items() if value}
+
+    def answered(self, report: Json | None, answer: Json | None) -> list[Json]:
+        """Takes the response to the poll that has carried `report`. Returns the messages for the handler's side."""
+        report, answer = report or {}, answer or {}
+        for call in report.get("calls", ()):
+            self._unsent.pop(call["id"], None)
+        for reported in report.get("tries", ()):
+            if (state := self._tries.get(reported["id"])) is not None:
+                state.sent = reported["from"] + len(reported["writes"])
+                state.is_end_sent = "end" in reported
+        if answer.get("resend"):
+            self._unsent, self.has_news = dict(self._kept), True
+            for state in self._tries.values():
+                state.sent, state.is_end_sent = 0, False
+        messages = [{"type": "answer", **one} for one in answer.get("answers", ()) if self._settle(one["id"])]
+        for request in answer.get("tries", ()):
+            messages += self._request(request)
+        return messages
+
+    def _settle(self, number: int) -> bool:
+        """Returns whether the handler was waiting for this call."""
+        if self._awaited.pop(number, None) is None:
+            return False
+        if self._is_durable:
+            # Their outcomes are recorded. An undo begins only after the last answer that the handler will get.
+            self._tries.clear()
+        else:
+            del self._kept[number]
+            self._unsent.pop(number, None)
+        return True
+
+    def _request(self, request: Json) -> list[Json]:
+        messages: list[Json] = []
+        state = self._tries.get(request["id"])
+        if state is None:
+            state = self._tries[request["id"]] = _Try()
+            messages.append({"type": "run", **request})
+        elif "stop" in request and not state.is_stopping:
+            messages.append({"type": "stop", **request})
+        state.sent, state.is_end_sent, state.is_stopping = 0, False, state.is_stopping or "stop" in request
+        return messages
+
+
+def _measure(value: Json) -> _Sized:
+    return value, len(dumps(value))
+
+
+def _report_try(id: str, state: _Try, room: _Room) -> Json:
+    unsent = state.writes[state.sent :]
+    writes = [write for write, _ in itertools.takewhile(lambda sized: room.take(sized[1]), unsent)]
+    report: Json = {"id": id, "from": state.sent, "writes": writes}
+    if state.is_stopping:
+        report["stopping"] = True
+    if state.end is not None and room.take(state.end[1]):
+        report["end"] = state.end[0]
+    return report

@@ -1,0 +1,70 @@
+"""Runs one attempt of a durable handler, until the console ends it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+from collections.abc import Callable
+from typing import Any
+
+from .._definitions import Handler
+from .._worker.link import Json
+from .._worker.outcome import VALUE_BYTES_MAX, serialize
+from .._worker.run import Run
+from .._worker.task_log import current_log, log
+from .calls import Calls
+from .context import DurableContext, Restart
+from .ends import Suspended, describe_handler_error
+from .session import Session
+
+UNWIND_SECONDS = 2.0
+"""How long the running steps, and then the handler's `finally` blocks, delay the task's next attempt on this worker."""
+
+
+async def run_durable(run: Run, handler: Handler[Any, Any], read_payload: Callable[[], object]) -> Json | None:
+    """Returns when it is cancelled, with how the handler has ended, if it has."""
+    session = Session(run)
+    current_log.set(session.log.add)
+    main = asyncio.ensure_future(_call_handler(run, session, handler, read_payload))
+    with contextlib.suppress(asyncio.CancelledError):
+        await asyncio.Event().wait()
+    session.close()
+    # The steps first, because they may use what the handler's `with` blocks close.
+    left = (await asyncio.wait(session.tasks, timeout=UNWIND_SECONDS))[1] if session.tasks else ()
+    if not session.unwind():
+        main.cancel()
+    await asyncio.wait([main], timeout=UNWIND_SECONDS)
+    if left or not main.done():
+        log.warning("task %s (%s) has ignored its stop, and may still be running", run.task["taskId"], handler.name)
+    main.cancel()
+    return session.end
+
+
+async def _call_handler(
+    run: Run, session: Session, handler: Handler[Any, Any], read_payload: Callable[[], object]
+) -> None:
+    calls = Calls(session)
+    context = DurableContext(run, calls, handler, _call_handler.__code__)
+    try:
+        await session.start()
+        result = await handler(read_payload(), context)
+        session.finish(_describe_return(result, calls, context, handler))
+    except BaseException as error:  # Includes cancellation and sys.exit().
+        if not (session.is_over and isinstance(error, Suspended)):
+            session.finish({"do": "end", "end": describe_handler_error(error, session.errors)})
+
+
+def _describe_return(result: object, calls: Calls, context: DurableContext, handler: Handler[Any, Any]) -> Json:
+    session = calls.session
+    for call in calls.unstarted:
+        session.fail("step_invalid", f"{call.subject} was never awaited, so it has not run. Write `await` before it.")
+    with session.open("The handler's return"):
+        if isinstance(result, Restart):
+            return {"do": "restart", "payload": result.payload}
+        if context._has_restarted:  # pyright: ignore[reportPrivateUsage]
+            advice = "Write `return context.restart(payload)`."
+            session.fail("restart_refused", f"The handler called restart() and did not return its value. {advice}")
+    annotation = handler.result_type
+    text = serialize(result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation)
+    return {"do": "end", "end": {"result": json.loads(text)}}

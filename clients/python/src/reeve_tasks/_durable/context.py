@@ -1,0 +1,338 @@
+"""The second argument of a durable handler."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import types
+from collections.abc import Awaitable, Callable, Generator, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
+
+from .._calls.wire import to_submit
+from .._codec import decode, encode, find_decoder
+from .._context import CHUNK_BYTES_MAX, STREAM_NAME_LENGTH_MAX, TaskContext
+from .._definitions import Handler
+from .._durations import Duration, to_ms
+from .._errors import ReeveError, quote, suggest
+from .._json import InvalidValueError, to_json
+from .._options import TaskOptions, to_camel_case, to_time, without_none
+from .._worker.link import Json
+from .._worker.outcome import serialize
+from .._worker.run import Run
+from .calls import Call, Calls, DurableChild
+from .results import find_result_type
+from .source import find_site
+from .tries import Step, Work, current_try
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = TypeVar("P")
+T = TypeVar("T")
+
+LENDING_SLEEP_MS = 2_000
+"""A task stays on its worker for this long before it is suspended. During a longer sleep, other tasks use its slot."""
+
+_Undo: TypeAlias = Callable[[], object] | Callable[[T], object] | Callable[[T, Step], object]
+
+
+class StepOptions(TypedDict, total=False):
+    """How a step is tried. `retries` and the backoff default to those of the task."""
+
+    retries: int | None
+    backoff: Duration | None
+    backoff_max: Duration | None
+    timeout: Duration | None
+    cancellable: bool | None
+    keys: Sequence[str] | None
+    cost: float | Mapping[str, float] | None
+
+
+@dataclass(frozen=True)
+class ReceivedSignal(Generic[T]):
+    """What `wait_for_signal` returns."""
+
+    name: str
+    payload: T
+
+
+@dataclass(frozen=True)
+class Restart:
+    payload: object
+
+
+class _Written:
+    def __await__(self) -> Generator[Any, None, None]:
+        yield from ()
+
+
+class StepStream:
+    """A named stream of a durable task. Only the function of a step may write to it."""
+
+    def __init__(self, calls: Calls, name: str) -> None:
+        self._session, self._name = calls.session, str(name)[:STREAM_NAME_LENGTH_MAX]
+        # A callback may run where the context variables of its step are lost.
+        self._opener = current_try.get()
+
+    def write(self, chunk: object) -> Awaitable[None]:
+        """Appends up to 64 KiB of JSON. It never waits, so awaiting it is optional."""
+        text = serialize(chunk, what="chunk", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        step = current_try.get() or self._opener
+        if step is None:
+            advice = "Every replay would write it again. Move the write into context.step()."
+            self._session.fail("step_invalid", f"Stream {quote(self._name)} is written outside a step. {advice}")
+        step.write({"stream": self._name, "value": json.loads(text)}, len(text) + len(self._name))
+        return _Written()
+
+
+class DurableContext(TaskContext):
+    """The second argument of a durable handler. One call may be open at a time; `all` runs several."""
+
+    def __init__(self, run: Run, calls: Calls, handler: Handler[Any, Any], root: types.CodeType) -> None:
+        super().__init__(run)
+        self._calls, self._session, self._handler, self._root = calls, calls.session, handler, root
+        self._has_restarted = False
+
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[], Awaitable[T]],
+        *,
+        returns: object = None,
+        undo: _Undo[T] | None = None,
+        **options: Unpack[StepOptions],
+    ) -> Call[T]: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[], T],
+        *,
+        returns: object = None,
+        undo: _Undo[T] | None = None,
+        **options: Unpack[StepOptions],
+    ) -> Call[T]: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Step], Awaitable[T]],
+        *,
+        returns: object = None,
+        undo: _Undo[T] | None = None,
+        **options: Unpack[StepOptions],
+    ) -> Call[T]: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[Step], T],
+        *,
+        returns: object = None,
+        undo: _Undo[T] | None = None,
+        **options: Unpack[StepOptions],
+    ) -> Call[T]: ...
+    def step(self, name: str, function: Any, *, returns: object = None, undo: Any = None, **options: Any) -> Call[Any]:
+        """Runs a function and records its result. A replay returns that result without running the function.
+
+        The result is restored as `returns`, which defaults to the annotation of the function, or of the one that a
+        lambda calls. Without a type it must be plain JSON. If the task fails or is cancelled, `undo` gets the result.
+        Raises `StepFailedError` after the last retry.
+        """
+        subject = f"step({quote(name)})"
+        with self._checking(subject, name):
+            _require_function(
+                function, "Write step('charge', lambda: charge(order)), not step('charge', charge(order))."
+            )
+            result_type = find_result_type(function) if returns is None else returns
+            find_decoder(result_type)
+            request = {"do": "step", "name": name, **without_none(options=_to_step_options(options) or None)}
+            return self._create(subject, request, Work(name, result_type, function, undo))
+
+    async def sleep(self, name: str, duration: Duration) -> None:
+        """Waits for up to a year, without occupying a worker."""
+        subject = f"sleep({quote(name)})"
+        with self._checking(subject, name):
+            ms = to_ms(duration, "duration", clamp=True)
+        await self._calls.ask(subject, {"do": "sleep", "name": name, "duration": ms}, blocks=ms > LENDING_SLEEP_MS)
+
+    async def sleep_until(self, name: str, time: datetime | str) -> None:
+        """Waits until a time with a time zone that is up to a year away. A past time returns at once."""
+        subject = f"sleep_until({quote(name)})"
+        with self._checking(subject, name):
+            until = to_time(time, "time")
+        await self._calls.ask(subject, {"do": "sleep", "name": name, "until": until}, blocks=True)
+
+    @overload
+    async def wait_for_signal(
+        self, name: str, payload_type: type[T], *, signals: Sequence[str] | None = None, timeout: None = None
+    ) -> ReceivedSignal[T]: ...
+    @overload
+    async def wait_for_signal(
+        self, name: str, payload_type: type[T], *, signals: Sequence[str] | None = None, timeout: Duration | None
+    ) -> ReceivedSignal[T] | None: ...
+    @overload
+    async def wait_for_signal(
+        self, name: str, payload_type: object = Any, *, signals: Sequence[str] | None = None, timeout: None = None
+    ) -> ReceivedSignal[Any]: ...
+    @overload
+    async def wait_for_signal(
+        self, name: str, payload_type: object = Any, *, signals: Sequence[str] | None = None, timeout: Duration | None
+    ) -> ReceivedSignal[Any] | None: ...
+    async def wait_for_signal(
+        self,
+        name: str,
+        payload_type: object = Any,
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: Duration | None = None,
+    ) -> ReceivedSignal[Any] | None:
+        """Waits for a signal with one of the names in `signals`, by default `name`. Returns None after `timeout`.
+
+        Raises `payload_invalid` if the signal's payload does not match `payload_type`.
+        """
+        subject = f"wait_for_signal({quote(name)})"
+        with self._checking(subject, name):
+            find_decoder(payload_type)
+            ms = None if timeout is None else to_ms(timeout, "timeout", clamp=True)
+            request = {"do": "signal", "name": name, "options": without_none(signals=to_json(signals), timeout=ms)}
+        signal = await self._calls.ask(subject, request)
+        try:
+            return signal and ReceivedSignal(signal["name"], decode(signal.get("payload"), payload_type))
+        except InvalidValueError as error:
+            raise ReeveError(
+                "payload_invalid", f"Invalid payload of signal {quote(signal['name'])}: {error}."
+            ) from None
+
+    @overload
+    def submit(
+        self,
+        handler: Handler[P, T],
+        payload: P = ...,
+        *,
+        child_key: str,
+        undo: _Undo[T] | None = None,
+        detach: bool = False,
+        **options: Unpack[TaskOptions],
+    ) -> Call[DurableChild[T]]: ...
+    @overload
+    def submit(
+        self,
+        handler: str,
+        payload: object = None,
+        *,
+        child_key: str,
+        undo: _Undo[Any] | None = None,
+        detach: bool = False,
+        **options: Unpack[TaskOptions],
+    ) -> Call[DurableChild[Any]]: ...
+    def submit(
+        self,
+        handler: Handler[Any, Any] | str,
+        payload: object = None,
+        *,
+        child_key: str | None = None,
+        undo: Any = None,
+        detach: bool = False,
+        **options: Any,
+    ) -> Call[DurableChild[Any]]:
+        """Submits a child task, once for each `child_key`. It is cancelled with its parent, unless it has `detach`."""
+        subject = f"submit(child_key={quote(child_key)})"
+        if child_key is None:
+            advice = "It identifies the child on every replay, as in submit(resize, file, child_key='thumbnail')."
+            self._session.fail("step_invalid", f"A durable handler's child requires a child_key. {advice}")
+        request, result_type = to_submit(handler, payload, child_key, options)
+        with self._checking(subject, child_key):
+            work = Work(child_key, result_type, None, undo)
+            return self._create(subject, {**request, "detach": True} if detach else request, work)
+
+    @overload
+    async def all(self, items: Iterable[Call[DurableChild[T]] | DurableChild[T]]) -> list[T]: ...
+    @overload
+    async def all(self, items: Iterable[Call[T]]) -> list[T]: ...
+    @overload
+    async def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> list[Any]: ...
+    async def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> list[Any]:
+        """Runs steps and children concurrently, and returns their results in order.
+
+        It waits for all of them, and then raises the first failure in the list.
+        """
+        return await self._calls.run_all(list(items))
+
+    async def changed(self, name: str, *, retired: bool = False) -> bool:
+        """Returns False for a task that had passed this point before the call was deployed, and True for all others."""
+        subject = f"changed({quote(name)})"
+        with self._checking(subject, name):
+            request = {
+                "do": "changed",
+                "name": name,
+                "options": {"retired": bool(retired)},
+                "site": find_site(self._root),
+            }
+        return await self._calls.ask(subject, request)
+
+    def restart(self, payload: object = None) -> Any:
+        """Write `return context.restart(payload)` to run the handler again from the top, with no recorded steps."""
+        self._session.require_outside_step("restart()")
+        try:
+            restart = Restart(encode(payload, self._handler.payload_type))
+        except InvalidValueError as error:
+            self._session.fail("payload_invalid", f"Cannot restart the task. Invalid payload: {error}.")
+        self._has_restarted = True
+        return restart
+
+    def log(self, *values: object) -> None:
+        """Writes a line to the task's log, like `print`. The log shows it once, however often a replay repeats it."""
+        (current_try.get() or self._session).log.add(" ".join(map(str, values)))
+
+    def stream(self, name: str) -> StepStream:
+        """Returns the stream with this name. When a step runs again, the chunks of its earlier tries are void."""
+        return StepStream(self._calls, name)
+
+    def publish(self, state: object) -> None:
+        """Replaces the task's published state with up to 64 KiB of JSON."""
+        text = serialize(state, what="state", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        if (step := current_try.get()) is None:
+            self._session.publish({"value": json.loads(text)})
+        else:
+            step.write({"value": json.loads(text)}, len(text))
+
+    def _create(self, subject: str, request: Json, work: Work) -> Call[Any]:
+        if work.undo is not None:
+            _require_function(work.undo, "Write undo=lambda seat: release(seat).")
+            request = {**request, "undo": True}
+        return self._calls.create(subject, {**request, "site": find_site(self._root)}, work)
+
+    @contextlib.contextmanager
+    def _checking(self, subject: str, name: object) -> Generator[None, None, None]:
+        """An invalid argument is a bug, for which no `except` block should compensate."""
+        self._session.require_outside_step(subject)
+        try:
+            if not isinstance(name, str):
+                raise TypeError("Its first argument is a name that identifies it on every replay.")
+            yield
+        except (ReeveError, TypeError, InvalidValueError) as error:
+            self._session.fail("step_invalid", f"Invalid call {subject}. {error}")
+
+
+def _require_function(function: object, advice: str) -> None:
+    if isinstance(function, types.CoroutineType):
+        function.close()
+    if not callable(function):  # pyright: ignore[reportUnknownArgumentType]
+        raise TypeError(f"It requires a function. {advice}")
+
+
+def _to_step_options(options: Mapping[str, object]) -> Json:
+    wire: Json = {}
+    for name, value in without_none(**options).items():
+        if name not in StepOptions.__optional_keys__:
+            raise TypeError(
+                f"Unknown option {quote(name)}. {suggest(name, StepOptions.__optional_keys__) or ''}".strip()
+            )
+        wire[to_camel_case(name)] = (
+            to_ms(value, name) if name in ("backoff", "backoff_max", "timeout") else to_json(value)
+        )
+    return wire

@@ -1,0 +1,79 @@
+"""Describes for the console how a handler or a step has ended."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+from .._worker.link import Json
+from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception
+
+CAUSES_MAX = 100
+LOG_LENGTH_MAX = 16 * 1024
+
+
+class Suspended(BaseException):
+    """Unwinds a durable handler whose attempt is over, usually because its task waits. Let it pass.
+
+    `finally` blocks run then, but every further call of the context raises it again, and records nothing.
+    """
+
+
+def to_misuse(code: str, message: str) -> Json:
+    """A bug of the handler, which fails its task at once."""
+    return {"misuse": code, "error": {"message": message}}
+
+
+def describe_step_error(error: BaseException) -> Json:
+    end = describe_exception(error)
+    details = {**end["error"], "name": type(error).__name__}
+    details["message"] = details["message"].removeprefix(f"{details['name']}: ")
+    for field, paths in (("code", ["code"]), ("status", ["status", "status_code", "response.status_code"])):
+        if found := [value for path in paths if (value := _read(error, path)) is not None]:
+            details[field] = found[0]
+    if end.get("again") == "never":
+        details["code"] = "do_not_retry"
+    return {**end, "error": details}
+
+
+def describe_handler_error(error: BaseException, answered: Mapping[int, tuple[BaseException, int]]) -> Json:
+    """`answered` has the errors that calls have raised, by `id()`, so that the engine learns which one was fatal."""
+    if isinstance(error, RefusedValueError) and error.code in ("payload_invalid", "result_invalid"):
+        return to_misuse(error.code, str(error)[:MESSAGE_LENGTH_MAX])
+    end = describe_exception(error)
+    details = {**end["error"], "name": type(error).__name__}
+    causes: list[BaseException] = [error]
+    for cause in causes:
+        if id(cause) in answered:
+            marked = {"message": str(cause)[:MESSAGE_LENGTH_MAX], "call": answered[id(cause)][1]}
+            return {**end, "error": marked if cause is error else {**details, "cause": marked}}
+        inner = cause.__cause__ if cause.__suppress_context__ else cause.__context__
+        if inner is not None and len(causes) < CAUSES_MAX:
+            causes.append(inner)
+    return {**end, "error": details}
+
+
+def _read(error: BaseException, path: str) -> str | int | None:
+    value: Any = error
+    with contextlib.suppress(Exception):  # Also from a property.
+        for name in path.split("."):
+            value = getattr(value, name)
+        if isinstance(value, str):
+            return str.__str__(value)[:100]
+        return int(value) if isinstance(value, int) and abs(value) < 2**31 else None
+    return None
+
+
+class LogTail:
+    """The latest output, until it travels with the next message."""
+
+    def __init__(self) -> None:
+        self._text = ""
+
+    def add(self, line: str) -> None:
+        self._text = f"{self._text}{line}\n"[-LOG_LENGTH_MAX:]
+
+    def take(self) -> list[Json]:
+        text, self._text = self._text, ""
+        return [{"log": text}] if text else []

@@ -1,0 +1,162 @@
+"""Runs the attempts of a task under test, as the cluster would."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from .._codec import decode
+from .._definitions import Handler
+from .._errors import invalid_argument, quote, suggest
+from .._ids import new_task_id
+from .._json import to_json
+from .._worker.link import Json
+from .._worker.outcome import to_failure
+from ._attempt import VirtualAttempt
+from ._journal import EndOfAttempt, Journal
+from ._types import HandlerRun, RunOptions
+from ._world import CallError, World, find_delay
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+ATTEMPTS_MAX = 10_000
+
+
+def run_handler(handler: Handler[P, R], payload: P | None = None, **options: Unpack[RunOptions]) -> HandlerRun[R]:
+    """Runs a task to its end, with its retries. Sleeps, signal timeouts and backoffs take no real time.
+
+    A durable handler is replayed at each wait, and the test fails if it then makes other calls. `children` has for each
+    child handler a result, an exception, a function of the JSON payload, or a handler to run. `changes` has the answers
+    of `changed()`, by default True. `cancel_after` cancels a durable task, and `stop_after` ends the test of one that
+    never ends. In an async test, use `run_handler_async`.
+    """
+    return asyncio.run(run_handler_async(handler, payload, **options))
+
+
+async def run_handler_async(
+    handler: Handler[P, R], payload: P | None = None, **options: Unpack[RunOptions]
+) -> HandlerRun[R]:
+    """Like `run_handler`, on the current event loop."""
+    if not isinstance(handler, Handler):  # pyright: ignore[reportUnnecessaryIsInstance]
+        raise invalid_argument(f"Invalid handler {quote(handler)}.", "Declare it with @handler or @durable_handler.")
+    for name in options:
+        if name not in RunOptions.__optional_keys__:
+            raise invalid_argument(f"Unknown option {quote(name)}.", suggest(name, RunOptions.__optional_keys__))
+        if name in (("saved",) if handler.is_durable else ("signals", "changes", "cancel_after")):
+            raise invalid_argument(
+                f"The option {name!r} requires a {'plain' if handler.is_durable else 'durable'} handler."
+            )
+    return await _VirtualTask(handler, to_json(payload), options).complete()
+
+
+class _VirtualTask:
+    def __init__(self, handler: Handler[Any, Any], payload: object, options: RunOptions) -> None:
+        self._handler, self._payload, self._options = handler, payload, options
+        self._run = HandlerRun[Any](saved=to_json(options.get("saved")))
+        children: RunOptions = {"children": options.get("children", {})}
+        self._world = World(options, self._run, lambda child, given: run_handler_async(child, given, **children))
+        self._id = new_task_id()
+        self._policy = {**handler.defaults, "retries": options.get("retries", handler.defaults.get("retries", 0))}
+        self._journal = Journal(self._world, self._id, self._policy)
+        self._failures = self._deferrals = 0
+
+    async def complete(self) -> HandlerRun[Any]:
+        run, world = self._run, self._world
+        while True:
+            run.attempts += 1
+            if run.attempts > ATTEMPTS_MAX:
+                raise AssertionError(
+                    f"The handler has run {ATTEMPTS_MAX} times. For a task that never ends, set `stop_after`."
+                )
+            attempt = VirtualAttempt(self._handler, self._describe(), run)
+            try:
+                wake_at = await self._conclude(await self._serve(attempt))
+            except EndOfAttempt as ended:
+                wake_at = ended.until if ended.end is None else await self._conclude({"end": ended.end})
+            finally:
+                await attempt.close()
+            if wake_at is not None and world.now < world.cancel_at:
+                wake_at = min(wake_at, world.cancel_at)
+            if wake_at is not None and min(wake_at, world.stop_at) < math.inf:
+                world.now = max(world.now, min(wake_at, world.stop_at))
+            if wake_at is None or wake_at > world.now:
+                run.elapsed = timedelta(milliseconds=world.now)
+                return run
+
+    async def _serve(self, attempt: VirtualAttempt) -> Json:
+        if self._handler.is_durable:
+            return await self._journal.replay(attempt)
+        self._run.streams.clear()
+        timeout_ms = self._policy.get("timeoutMs", 0)
+        timed_out = asyncio.Event()
+
+        def time_out() -> None:
+            timed_out.set()
+            attempt.stop("timed_out")
+
+        timer = asyncio.get_running_loop().call_later(timeout_ms / 1000, time_out) if timeout_ms else None
+        while (call := await attempt.next_call()) is not None:
+            try:
+                value = self._world.submit(call) if call["do"] == "submit" else await self._world.answer(call)
+                attempt.answer(call, value=value)
+            except CallError as failure:
+                attempt.answer(call, error=failure.error)
+        if timer is not None:
+            timer.cancel()
+        if timed_out.is_set():
+            return {"end": to_failure("timed_out", f"The attempt exceeded its timeout of {timeout_ms} ms")}
+        outcome = await attempt.outcome
+        return {"end": {"result": json.loads(outcome)} if isinstance(outcome, bytes) else outcome}
+
+    async def _conclude(self, last: Json) -> float | None:
+        """Returns when the next attempt is due, or None if the task has finished."""
+        run, world, end = self._run, self._world, last.get("end", {})
+        if self._journal.is_interrupted and end.get("again") != "later":
+            return await self._fail({"code": "cancelled", "message": "The task was cancelled"})
+        if last.get("do") == "restart":
+            run.restarts.append(last["payload"])
+            self._payload, self._failures, self._deferrals = last["payload"], 0, 0
+            self._journal = Journal(world, self._id, self._policy)
+            return world.now
+        if "error" not in end:
+            run.outcome, run.value = "succeeded", decode(end.get("result"), self._handler.result_type)
+            return None
+        self._journal.forget_path()
+        if end.get("again") == "later":
+            self._deferrals += 1
+        elif "misuse" in end or end.get("again") == "never" or self._failures >= self._policy["retries"]:
+            return await self._fail({"code": end.get("misuse", "handler_failed"), **end["error"]})
+        else:
+            self._failures += 1
+        count = self._deferrals if end.get("again") == "later" else self._failures
+        return world.now + find_delay(end, count, self._policy.get("backoffMs"), self._policy.get("backoffMaxMs"))
+
+    async def _fail(self, error: Json) -> None:
+        run = self._run
+        run.outcome = "cancelled" if error["code"] == "cancelled" else "failed"
+        run.error = {name: error[name] for name in ("code", "message", "stack") if name in error}
+        if await self._journal.undo():
+            run.error["undoFailed"] = True
+
+    def _describe(self) -> Json:
+        return {
+            "taskId": self._id,
+            "handler": self._handler.name,
+            "payload": to_json(self._payload),
+            "queue": self._policy.get("queue", "default"),
+            "workerId": "test-worker",
+            "attempt": self._run.attempts,
+            "fence": self._run.attempts,
+            "retriesLeft": self._policy["retries"] - self._failures,
+            "deferrals": self._deferrals,
+            "submittedAt": self._world.started_at,
+            "tags": dict(self._options.get("tags", self._policy.get("tags", {}))),
+            "saved": self._run.saved,
+        }

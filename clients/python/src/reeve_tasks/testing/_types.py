@@ -1,0 +1,93 @@
+"""What a test gives to `run_handler`, and what it gets back."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import timedelta
+from typing import Any, Generic, Literal, TypedDict, TypeVar
+
+from .._definitions import Handler
+from .._durations import Duration
+
+R = TypeVar("R")
+
+
+@dataclass(frozen=True)
+class ScriptedSignal:
+    """A signal that the task receives."""
+
+    name: str
+    payload: object = None
+    _: KW_ONLY
+    after: Duration = 0
+    """The virtual time since the start of the run."""
+
+
+class RunOptions(TypedDict, total=False):
+    signals: Sequence[ScriptedSignal]
+    children: Mapping[Handler[Any, Any] | str, object]
+    changes: Mapping[str, bool]
+    retries: int
+    cancel_after: Duration
+    stop_after: Duration
+    saved: object
+    tags: Mapping[str, str]
+
+
+@dataclass
+class RecordedStep:
+    """A step, a sleep or a wait for a signal."""
+
+    kind: Literal["step", "sleep", "signal"]
+    state: Literal["pending", "succeeded", "failed"] = "pending"
+    value: Any = None
+    """The result as JSON. Of a signal: its `name` and `payload`."""
+    error: dict[str, Any] | None = None
+    failures: int = 0
+
+
+@dataclass(frozen=True)
+class SubmittedChild:
+    """A child task, with its payload as JSON, and its options as the HTTP API spells them."""
+
+    handler: str
+    payload: Any
+    child_key: str | None
+    options: dict[str, Any]
+
+
+@dataclass
+class HandlerRun(Generic[R]):
+    """What has become of the task."""
+
+    outcome: Literal["succeeded", "failed", "cancelled", "suspended"] = "suspended"
+    """`suspended`: it waits for a signal that the test never sends, or `stop_after` has passed."""
+    error: dict[str, Any] | None = None
+    """The `code` and `message` of the task's error, and its `stack` if it has one."""
+    steps: dict[str, RecordedStep] = field(default_factory=dict[str, RecordedStep])
+    """By name, since the last restart."""
+    undone: list[str] = field(default_factory=list[str])
+    """The steps and child keys whose `undo` has succeeded, in that order."""
+    children: list[SubmittedChild] = field(default_factory=list[SubmittedChild])
+    restarts: list[Any] = field(default_factory=list[Any])
+    """The payload of each restart."""
+    attempts: int = 0
+    """How often the handler has run from the top."""
+    elapsed: timedelta = timedelta()
+    """In virtual time."""
+    log: str = ""
+    streams: dict[str, list[Any]] = field(default_factory=dict[str, list[Any]])
+    published: Any = None
+    saved: Any = None
+    progress: float | None = None
+    value: Any = field(default=None, repr=False)
+    """The result, or None if the task has not succeeded."""
+
+    @property
+    def result(self) -> R:
+        """The result. If the task has not succeeded, it fails the test with the task's error."""
+        if self.outcome != "succeeded":
+            reason = "" if self.error is None else f": {self.error.get('stack', self.error['message'])}"
+            raise AssertionError(f"The task has no result, because its outcome is {self.outcome}{reason}")
+        return self.value

@@ -1,0 +1,112 @@
+"""What surrounds a task under test: the clock, its signals and its children."""
+
+from __future__ import annotations
+
+import inspect
+import math
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from .._definitions import Handler, to_handler_name
+from .._durations import to_ms
+from .._errors import quote
+from .._ids import new_task_id
+from .._json import to_json
+from .._worker.link import Json
+from ._types import HandlerRun, RunOptions, SubmittedChild
+
+BACKOFF_MS, BACKOFF_MS_MAX = 1_000, 60_000
+
+
+class CallError(Exception):
+    """The answer to a call is an error."""
+
+    def __init__(self, code: str, message: str, **facts: object) -> None:
+        self.error: Json = {"code": code, "message": message, **facts}
+
+
+class World:
+    def __init__(
+        self,
+        options: RunOptions,
+        run: HandlerRun[Any],
+        run_child: Callable[[Handler[Any, Any], object], Awaitable[HandlerRun[Any]]],
+    ) -> None:
+        self.run, self.started_at, self.now = run, time.time() * 1000, 0.0
+        self.cancel_at = to_ms(options["cancel_after"], "cancel_after") if "cancel_after" in options else math.inf
+        self.stop_at = to_ms(options["stop_after"], "stop_after") if "stop_after" in options else math.inf
+        self.changes = options.get("changes", {})
+        signals = [(to_ms(one.after, "after"), one) for one in options.get("signals", ())]
+        self.signals = sorted(signals, key=lambda pair: pair[0])
+        self._mocks = {to_handler_name(name): mock for name, mock in options.get("children", {}).items()}
+        self._run_child = run_child
+        self._ids: dict[object, str] = {}
+        self._children: dict[str, SubmittedChild] = {}
+        self._statuses: dict[str, Json] = {}
+
+    def submit(self, call: Json) -> Json:
+        task = dict(call["task"])
+        child = SubmittedChild(task.pop("handler"), task.pop("payload"), call.get("childKey"), task)
+        identity = len(self.run.restarts), child.child_key or task.get("id") or call["nth"]
+        id = self._ids.setdefault(identity, task.get("id") or new_task_id())
+        if id not in self._children:
+            self._children[id] = child
+            self.run.children.append(child)
+        return {"child": id, "taskId": id, "joined": False}
+
+    def has_finished(self, id: str) -> bool:
+        return id in self._statuses
+
+    async def answer(self, call: Json) -> Any:
+        """Answers `result`, `finished` or `cancel`. A child runs when it is first awaited."""
+        id = call["child"]
+        if call["do"] == "cancel":
+            cancelled = {"code": "cancelled", "message": "The task was cancelled"}
+            self._statuses.setdefault(id, {"outcome": "cancelled", "error": cancelled})
+            return None
+        if id not in self._statuses:
+            self._statuses[id] = await self._finish(self._children[id])
+        status = self._statuses[id]
+        if call["do"] == "finished":
+            return status
+        if status["outcome"] == "succeeded":
+            return status["result"]
+        message = f"Task {id} {status['outcome']}: {status['error']['message']}"
+        raise CallError(f"task_{status['outcome']}", message, taskId=id, status=status)
+
+    async def _finish(self, child: SubmittedChild) -> Json:
+        if child.handler not in self._mocks:
+            raise AssertionError(f"No mock for the child task {quote(child.handler)}. Add it to `children`.")
+        mock: Any = self._mocks[child.handler]
+        if isinstance(mock, Handler):
+            run = await self._run_child(mock, child.payload)  # pyright: ignore[reportUnknownArgumentType]
+            if run.outcome == "suspended":
+                raise AssertionError(f"The child task {quote(child.handler)} waits for ever. Give it a mock.")
+            return {"outcome": run.outcome, "result": to_json(run.value), "error": run.error}
+        try:
+            if isinstance(mock, Exception):
+                raise mock
+            result = mock(child.payload) if callable(mock) else mock
+            result = await result if inspect.isawaitable(result) else result
+        except AssertionError:
+            raise
+        except Exception as error:
+            return {
+                "outcome": "failed",
+                "error": {"code": "handler_failed", "message": f"{type(error).__name__}: {error}"},
+            }
+        return {"outcome": "succeeded", "result": to_json(result)}
+
+
+def find_delay(end: Json, failures: int, backoff_ms: int | None, backoff_ms_max: int | None) -> float:
+    """The wait before the next try or attempt, without jitter."""
+    if "tryAfterMs" in end:
+        return end["tryAfterMs"]
+    if "retryAfter" in end:
+        text: str = end["retryAfter"].strip()
+        return to_ms(int(text) if text.isdigit() else text, "delay")
+    base = BACKOFF_MS if backoff_ms is None else backoff_ms
+    return min(
+        base * 2 ** min(failures - 1, 64), max(base, BACKOFF_MS_MAX) if backoff_ms_max is None else backoff_ms_max
+    )

@@ -1,0 +1,119 @@
+"""The handlers of the tests that disturb a durable task."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+
+from reeve_tasks import Context, DurableContext, Step, durable_handler, handler
+
+from .durable_scenarios import fail, note
+
+STABLE_QUEUE, NODE_QUEUE = "durable-stable", "durable-node"
+IS_CHANGED = "CHANGED" in os.environ
+
+
+@handler(queue=STABLE_QUEUE)
+def ship(path: str) -> str:
+    return note(path, "ship")
+
+
+@durable_handler(retries=2, backoff="1ms")
+async def order(path: str, context: DurableContext) -> None:
+    def effect(name: str, step: Step) -> str:
+        note(path, f"{name} {step.idempotency_key}")
+        return name
+
+    seat = await context.step("seat", lambda step: effect("seat", step), undo=lambda _, step: effect("undo", step))
+    bids = [(await context.wait_for_signal(name, signals=["bid"])).payload for name in ("first", "second")]
+    shipped = await (await context.submit(ship, path, child_key="ship")).result()
+    await context.sleep("nap", "10ms")
+    await context.step("pay", lambda step: effect("pay", step), keys=["bank:main"])
+    raise ValueError(seat, bids, shipped)
+
+
+@durable_handler
+async def calls_node(queue: str, context: DurableContext) -> list[int]:
+    return await context.all(context.submit("triple", n, child_key=f"n {n}", queue=NODE_QUEUE) for n in (1, 2))
+
+
+@durable_handler
+async def twin(_: None, context: DurableContext) -> None:
+    await context.step("seat", lambda: {"row": 12}, undo=lambda: None)
+    await context.changed("tax")
+    await context.sleep("nap", "10ms")
+    await context.wait_for_signal("approve", timeout="10ms")
+    await context.all([context.step("one", lambda: 1)])
+    await context.step("pay", lambda: fail(Exception("declined")))
+
+
+@durable_handler
+async def gated(path: str, context: DurableContext) -> list[str]:
+    """Its first step runs until the file `path.go` exists."""
+
+    def hold() -> str:
+        note(path, "hold")
+        context.stream("text").write("a")
+        while not os.path.exists(f"{path}.go"):
+            time.sleep(0.01)
+        context.stream("text").write("b")
+        return "held"
+
+    held = await context.step("hold", hold, keys=["gate:main"], undo=lambda: note(path, "undo"))
+    return [held, await context.step("next", lambda: note(path, "next"))]
+
+
+@durable_handler
+async def repairable(path: str, context: DurableContext) -> str:
+    await context.step("seat", lambda: note(path, "seat"), undo=lambda: note(path, "release"))
+    await context.step("mail", lambda: note(path, "mail"))
+    return await context.step("pay", lambda: note(path, "pay") if os.path.exists(f"{path}.go") else str(1 / 0))
+
+
+@durable_handler
+async def evolves(_: None, context: DurableContext) -> str:
+    await context.step("first", lambda: None)
+    price = "new" if IS_CHANGED and await context.changed("price") else "old"
+    await context.wait_for_signal("go")
+    return price
+
+
+@durable_handler(pinned=True)
+async def pinned(_: None, context: DurableContext) -> str:
+    await context.wait_for_signal("go")
+    return os.environ["REEVE_RELEASE"]
+
+
+@durable_handler
+async def crashes(path: str, context: DurableContext) -> None:
+    await context.step("seat", lambda: None, undo=lambda: note(path, "release"))
+    await context.step("crash", lambda: os._exit(3))
+
+
+@durable_handler
+async def counts(steps: int, context: DurableContext) -> list[float]:
+    """Returns the sum, and the seconds that this attempt has taken."""
+    started, total = time.perf_counter(), 0
+
+    async def one() -> int:
+        return 1
+
+    for number in range(steps):
+        total += await context.step(f"step {number}", one)
+    first = await context.step("seconds", lambda: time.perf_counter() - started)
+    await context.sleep("suspend", "3s")
+    return [total, first, time.perf_counter() - started]
+
+
+@handler
+async def submits_to(queue: str, context: Context) -> list[str]:
+    children = await asyncio.gather(*(context.submit(ship, os.devnull, queue=queue) for _ in range(3)))
+    return [await child.result() for child in children]
+
+
+@durable_handler
+async def large(size: int, context: DurableContext) -> str:
+    text = await context.step("text", lambda: "x" * size)
+    await context.sleep("suspend", "2500ms")
+    return text

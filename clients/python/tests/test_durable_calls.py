@@ -1,0 +1,115 @@
+"""What the worker tells the console about the calls of a handler."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+from collections.abc import AsyncGenerator
+from decimal import Decimal
+from typing import Any
+
+from reeve_tasks import DurableContext, durable_handler
+from reeve_tasks._calls.exchange import Exchange
+from reeve_tasks._durable.results import find_result_type
+from reeve_tasks._durable.source import declare, find_site
+
+ROOM = 1_000_000
+
+
+def poll(
+    exchange: Exchange, answer: dict[str, Any] | None = None, room: int = ROOM
+) -> tuple[Any, list[dict[str, Any]]]:
+    report = exchange.report(room)
+    return report, exchange.answered(report, answer)
+
+
+def test_exchange_gives_the_next_console_all_calls_and_a_held_result() -> None:
+    exchange, calls = Exchange(), [{"id": 1, "do": "step"}, {"id": 2, "do": "step"}]
+    request = {"id": "1 pay", "call": 2}
+    exchange.post({"type": "start"})
+    assert poll(exchange, {"answers": [{"id": 0}]}) == ({"waiting": [0]}, [{"type": "answer", "id": 0}])
+    exchange.post({"type": "calls", "calls": calls, "blocks": False})
+    assert poll(exchange, {"tries": [request]}) == ({"calls": calls, "waiting": [2]}, [{"type": "run", **request}])
+    exchange.post({"type": "try", "id": "1 pay", "writes": [{"log": "a"}], "end": {"result": 7}})
+    ended = [{"id": "1 pay", "from": 0, "writes": [{"log": "a"}], "end": {"result": 7}}]
+    assert poll(exchange)[0] == {"waiting": [2], "tries": ended}
+    assert poll(exchange, {"resend": True})[0] == {"waiting": [2]}
+    assert poll(exchange, {"tries": [request]}) == ({"calls": calls, "waiting": [2], "tries": ended}, [])
+    assert poll(exchange, {"answers": [{"id": 2}]})[0] == {"waiting": [2], "tries": ended}
+    assert poll(exchange, {"answers": [{"id": 2}]}) == ({}, [])
+
+
+def test_exchange_resends_only_the_open_calls_of_a_plain_handler_within_its_room() -> None:
+    exchange = Exchange()
+    for number in (1, 2, 3):
+        exchange.post({"type": "calls", "calls": [{"id": number}], "blocks": number == 3})
+    assert poll(exchange, room=0)[0] == {"more": True}
+    assert poll(exchange, {"answers": [{"id": 1}]}, room=1)[0] == {"calls": [{"id": 1}], "waiting": [1], "more": True}
+    poll(exchange, {"resend": True})
+    assert exchange.is_blocked
+    exchange.post({"type": "forget", "id": 3})
+    assert (poll(exchange)[0], exchange.is_blocked) == ({"calls": [{"id": 2}], "waiting": [2]}, False)
+
+
+def test_find_site_tells_blocks_apart() -> None:
+    sites: list[dict[str, Any]] = []
+
+    def call() -> None:
+        sites.append(find_site(root.__code__))
+
+    @contextlib.asynccontextmanager
+    async def locked() -> AsyncGenerator[None]:
+        yield
+        call()
+
+    async def body() -> None:
+        call()
+        try:
+            raise KeyError
+        except KeyError:
+            call()
+        async with locked():
+            pass
+        try:
+            for _ in range(1):
+                if sites:
+                    call()
+                    raise KeyError
+        except KeyError:
+            call()
+            raise
+        finally:
+            call()
+
+    async def root() -> None:
+        with contextlib.suppress(KeyError):
+            await body()
+
+    asyncio.run(root())
+    assert [site["place"] for site in sites] == ["plain", "catch", "clean-up", "plain", "clean-up", "clean-up"]
+    assert (sites[3]["isInFailureBranch"], len(sites[3]["loops"])) == (True, 1)
+
+
+def test_declare_identifies_only_code_with_changes() -> None:
+    @durable_handler(pinned=True)
+    async def old(_: None, context: DurableContext) -> None: ...
+
+    @durable_handler
+    async def new(_: None, context: DurableContext) -> None:
+        await context.changed("tax")
+
+    assert (declare(old), declare(new)["source"]["changes"]) == ({"pinned": True}, ["tax"])
+
+
+class Shop:
+    async def total(self, count: int) -> Decimal:
+        return Decimal(count)
+
+
+def test_find_result_type_follows_a_lambda_only_to_its_outermost_call() -> None:
+    shop = Shop()
+    assert find_result_type(lambda: shop.total(1)) is Decimal
+    assert find_result_type(functools.partial(shop.total, 1)) is Decimal
+    assert find_result_type(lambda: Shop().total(1)) is Any
+    assert find_result_type(lambda: [shop.total(1)]) is Any

@@ -1,0 +1,331 @@
+"""Durable handlers on the real engine."""
+
+from __future__ import annotations
+
+import collections
+import http.client
+import http.server
+import json
+import subprocess
+import sys
+import threading
+import uuid
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import reeve_tasks
+from reeve_tasks import Chunk, Reeve, Reset, Task
+
+from . import durable_app as app
+from .cluster import Cluster, Console, eventually
+from .durable_scenarios import QUEUE, SCENARIOS, WRITES_LOG, read_effects
+
+TESTS = Path(__file__).parent
+WAIT = "90s"
+
+
+def start_worker(
+    cluster: Cluster, queue: str, *flags: str, module: str = "durable_app", url: str | None = None, **env: str
+) -> subprocess.Popen[bytes]:
+    paths = f"{TESTS.parent}:{Path(reeve_tasks.__file__).parents[1]}"
+    argv = (sys.executable, "-m", "reeve_tasks", "worker", f"tests.{module}", "--queues", queue, *flags)
+    return cluster.spawn(*argv, env={"PYTHONPATH": paths, "REEVE_CONSOLE": url or cluster.url, **env})
+
+
+def read_steps(cluster: Cluster, task: Task[Any]) -> list[dict[str, Any]]:
+    connection = http.client.HTTPConnection("127.0.0.1", cluster.console.port)
+    connection.request("GET", f"/api/v1/tasks/{task.id}/steps", headers={"Authorization": f"Bearer {cluster.key}"})
+    steps = json.load(connection.getresponse())["steps"]
+    connection.close()
+    return steps
+
+
+def new_queue() -> str:
+    return f"durable-{uuid.uuid4().hex[:8]}"
+
+
+@pytest.fixture
+def reeve(cluster: Cluster) -> Iterator[Reeve]:
+    with Reeve(cluster.url) as client:
+        yield client
+
+
+@pytest.fixture(scope="module")
+def stable(cluster: Cluster) -> None:
+    start_worker(cluster, app.STABLE_QUEUE)
+
+
+@pytest.mark.parametrize(
+    "flags", [("--concurrency", "30"), pytest.param(("--processes", "2"), marks=pytest.mark.long)], ids=" ".join
+)
+def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[str, ...]) -> None:
+    worker = start_worker(cluster, QUEUE, *flags, module="durable_scenarios")
+    tasks = [reeve.submit(one.handler, str(tmp_path / one.handler.name), queue=QUEUE) for one in SCENARIOS]
+    for scenario, task in zip(SCENARIOS, tasks, strict=True):
+        for signal in scenario.signals:
+            task.send_signal(*signal)
+        if effect := scenario.cancels_after:
+            path = tmp_path / scenario.handler.name
+            eventually(lambda task=task: len(read_steps(cluster, task)) == 3, f"{path} sleeps after {effect}")
+            task.cancel()
+    for scenario, task in zip(SCENARIOS, tasks, strict=True):
+        status, name = task.finished(WAIT), scenario.handler.name
+        error = status.get("error", {})
+        assert (error.get("code"), status.get("result")) == (scenario.error, scenario.result), (name, error)
+        assert scenario.message in error.get("message", ""), name
+        assert read_effects(tmp_path / name) == scenario.effects, name
+        if scenario.steps is not None:
+            assert {step["name"]: step["state"] for step in read_steps(cluster, task)} == scenario.steps, name
+        if name == "writes":
+            assert status["log"].splitlines() == WRITES_LOG
+            assert read_text(task) == ["try", "2"]
+    worker.terminate()
+    assert worker.wait(60) == 0
+
+
+def read_text(task: Task[Any]) -> list[object]:
+    events: list[Chunk[Any] | Reset] = list(task.stream("text"))
+    return [event.value for event in events if isinstance(event, Chunk)]
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("stable")
+def test_works_with_typescript(cluster: Cluster, reeve: Reeve) -> None:
+    cluster.start_node_worker(TESTS / "durable_handlers.mjs", app.NODE_QUEUE)
+    assert reeve.submit("callsPython", app.STABLE_QUEUE, queue=app.NODE_QUEUE).result(WAIT) == [3, 6]
+    twins = [reeve.submit(app.twin, queue=app.STABLE_QUEUE), reeve.submit("nodeTwin", queue=app.NODE_QUEUE)]
+    assert [task.finished(WAIT)["error"]["code"] for task in twins] == ["step_failed"] * 2
+    fields = ("name", "kind", "state", "value", "order", "undoable", "undoes", "failures", "signals")
+    python, node = ([[step.get(name) for name in fields] for step in read_steps(cluster, task)] for task in twins)
+    assert python == node
+    assert len(python) >= 6
+
+
+class Trap(http.server.ThreadingHTTPServer):
+    """Relays a worker's requests to a console. It springs at the poll that brings the nth call or end of a try."""
+
+    daemon_threads = True
+
+    def __init__(self, console: Console, nth: int, when: str, spring: Callable[[], object]) -> None:
+        super().__init__(("127.0.0.1", 0), _Relay)
+        self.console, self.nth, self.when, self.spring = console, nth, when, spring
+        self.seen: set[str] = set()
+        self.lock = threading.Lock()
+        self.sprung = threading.Event()
+        self.url = console.url.replace(str(console.port), str(self.server_port), 1)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def is_due(self, body: bytes) -> bool:
+        with self.lock:
+            before = len(self.seen)
+            for task in json.loads(body).get("running", ()):
+                exchange = task.get("exchange", {})
+                self.seen.update(f"{call['do']} {call['id']}" for call in exchange.get("calls", ()))
+                self.seen.update(one["id"] for one in exchange.get("tries", ()) if "end" in one)
+            return before < self.nth <= len(self.seen)
+
+    def handle_error(self, request: object, client_address: object) -> None:
+        """Both sides get killed."""
+
+
+class _Relay(http.server.BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        trap: Any = self.server
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        is_due = trap.is_due(body)
+        if not (is_due and trap.when == "before"):
+            connection = http.client.HTTPConnection("127.0.0.1", trap.console.port, timeout=60)
+            headers = {name: value for name, value in self.headers.items() if name.lower() != "host"}
+            connection.request(self.command, self.path, body, headers)
+            response = connection.getresponse()
+            answer = response.read()
+            connection.close()
+            if not is_due:
+                self.send_response(response.status)
+                self.send_header("Content-Type", response.headers["Content-Type"])
+                self.send_header("Content-Length", str(len(answer)))
+                self.end_headers()
+                self.wfile.write(answer)
+                return
+        trap.spring()
+        trap.sprung.set()
+
+    do_DELETE = do_POST
+
+    def log_message(self, format: str, *args: object) -> None:
+        pass
+
+
+ORDER_EVENTS = 11
+"""The eight calls of `order`, the ends of its two steps, and that of its undo."""
+
+
+def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Callable[[Task[None]], object]) -> list[str]:
+    """Checks what holds after any fault. Returns the effects that were repeated."""
+    task = reeve.submit(app.order, str(path), queue=queue)
+    on_submit(task)
+    for bid in (1, 2, 3):
+        task.send_signal("bid", bid)
+    error = task.finished(WAIT)["error"]
+    assert (error["message"], error.get("undoFailed")) == ("ValueError: ('seat', [1, 2], 'ship')", None)
+    assert trap.sprung.is_set()
+    trap.shutdown()
+    counts = collections.Counter(read_effects(path))
+    # A repetition has the same idempotency key, and so the same line.
+    assert [line.split()[0] for line in counts] == ["seat", "ship", "pay", "undo"]
+    return [line.split()[0] for line, count in counts.items() for _ in range(count - 1)]
+
+
+@pytest.mark.long
+@pytest.mark.timeout(600)
+@pytest.mark.usefixtures("stable")
+@pytest.mark.parametrize("when", ["before", "after"])
+def test_killing_the_console_repeats_nothing(cluster: Cluster, reeve: Reeve, tmp_path: Path, when: str) -> None:
+    consoles = [cluster.start_console()]
+
+    def fail_over() -> None:
+        consoles.pop(0).kill()
+        trap.console = consoles[0]
+
+    for nth in range(1, ORDER_EVENTS + 1):
+        consoles.append(cluster.start_console())
+        queue, trap = new_queue(), Trap(consoles[0], nth, when, fail_over)
+        worker = start_worker(cluster, queue, url=trap.url)
+        assert run_order(reeve, queue, tmp_path / str(nth), trap, lambda _: None) == [], nth
+        worker.kill()
+    consoles[0].kill()
+
+
+@pytest.mark.long
+@pytest.mark.timeout(600)
+@pytest.mark.usefixtures("stable")
+@pytest.mark.parametrize("when", ["before", "after"])
+def test_killing_the_worker_repeats_only_an_unrecorded_step(
+    cluster: Cluster, reeve: Reeve, tmp_path: Path, when: str
+) -> None:
+    def run(nth: int) -> list[str]:
+        queue, tasks, recorded = new_queue(), list[Task[None]](), set[str]()
+
+        def replace() -> None:
+            workers[0].kill()
+            steps = read_steps(cluster, eventually(lambda: tasks, "the task is submitted")[0])
+            recorded.update("undo" if "undoes" in one else one["name"] for one in steps if one["state"] == "succeeded")
+            workers.append(start_worker(cluster, queue))
+
+        trap = Trap(cluster.console, nth, when, replace)
+        workers = [start_worker(cluster, queue, "--lease", "6s", url=trap.url)]
+        repeated = run_order(reeve, queue, tmp_path / str(nth), trap, tasks.append)
+        workers[-1].kill()
+        assert len(repeated) <= 1 and not {*recorded, "ship"} & set(repeated), (nth, repeated)
+        return repeated
+
+    with ThreadPoolExecutor(4) as pool:
+        repeated = [name for names in pool.map(run, range(1, ORDER_EVENTS + 1)) for name in names]
+    if when == "before":
+        assert repeated == ["seat", "pay", "undo"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("then", ["continue", "drain", "cancel"])
+def test_hands_over_in_the_middle_of_a_step(cluster: Cluster, reeve: Reeve, tmp_path: Path, then: str) -> None:
+    cluster.cli("keys", "set", "gate:main", "--limit", "1")
+    console, queue, path = cluster.start_console(), new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, url=console.url)
+    task = reeve.submit(app.gated, str(path), queue=queue)
+    eventually(lambda: read_effects(path), "the step runs")
+    console.kill()
+    if then == "cancel":
+        task.cancel()
+    if then == "drain":
+        worker.terminate()
+        start_worker(cluster, queue)
+    console.restart()
+    if then == "cancel":
+        assert task.finished(WAIT)["outcome"] == "cancelled"
+    Path(f"{path}.go").touch()
+    if then != "cancel":
+        assert (task.result(WAIT), read_text(task)) == (["held", "next"], ["a", "b"])
+    assert read_effects(path) == ["hold", "undo" if then == "cancel" else "next"]
+    worker.kill()
+    console.kill()
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("stable")
+def test_a_manual_retry_resumes(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    task = reeve.submit(app.repairable, str(tmp_path / "effects"), queue=app.STABLE_QUEUE)
+    assert task.finished(WAIT)["error"]["cause"]["name"] == "ZeroDivisionError"
+    (tmp_path / "effects.go").touch()
+    cluster.cli("tasks", "retry", task.id)
+    assert task.result(WAIT) == "pay"
+    assert read_effects(tmp_path / "effects") == ["seat", "mail", "release", "seat", "pay"]
+
+
+@pytest.mark.long
+def test_a_deployment_keeps_branches_and_pins(cluster: Cluster, reeve: Reeve) -> None:
+    queue = new_queue()
+    old = start_worker(cluster, queue, REEVE_RELEASE="v1")
+    begun, held = reeve.submit(app.evolves, queue=queue), reeve.submit(app.pinned, queue=queue)
+    for task in (begun, held):
+        eventually(lambda task=task: any(one["name"] == "go" for one in read_steps(cluster, task)), "it waits")
+    old.terminate()
+    assert old.wait(60) == 0
+    new = start_worker(cluster, queue, REEVE_RELEASE="v2", CHANGED="1")
+    later = reeve.submit(app.evolves, queue=queue)
+    for task in (begun, later, held):
+        task.send_signal("go")
+    assert (begun.result(WAIT), later.result(WAIT)) == ("old", "new")
+    old = start_worker(cluster, queue, REEVE_RELEASE="v1")
+    assert held.result(WAIT) == "v1"
+    old.kill()
+    new.kill()
+
+
+@pytest.mark.long
+def test_a_crashed_process_is_undone(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue = new_queue()
+    worker = start_worker(cluster, queue, "--processes", "1")
+    task = reeve.submit(app.crashes, str(tmp_path / "effects"), queue=queue)
+    assert (task.finished(WAIT)["error"]["code"], read_effects(tmp_path / "effects")) == ("handler_exited", ["release"])
+    worker.terminate()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("rights", "child_queue"), [("work,submit", None), ("work", None), ("work,submit", "other")])
+def test_a_child_needs_the_rights_of_the_key(
+    cluster: Cluster, reeve: Reeve, rights: str, child_queue: str | None
+) -> None:
+    queue = new_queue()
+    key = cluster.cli("token", "create", queue, "--may", rights, "--queues", queue).strip()
+    # With one slot, which the parent has to lend to its children.
+    worker = start_worker(cluster, queue, "--concurrency", "1", url=f"{cluster.console.origin}/#key={key}")
+    status = reeve.submit(app.submits_to, child_queue or queue, queue=queue).finished(WAIT)
+    if (rights, child_queue) == ("work,submit", None):
+        assert status["result"] == ["ship"] * 3
+    else:
+        assert ('cannot access queue "other"' if child_queue else 'lacks the "submit" right') in status["error"][
+            "message"
+        ]
+    worker.kill()
+
+
+@pytest.mark.long
+def test_a_replay_needs_no_poll_for_each_step(cluster: Cluster, reeve: Reeve) -> None:
+    polls: list[bytes] = []
+
+    class Counter(Trap):
+        def is_due(self, body: bytes) -> bool:
+            polls.append(body)
+            return False
+
+    queue, trap = new_queue(), Counter(cluster.console, 0, "never", lambda: None)
+    worker = start_worker(cluster, queue, url=trap.url)
+    assert reeve.submit(app.counts, 500, queue=queue).result(WAIT)[0] == 500
+    replay_starts = max(at for at, body in enumerate(polls) if b'"waiting":[0]' in body)
+    assert 500 < replay_starts > len(polls) - 10
+    worker.kill()
+    trap.shutdown()

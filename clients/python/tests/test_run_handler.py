@@ -1,0 +1,122 @@
+from __future__ import annotations
+
+import asyncio
+import itertools
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from reeve_tasks import Context, DurableContext, ReeveError, durable_handler, handler
+from reeve_tasks.testing import ScriptedSignal, run_handler, run_handler_async
+
+from .durable_scenarios import SCENARIOS, WRITES_LOG, Scenario, double, read_effects, writes
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda one: one.handler.name)
+def test_matches_the_engine(scenario: Scenario, tmp_path: Path) -> None:
+    options: dict[str, Any] = {"children": {double: double}}
+    if scenario.signals:
+        options["signals"] = [ScriptedSignal(*signal) for signal in scenario.signals]
+    if scenario.cancels_after:
+        options["cancel_after"] = "1h"
+    run = run_handler(scenario.handler, str(tmp_path / "effects"), **options)
+    error = run.error or {}
+    assert (error.get("code"), run.value) == (scenario.error, scenario.result), error
+    assert scenario.message in error.get("message", "")
+    assert read_effects(tmp_path / "effects") == scenario.effects
+    assert scenario.steps in (None, {name: step.state for name, step in run.steps.items()})
+
+
+def test_keeps_the_output_once() -> None:
+    run = run_handler(writes, "")
+    assert (run.log.splitlines(), run.streams, run.published) == (WRITES_LOG, {"text": ["try", "2"]}, {"phase": "done"})
+
+
+@durable_handler
+async def trial(days: int, context: DurableContext) -> str:
+    await context.sleep("trial", timedelta(days=days))
+    if await context.changed("reminder"):
+        await context.sleep_until("past", datetime(2001, 1, 1, tzinfo=timezone.utc))
+    signal = await context.wait_for_signal("pay", int, timeout="3d" if days else None)
+    return "expired" if signal is None else f"paid {signal.payload}"
+
+
+@pytest.mark.parametrize(
+    ("after", "result", "days"), [("1d", "paid 5", 14), ("16d", "paid 5", 16), ("18d", "expired", 17)]
+)
+def test_passes_virtual_time(after: str, result: str, days: int) -> None:
+    run = run_handler(trial, 14, signals=[ScriptedSignal("pay", 5, after=after)])
+    assert (run.result, run.elapsed) == (result, timedelta(days=days))
+
+
+def test_ends_a_task_that_waits_for_ever() -> None:
+    run = run_handler(trial, 0, changes={"reminder": False})
+    assert (run.outcome, list(run.steps)) == ("suspended", ["trial", "pay"])
+    assert run_handler(trial, 14, stop_after="2d").elapsed == timedelta(days=2)
+    with pytest.raises(AssertionError, match="suspended"):
+        _ = run.result
+
+
+def test_refuses_an_invalid_payload_or_signal() -> None:
+    assert (run_handler(trial, "x").error or {})["code"] == "payload_invalid"  # pyright: ignore[reportArgumentType]
+    assert (
+        "Invalid payload of signal"
+        in (run_handler(trial, 1, signals=[ScriptedSignal("pay", "x")]).error or {})["message"]
+    )
+
+
+def test_reports_a_replay_that_takes_another_path() -> None:
+    numbers = itertools.count()
+
+    @durable_handler
+    async def unstable(_: None, context: DurableContext) -> None:
+        await context.step(f"send {next(numbers)}", lambda: None)
+        await context.sleep("wait", "1s")
+
+    with pytest.raises(AssertionError, match="step 'send 1' in place of step 'send 0'"):
+        run_handler(unstable)
+
+
+def test_fails_a_call_that_asyncio_cancels() -> None:
+    @durable_handler
+    async def impatient(_: None, context: DurableContext) -> None:
+        step = asyncio.ensure_future(context.step("slow", lambda: asyncio.sleep(0)))
+        await asyncio.sleep(0)
+        step.cancel()
+        await step
+
+    assert "cancelled by asyncio" in (run_handler(impatient).error or {})["message"]
+
+
+@handler
+async def parent(number: int, context: Context) -> int:
+    context.progress(0.5)
+    return await (await context.submit(double, number, priority=3)).result()
+
+
+def test_mocks_children() -> None:
+    def triple(number: int) -> int:
+        return 3 * number
+
+    assert run_handler(parent, 2, children={"double": 7}).result == 7
+    run = asyncio.run(run_handler_async(parent, 2, children={double: triple}))
+    assert (run.result, run.progress, run.children[0].payload, run.children[0].options["priority"]) == (6, 0.5, 2, 3)
+    assert "OSError: down" in (run_handler(parent, 2, children={double: OSError("down")}).error or {})["message"]
+    with pytest.raises(AssertionError, match="No mock for the child task 'double'"):
+        run_handler(parent, 2)
+
+
+def test_times_out_a_plain_handler() -> None:
+    @handler(timeout="10ms", retries=1)
+    def waits(_: None, context: Context) -> None:
+        context.stopped.wait()
+
+    run = run_handler(waits)
+    assert ((run.error or {})["code"], run.attempts, run.elapsed) == ("timed_out", 2, timedelta(seconds=1))
+
+
+def test_refuses_an_option_without_effect() -> None:
+    with pytest.raises(ReeveError, match="requires a durable handler"):
+        run_handler(parent, 1, cancel_after="1s")

@@ -1,8 +1,6 @@
 """`python -m reeve_tasks`."""
 
-import sys
-
-from ._worker.command import main
+from ._worker.command import exit_process, main
 
 if __name__ == "__main__":
-    sys.exit(main())
+    exit_process(main())

@@ -27,7 +27,6 @@ class Attempt:
         self.fence: int = task["fence"]
         self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
         self.is_once = "once" in task
-        self.progress_members = b""
         self.end: Part | None = None
         """Set when the handler has returned."""
         self.failure: Part | None = None
@@ -46,12 +45,17 @@ class Attempt:
         self._writes: list[Part] = []
         self._published: bytes | None = None
         self._exchange: Exchange | None = None
-        self._undelivered: list[Json] = []
         self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
         self._log = ""
+        self._progress = self._reported_progress = b""
+        self._is_progress_due = False
+        """Whether a poll will follow soon anyway."""
 
     def progress(self, fraction: float, note: str) -> None:
-        self.progress_members = to_members({"progress": fraction, "note": note})
+        self._progress = to_members({"progress": fraction, "note": note})
+        if not self._is_progress_due:
+            self._is_progress_due = True
+            self._wake()
 
     def log(self, text: str) -> None:
         with self._lock:
@@ -125,20 +129,8 @@ class Attempt:
         """Starts the handler, unless the attempt was stopped while its inputs were downloaded."""
         if self.stop_reason is not None:
             self.finish(to_stopped())
-            return
-        control = begin()
-        with self._lock:
-            self._control, reason, is_over = control, self.stop_reason, self.is_over
-            saves, chunks = self._stored_saves, self._stored_chunks
-            # After a download, this is another thread, and the poller may have been faster.
-            if saves or chunks:
-                control.acknowledge(saves, chunks)
-            while self._undelivered:
-                control.deliver(self._undelivered.pop(0))
-        if reason is not None:
-            control.stop(reason)
-        if is_over:
-            control.close()
+        else:
+            self._control = begin()
 
     def list_unsent(self) -> list[Part]:
         """Returns what the console has yet to acknowledge, in the order in which it must arrive."""
@@ -157,6 +149,15 @@ class Attempt:
             is_complete = self.saving is self._state and self._published is None
             return [*parts, self.end] if self.end and is_complete and not self.is_left_to_primary else parts
 
+    def report_progress(self) -> tuple[bytes, bool]:
+        """Also returns whether it keeps changing. Then the poll has to be short, because no change will end it."""
+        self._is_progress_due = False
+        earlier, self._reported_progress = self._reported_progress, self._progress
+        is_changing = earlier != self._reported_progress
+        if is_changing:
+            self._is_progress_due = True
+        return self._reported_progress, is_changing
+
     def report_calls(self, room: int) -> Json | None:
         with self._lock:
             return None if self._exchange is None or self.is_over else self._exchange.report(room)
@@ -164,11 +165,9 @@ class Attempt:
     def answer_calls(self, report: Json | None, answer: Json | None) -> None:
         with self._lock:
             messages = [] if self._exchange is None or self.is_over else self._exchange.answered(report, answer)
-            if (control := self._control) is None:
-                self._undelivered += messages
-                return
-        for message in messages:
-            control.deliver(message)
+        if self._control is not None:
+            for message in messages:
+                self._control.deliver(message)
 
     def acknowledge(self, writes: int, checkpoint: Part | None) -> None:
         with self._lock:

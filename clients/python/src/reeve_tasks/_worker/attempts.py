@@ -22,7 +22,7 @@ RESEND_SECONDS = 2.0
 """The pause after the blob store has not taken a value."""
 CALLS_BYTES_PLAIN = 256
 """Up to this size, the report of an attempt's calls is not treated as a value."""
-WAIT_MS, RESEND_WAIT_MS, STOP_WAIT_MS = 10_000, 1_000, 200
+WAIT_MS, RESEND_WAIT_MS, PROGRESS_WAIT_MS, STOP_WAIT_MS = 10_000, 1_000, 1_000, 200
 
 
 @dataclass
@@ -148,8 +148,11 @@ class Attempts:
             poll.finished.append(b"{%b}" % b",".join(members))
             poll.free -= attempt.end is None
             return
-        if attempt.progress_members:
-            members.append(attempt.progress_members)
+        progress, is_changing = attempt.report_progress()
+        if progress:
+            members.append(progress)
+        if is_changing:
+            poll.wait_ms = min(poll.wait_ms, PROGRESS_WAIT_MS)
         poll.free -= 1
         poll.unstarted += not attempt.is_started
         if attempt.end is None:

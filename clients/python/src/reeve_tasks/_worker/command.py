@@ -7,13 +7,16 @@ import logging
 import os
 import re
 import sys
+import threading
 from collections.abc import Sequence
+from typing import NoReturn
 
 from .._errors import ReeveError, quote
 from .task_log import configure_logging
 from .worker import CONCURRENCY, Worker
 
 EXIT_FAILURE, EXIT_USAGE = 1, 2
+EXIT_SECONDS = 5.0
 
 _LEVELS = {name.lower(): getattr(logging, name) for name in ("DEBUG", "INFO", "WARNING", "ERROR")}
 
@@ -48,6 +51,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except ReeveError as error:
         return _report(error, EXIT_FAILURE)
     return 0
+
+
+def exit_process(exit_code: int) -> NoReturn:
+    """Python waits for threads such as those of `asyncio.to_thread`, whose tasks may run elsewhere by now."""
+    timer = threading.Timer(EXIT_SECONDS, os._exit, [exit_code])
+    timer.daemon = True
+    timer.start()
+    sys.exit(exit_code)
 
 
 def _build_parser() -> argparse.ArgumentParser:

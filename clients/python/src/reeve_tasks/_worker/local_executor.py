@@ -39,7 +39,8 @@ class LocalExecutor:
         return free
 
     def start(self, task: Json, link: Link) -> Run:
-        run, handler = Run(task, link), self._handlers[task["handler"]]
+        # The primary assigns only registered handlers, unless one is the fallback for all names.
+        run, handler = Run(task, link), self._handlers.get(task["handler"]) or self._handlers["*"]
         try:
             if handler.is_async:
                 self._get_loop().start(run, lambda: execute_async(run, handler), lambda done: _settle(run, done))

@@ -7,6 +7,7 @@ import functools
 import math
 import random
 import time
+from collections import deque
 from concurrent.futures import Future
 
 from .._errors import ReeveError
@@ -41,6 +42,7 @@ class Poller:
         self._attempts = Attempts(slots=registration["slots"], blocked_max=executor.blocked_max, upload=self._upload)
         self._lease: Lease
         self._in_flight: list[Future[Json]] = []
+        self._downloaded = deque[tuple[Attempt, Json]]()
         self._leave_at = math.inf
 
     def run(self) -> None:
@@ -79,6 +81,8 @@ class Poller:
         lease, failures = self._lease, 0
         while time.monotonic() < lease.until:
             self._news.clear()
+            while self._downloaded:
+                self._start(*self._downloaded.popleft())
             if self._is_drained():
                 return True
             sent = time.monotonic()
@@ -103,11 +107,11 @@ class Poller:
                 failures += 1
                 self._on_failure(poll, error, failures)
             else:
-                # A process that was paused may read an answer after the lease has expired.
-                if time.monotonic() >= lease.until:
-                    break
                 failures = 0
                 lease.renew(answer, sent)
+                # A process that was paused may read an answer whose lease has already expired.
+                if time.monotonic() >= lease.until:
+                    break
                 self._attempts.acknowledge(poll, answer.get("unstored", []))
                 self._linger(self._apply(poll, answer))
         return False
@@ -183,8 +187,11 @@ class Poller:
         elif has_downloads(task):
             self._threads.start(functools.partial(self._download, self._lease, attempt, task))
         else:
-            attempt.start(lambda: self._executor.start(task, attempt))
+            self._start(attempt, task)
         return attempt
+
+    def _start(self, attempt: Attempt, task: Json) -> None:
+        attempt.start(lambda: self._executor.start(task, attempt))
 
     def _download(self, lease: Lease, attempt: Attempt, task: Json) -> None:
         try:
@@ -192,7 +199,8 @@ class Poller:
         except BaseException:
             attempt.finish(to_stopped())
             raise
-        attempt.start(lambda: self._executor.start(task, attempt))
+        self._downloaded.append((attempt, task))
+        self._news.announce()
 
     def _upload(self, attempt: Attempt, part: Part) -> None:
         self._threads.start(functools.partial(self._transfers.upload, self._lease, attempt, part))

@@ -27,6 +27,8 @@ from .task_log import log
 KILL_SECONDS = 1.0
 """How long a stopped handler has to return."""
 EXIT_SECONDS = 2.0
+SPARE_SECONDS = 60.0
+"""How long a process that was started for a lent slot is kept."""
 RESTART_SECONDS, RESTART_SECONDS_MAX = 0.5, 30.0
 """The pause after a process has failed to load the handlers."""
 
@@ -42,13 +44,13 @@ class Job:
     def __init__(self, number: int, task: Json, link: Link) -> None:
         self.number, self.link = number, link
         self.child: Child | None = None
-        self.is_stopped = False
+        self.stop_reason: StopReason | None = None
         self.outbox = queue.SimpleQueue[tuple[Any, ...] | None]()
         """Bounded by what the handler has asked for."""
         self.outbox.put(("run", task))
 
     def stop(self, reason: StopReason) -> None:
-        self.is_stopped = True
+        self.stop_reason = reason
         self.outbox.put(("stop", reason))
         timer = threading.Timer(KILL_SECONDS, lambda: self.child and self.child.kill(self))
         timer.daemon = True
@@ -70,6 +72,7 @@ class Child:
     def __init__(self, pool: ProcessExecutor, setup: tuple[Any, ...]) -> None:
         self.job: Job | None = None
         self.is_ready = False
+        self.idle_since = 0.0
         self.refusal = ""
         self.ended = threading.Event()
         self._pool, self._setup = pool, setup
@@ -83,10 +86,10 @@ class Child:
         self.job, job.child = job, self
         self._jobs.put(job)
 
-    def retire(self) -> None:
+    def retire(self, seconds: float = EXIT_SECONDS) -> None:
         """Lets an idle process run its exit handlers."""
         self._jobs.put(None)
-        timer = threading.Timer(EXIT_SECONDS, self.kill)
+        timer = threading.Timer(seconds, self.kill)
         timer.daemon = True
         timer.start()
 
@@ -153,10 +156,12 @@ class Child:
 
     def _finish(self, job: Job, outcome: Outcome) -> None:
         with self._lock:
-            self.job, is_usable = None, not self._is_killed
+            self.job, is_killed = None, self._is_killed
         job.outbox.put(None)
-        # First, so that the poll with the outcome also offers the slot.
-        if is_usable:
+        # A cancelled coroutine may leave a thread or a subprocess behind.
+        if is_killed or job.stop_reason in ("timed_out", "cancelled"):
+            self.retire(KILL_SECONDS)
+        else:  # First, so that the poll with the outcome also offers the slot.
             self._pool.on_idle(self)
         job.link.finish(outcome)
 
@@ -199,7 +204,8 @@ class ProcessExecutor:
     def offer(self, free: int, promised: int) -> int:
         with self._lock:
             promised += len(self._waiting)
-            while len(self._idle) > max(self._size, free + promised):
+            long_ago = time.monotonic() - SPARE_SECONDS
+            while len(self._idle) > max(self._size, free + promised) and self._idle[0].idle_since < long_ago:
                 self._idle.pop(0).retire()
             if time.monotonic() >= self._restart_at and not self._is_closed:
                 for _ in range(free + promised - len(self._idle) - len(self._starting)):
@@ -238,11 +244,12 @@ class ProcessExecutor:
             if is_new:
                 self._starting.discard(child)
                 self._restart_pause = RESTART_SECONDS
-            while self._waiting and self._waiting[0].is_stopped:
+            while self._waiting and self._waiting[0].stop_reason:
                 self._waiting.popleft().link.finish(to_stopped())
             if self._waiting:
                 child.assign(self._waiting.popleft())
             else:
+                child.idle_since = time.monotonic()
                 self._idle.append(child)
         if is_new:
             self._wake()
@@ -262,7 +269,7 @@ class ProcessExecutor:
             job, child.job = child.job, None
         if job is not None:
             job.outbox.put(None)
-            if not job.is_stopped and not self._is_closed:
+            if job.stop_reason is None and not self._is_closed:
                 log.warning("the process of a handler %s", how)
             job.link.finish(to_failure("handler_exited", f"The handler's process {how}"))
         self._wake()

@@ -107,6 +107,8 @@ class Worker:
             try:
                 done.set_result(self._serve(loop))
             except BaseException as error:
+                # An application may not look at its task until it shuts down.
+                log.error("the worker has stopped: %s", error)
                 done.set_exception(error)
 
         threading.Thread(target=serve, name="reeve-poller", daemon=True).start()

@@ -4,7 +4,7 @@ import { newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../e2e/console-stage.ts';
 import { reeve as command } from '../e2e/fleet.ts';
-import { type Language, languages, startLimitingProxy } from './languages.ts';
+import { type Language, languages, startLimitingProxy, toPythonSdk } from './languages.ts';
 
 jest.setTimeout(90_000);
 
@@ -27,7 +27,9 @@ async function finish(tasks: readonly TaskHandle[]) {
   return statuses.map(({ result, error }) => (error ? `${error.code}: ${error.message}` : `${result}`.length));
 }
 
-describe.each(languages)('a worker in $name', (language: Language) => {
+const workers = [...languages, toPythonSdk('reeve_tasks with processes', { PROCESSES: '1' })];
+
+describe.each(workers)('a worker in $name', (language: Language) => {
   let program: ReturnType<Language['prepare']>;
 
   beforeAll(() => {
@@ -67,7 +69,9 @@ describe.each(languages)('a worker in $name', (language: Language) => {
     const worker = await start(consoles[0]?.port ?? 0);
     const submit = (payloads: readonly object[]) => worker.submit(payloads, { handler: 'nested' });
     const deep = ['result', 'state', 'chunk'].flatMap((as) => [1_001, 10_001].map((levels) => ({ as, levels })));
-    const error = expect.stringMatching(/^handler_failed: .*JSON: .*(nested more than 1000|recursion)/);
+    const error = expect.stringMatching(
+      language.deepValueError ?? /^handler_failed: .*JSON: .*(nested more than 1000|recursion)/,
+    );
     expect(await finish(await submit(deep))).toEqual(deep.map(() => error));
     const padding = JSON.parse(`${'['.repeat(995)}${']'.repeat(995)}`) as unknown;
     const fitting = await submit([0, 1_000].map((levels) => ({ as: 'result', levels, padding })));

@@ -13,8 +13,22 @@ const clients = fileURLToPath(new URL('../../clients', import.meta.url));
 /** A language that has a worker client. */
 export interface Language {
   readonly name: string;
+  /** The error of a task whose value is nested too deeply, if the client leaves that check to others. */
+  readonly deepValueError?: RegExp;
   /** Builds the test worker and returns its command. */
   prepare(): { readonly argv: readonly string[]; readonly env?: Readonly<Record<string, string>> };
+}
+
+/** The worker of `reeve_tasks`. With `PROCESSES`, it has a child process for each slot. */
+export function toPythonSdk(name: string, env: Readonly<Record<string, string>> = {}): Language {
+  return {
+    name,
+    deepValueError: /^(result_invalid|state_invalid|stream_invalid|handler_failed): .*nested/,
+    prepare: () => ({
+      argv: ['python3', join(here, 'languages/sdk_handlers.py')],
+      env: { PYTHONPATH: join(clients, 'python/src'), PYTHONDONTWRITEBYTECODE: '1', ...env },
+    }),
+  };
 }
 
 /** Every language implements the same handlers. */
@@ -26,6 +40,7 @@ export const languages: readonly Language[] = [
       env: { PYTHONPATH: join(clients, 'python'), PYTHONDONTWRITEBYTECODE: '1' },
     }),
   },
+  toPythonSdk('reeve_tasks'),
   { name: 'Go', prepare: () => ({ argv: [buildGo(join(here, 'languages/main.go'))] }) },
 ];
 

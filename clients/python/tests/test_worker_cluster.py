@@ -1,0 +1,135 @@
+"""The worker in a real cluster. test/interop/languages*.test.ts add lost responses, proxies and a silent blob store."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import reeve_tasks
+from reeve_tasks import Reeve, Task, TaskRequest, new_task_id
+
+from .cluster import WAIT_SECONDS, Cluster, eventually
+
+Start = Callable[..., "subprocess.Popen[bytes]"]
+
+
+@pytest.fixture
+def queue() -> str:
+    return f"q{new_task_id()}"
+
+
+@pytest.fixture
+def client(cluster: Cluster) -> Iterator[Reeve]:
+    with Reeve(cluster.url) as connected:
+        yield connected
+
+
+@pytest.fixture
+def start(cluster: Cluster, queue: str) -> Iterator[Start]:
+    started: list[subprocess.Popen[bytes]] = []
+
+    def spawn(*words: str, console: str = cluster.url) -> subprocess.Popen[bytes]:
+        path = f"{Path(__file__).parent}:{Path(reeve_tasks.__file__).parents[1]}"
+        argv = [sys.executable, "-m", "reeve_tasks", "worker", "worker_handlers", "--queues", queue, *words]
+        started.append(cluster.spawn(*argv, env={"REEVE_CONSOLE": console, "PYTHONPATH": path}))
+        return started[-1]
+
+    yield spawn
+    for process in started:
+        process.kill()
+
+
+def wait_until_started(task: Task[Any], *, after: str = "") -> str:
+    """Returns the note of its progress, which names the process."""
+    return eventually(lambda: (note := task.describe().get("progress", {}).get("note")) != after and note, "it starts")
+
+
+def test_a_task_submitted_by_name_gets_its_handler_s_defaults_and_a_log(
+    cluster: Cluster, client: Reeve, queue: str, start: Start
+) -> None:
+    start("--processes", "1")
+    assert client.submit("double", {"cents": 2}, queue=queue).result() == {"cents": 4, "note": ""}
+    invalid = client.submit("double", {}, queue=queue).finished()
+    assert (invalid["error"]["code"], invalid["attempts"]) == ("payload_invalid", 1)
+    context = client.submit("describe", queue=queue, tags={"a": "b"}).result()
+    assert (context["tags"], context["retries_left"]) == ({"a": "b"}, 2)
+    hog = client.submit("hog", queue=queue, timeout="300ms")
+    assert hog.finished()["error"]["code"] == "timed_out"
+    assert "INFO shop: hogging" in cluster.cli("tasks", "logs", hog.id)
+
+
+@pytest.mark.long
+def test_a_thread_that_outlives_its_timeout_keeps_its_log(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path
+) -> None:
+    start()
+    task = client.submit("gated", str(tmp_path / "gate"), queue=queue, timeout="300ms", retries=1, backoff=0)
+    eventually(lambda: task.describe()["attempts"], "the first attempt times out")
+    assert "INFO shop: waiting" in cluster.cli("tasks", "logs", task.id)
+    (tmp_path / "gate").touch()
+    assert task.result() == 2
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("mode", ["--concurrency", "--processes"])
+def test_a_second_signal_hands_back_without_using_a_retry(client: Reeve, queue: str, start: Start, mode: str) -> None:
+    first = start(mode, "2")
+    task, once = client.submit("patient", queue=queue), client.submit("patient", queue=queue, once=True)
+    note = wait_until_started(task)
+    wait_until_started(once)
+    first.send_signal(signal.SIGTERM)
+    first.send_signal(signal.SIGINT)
+    assert first.wait(WAIT_SECONDS) == 0
+    start(mode, "1")
+    wait_until_started(task, after=note)
+    assert once.finished()["outcome"] == "lost"
+    task.cancel()
+    assert task.finished()["outcome"] == "cancelled"
+
+
+@pytest.mark.long
+def test_a_frozen_worker_loses_its_task_and_registers_again(
+    client: Reeve, queue: str, start: Start, tmp_path: Path
+) -> None:
+    frozen = start("--lease", "4s")
+    task = client.submit("gated", str(tmp_path / "gate"), queue=queue)
+    note = wait_until_started(task)
+    frozen.send_signal(signal.SIGSTOP)
+    other = start()
+    wait_until_started(task, after=note)
+    frozen.send_signal(signal.SIGCONT)
+    (tmp_path / "gate").touch()
+    assert task.result() == 2
+    other.terminate()
+    assert other.wait(WAIT_SECONDS) == 0
+    assert client.submit("echo", 1, queue=queue).result() == 1
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP])
+def test_at_most_once_tasks_run_once_while_a_console_fails_and_a_worker_drains(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path, fault: signal.Signals
+) -> None:
+    failing, ledger = cluster.start_console(), tmp_path / "ledger"
+    ledger.touch()
+    consoles = f"{failing.origin},{cluster.url}"
+    leaving = start("--processes", "2", "--lease", "20s", console=consoles)
+    start("--concurrency", "2", "--lease", "20s", console=consoles)
+    tasks = client.submit_all([TaskRequest("record", str(ledger), queue=queue, once=True) for _ in range(400)])
+    eventually(lambda: len(ledger.read_text().split()) > 100, "some tasks have run")
+    failing.process.send_signal(fault)
+    eventually(lambda: len(ledger.read_text().split()) > 200, "more tasks have run")
+    leaving.terminate()
+    outcomes = [task.finished()["outcome"] for task in tasks]
+    failing.kill()
+    assert leaving.wait(WAIT_SECONDS) == 0
+    ran = ledger.read_text().split()
+    assert len(set(ran)) == len(ran)
+    # A start that the failed console has recorded, but not delivered, counts as lost.
+    assert outcomes.count("succeeded") == len(ran) >= len(tasks) - 4

@@ -1,0 +1,133 @@
+"""The handlers of the worker's tests. A child process imports them too."""
+
+from __future__ import annotations
+
+import asyncio
+import ctypes
+import logging
+import os
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from reeve_tasks import Context, DoNotRetry, RetryAfter, handler
+
+logger = logging.getLogger("shop")
+logger.setLevel(logging.INFO)
+
+
+@dataclass
+class Order:
+    cents: int
+    note: str = ""
+
+
+@handler(retries=2, timeout="5m")
+def double(order: Order) -> Order:
+    return Order(order.cents * 2)
+
+
+@handler
+async def echo(payload: Any) -> Any:
+    return payload
+
+
+@handler(retries=2)
+def describe(_: Any, context: Context) -> Any:
+    names = "task_id handler queue worker_id attempt retries_left deferrals fence tags submitted_at schedule shard"
+    return {name: getattr(context, name) for name in [*names.split(), "trace", "saved"]}
+
+
+@handler
+def fail(how: str) -> int:
+    if how == "final":
+        raise DoNotRetry("no such file")
+    if how == "later":
+        raise RetryAfter(1.5, key="api")
+    if how == "header":
+        raise RetryAfter("30", use_retry=True)
+    if how == "exit":
+        sys.exit(3)
+    if how == "cause":
+        raise KeyError("card") from OSError("refused")
+    wrong: Any = {"type": "five", "integer": 2**60}
+    return wrong[how]
+
+
+@handler
+async def chat(name: str, context: Context) -> None:
+    for line in range(3):
+        logger.info("%s %d", name, line)
+        await asyncio.sleep(0)
+    await asyncio.to_thread(logger.warning, "%s in a thread", name)
+    context.log(name, "ends")
+
+
+@handler
+def flood() -> None:
+    for line in range(1_000):
+        logger.info("line %d %s", line, "x" * 100)
+    raise ValueError("enough")
+
+
+@handler
+def produce(size: int, context: Context) -> str:
+    for index in range(40):
+        context.stream("out").write(f"{index}".ljust(5_000))
+        context.publish(index)
+    context.save("s" * size)
+    return "r" * size
+
+
+@handler
+async def produce_async(size: int, context: Context) -> str:
+    for index in range(40):
+        await context.stream("out").write(f"{index}".ljust(5_000))
+        context.publish(index)
+    await context.save("s" * size)
+    return "r" * size
+
+
+@handler
+async def patient(_: Any, context: Context) -> None:
+    logger.info("waiting")
+    context.progress(0.5, str(os.getpid()))
+    try:
+        await asyncio.Event().wait()
+    finally:
+        await context.save(context.stop_reason)
+
+
+@handler
+def gated(gate: str, context: Context) -> int:
+    """Ignores a stop, and returns once the file exists."""
+    logger.info("waiting")
+    context.progress(0.5, str(os.getpid()))
+    while not Path(gate).exists():
+        time.sleep(0.01)
+    return context.attempt
+
+
+@handler
+def hog(_: Any, context: Context) -> None:
+    """Starts a subprocess, and holds the GIL."""
+    logger.info("hogging")
+    context.progress(0.5, f"{os.getpid()} {subprocess.Popen(['sleep', '120']).pid}")
+    ctypes.PyDLL(None).sleep(120)
+
+
+@handler
+def crash() -> None:
+    logger.info("last words")
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+@handler
+def record(ledger: str, context: Context) -> None:
+    with open(ledger, "a") as file:
+        file.write(f"{context.task_id}\n")
+    time.sleep(0.02)

@@ -12,6 +12,7 @@ import { Fleet, WORKER_KINDS } from './fleet.ts';
 import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { benchHistory } from './history.ts';
 import { benchLargeValues } from './large-values.ts';
+import { compareCelery } from './python/compare.ts';
 import { benchRates } from './rates.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchSchedules } from './schedules.ts';
@@ -29,6 +30,7 @@ import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR,DIR]
 npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]
 npm run bench -- durable-peers [--reps 3] [--functions 3000] [--peers DIR]
+npm run bench -- python [--reps 3] [--count 1000] [--concurrency 50] [--only steady,bulk,step] [--pool threads|prefork|gevent]
 npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
 npm run bench -- services [--reps 3] [--only locks,publish] [--sides reeve,curator] [--subscribers 1000] [--sessions 1000]
 npm run bench -- scheduler
@@ -60,6 +62,8 @@ installed (default: tmp/bullmq). --checkout measures other built checkouts of Re
 growth measures how costs grow along one dimension at a time: ${dimensionNames.join(', ')}.
 
 durable-peers runs durable functions on Reeve, DBOS and Restate. --peers is where those are installed (default: tmp/peers).
+
+python runs no-op tasks on the Python SDK and on Celery with Redis, from the first submit to the last result, and times a durable step.
 
 worker drains a queue with handlers in isolated processes, in a shared process, or in the application's own process.
 
@@ -120,6 +124,9 @@ const {
     backend: { type: 'string', default: 'redis' },
     peers: { type: 'string' },
     functions: { type: 'string', default: '3000' },
+    count: { type: 'string', default: '1000' },
+    concurrency: { type: 'string', default: '50' },
+    pool: { type: 'string', default: 'threads' },
     sizes: { type: 'string' },
     checkout: { type: 'string' },
     worker: { type: 'string', default: 'processes' },
@@ -142,6 +149,7 @@ if (options.help) say(USAGE);
 else if (what === 'workloads') await runWithCleanUp(() => compareWorkloads(options, say));
 else if (what === 'growth') await runWithCleanUp(() => benchGrowth(options, say));
 else if (what === 'durable-peers') await runWithCleanUp(() => compareDurablePeers(options, say));
+else if (what === 'python') await runWithCleanUp(() => compareCelery(options, say));
 else if (what === 'worker') await measureWorker();
 else if (what === 'failover') {
   await compareFailover(

@@ -42,6 +42,9 @@ const IDLE_MS_MAX = 75_000;
 /** Open streams cannot use up the connections of other clients. */
 const CONNECTIONS_MAX = 1_000 + STREAMS_AT_ONCE + BROWSER_LIMITS.streams.total;
 
+/** Shared, because creating the default reason captures a stack at the end of every request. */
+const RESPONSE_CLOSED = new DOMException('This operation was aborted', 'AbortError');
+
 /** Creates the HTTP server. The caller starts it listening. */
 export function createServer(options: ServerOptions): FastifyInstance {
   const app = fastify({
@@ -216,7 +219,7 @@ function buildContext({ request, reply }: { readonly request: FastifyRequest; re
   const gone = new AbortController();
   // A bulk change adds a listener for each task in flight.
   setMaxListeners(0, gone.signal);
-  reply.raw.once('close', () => gone.abort());
+  reply.raw.once('close', () => gone.abort(RESPONSE_CLOSED));
   const idempotencyKey = request.headers['idempotency-key'];
   return {
     params: request.params as Readonly<Record<string, string>>,

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
 import { withCallerTrace, withSender } from '@reeve/sdk/following';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
@@ -14,8 +15,19 @@ export async function submit(context: RequestContext<unknown, unknown>, given: T
   await authorizeSubmit(context, request);
   if ((await findForeignIds(context, [request])).size > 0) throw foreignTaskError(caller);
   if ('signal' in request) return submitWithSignal(context, request as SignalledRequest);
+  await endOfIteration();
   const [task] = await state.reeve.submitAll([request], { signal, by: formatAuthor(caller) });
   return task as TaskHandle;
+}
+
+let iteration: Promise<void> | undefined;
+
+/** Resumes all requests of one iteration of the event loop in the same tick, so that their tasks share a transaction. */
+function endOfIteration(): Promise<void> {
+  iteration ??= setImmediate().then(() => {
+    iteration = undefined;
+  });
+  return iteration;
 }
 
 async function submitWithSignal(

@@ -1,9 +1,11 @@
+import { onAbort } from '@reeve/base/signals';
 import { type EncodedTask, specBytes, TaskStore } from '@reeve/task-store';
 import { hasSerialKey, type Layout, type LinkedTask, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { requireSignal } from './argument-checks.ts';
 
 /** When a submit found an existing task with its id. After a retry, that task may be its own. */
 type DuplicateOrigin = 'first try' | 'retry';
@@ -13,6 +15,7 @@ export type Duplicates = ReadonlyMap<TaskId, DuplicateOrigin>;
 
 interface Member {
   readonly task: EncodedTask;
+  readonly signal: AbortSignal | undefined;
   readonly resolve: (duplicates: Duplicates | Promise<Duplicates>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -40,13 +43,14 @@ export class TaskWriter {
 
   write(tasks: readonly LinkedTask[], options: CallOptions): Promise<Duplicates> {
     const [task] = tasks;
-    const hasOwnLimits = options.signal !== undefined || options.timeoutMs !== undefined;
+    const { signal, timeoutMs } = options;
+    requireSignal(signal);
     // Serial tasks are ordered by their transactions.
-    if (task === undefined || tasks.length > 1 || hasOwnLimits || hasSerialKey(task.spec)) {
+    if (task === undefined || tasks.length > 1 || timeoutMs !== undefined || hasSerialKey(task.spec)) {
       this.#flush();
       return this.#writeAlone(tasks, options, 0);
     }
-    return new Promise((resolve, reject) => this.#join({ task: encodeTask(task), resolve, reject }));
+    return new Promise((resolve, reject) => this.#join({ task: encodeTask(task), signal, resolve, reject }));
   }
 
   #join(member: Member): void {
@@ -62,26 +66,41 @@ export class TaskWriter {
     if (first === undefined) return;
     this.#group = [];
     this.#groupBytes = 0;
-    if (group.length === 1) first.resolve(this.#writeAlone([first.task], {}, 0));
+    if (group.length === 1) first.resolve(this.#writeAlone([first.task], { signal: first.signal }, 0));
     else void this.#writeGroup(group);
   };
 
-  /** If the coordinator rejects the group, each task is written alone, so that each caller gets its own outcome. */
+  /**
+   * If the coordinator rejects the group, or a caller aborts, each task is written alone, so that each caller gets its own
+   * outcome.
+   */
   async #writeGroup(group: readonly Member[]): Promise<void> {
     const tasks = group.map(({ task }) => task);
+    const signals = group.flatMap(({ signal }) => signal ?? []);
+    const anyAborted = signals.length === 0 ? undefined : new AbortController();
+    const abort = () => anyAborted?.abort();
+    if (signals.some(({ aborted }) => aborted)) abort();
+    const subscriptions = signals.map((signal) => onAbort(signal, abort));
     let tries = 0;
     try {
-      await this.#connection.run((client, request) => {
-        tries += 1;
-        return new TaskStore(client, this.#layout).submitAtomically(tasks, request);
-      });
+      await this.#connection.run(
+        (client, request) => {
+          tries += 1;
+          return new TaskStore(client, this.#layout).submitAtomically(tasks, request);
+        },
+        { signal: anyAborted?.signal },
+      );
       for (const { resolve } of group) resolve(NO_DUPLICATES);
     } catch (error) {
       const isFinal = error instanceof ReeveError && ['deadline_exceeded', 'closed'].includes(error.code);
-      for (const { task, resolve, reject } of group) {
+      // An aborted try may still take effect.
+      const doubtfulTries = anyAborted?.signal.aborted ? tries : tries - 1;
+      for (const { task, signal, resolve, reject } of group) {
         if (isFinal) reject(error);
-        else resolve(this.#writeAlone([task], {}, tries - 1));
+        else resolve(this.#writeAlone([task], { signal }, doubtfulTries));
       }
+    } finally {
+      for (const unsubscribe of subscriptions) unsubscribe();
     }
   }
 

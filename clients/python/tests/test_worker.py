@@ -27,7 +27,8 @@ from .memory_console import INLINE_BYTES_MAX, WAIT_SECONDS, Json, MemoryConsole,
 
 @contextlib.contextmanager
 def working(console: MemoryConsole, /, *more: Any, **options: Any) -> Generator[tuple[Worker, Future[None]]]:
-    worker = Worker([worker_handlers, *more], **{"console": console.url, **options})
+    options.setdefault("console", console.url)
+    worker = Worker([worker_handlers, *more], **options)
     with ThreadPoolExecutor(1) as thread:
         ended = thread.submit(worker.run)
         try:
@@ -73,12 +74,25 @@ def test_the_context_describes_the_attempt(served: MemoryConsole) -> None:
     trace, shard = {"traceparent": "00-1", "as": "child"}, {"index": 1, "count": 4}
     outcome = served.run("describe", trace=trace, shard=shard, **fields)
     assert outcome["result"] == {
-        "task_id": outcome["taskId"], "fence": outcome["fence"], "handler": "describe", "queue": "default",
-        "worker_id": "w1", "attempt": 2, "retries_left": 1, "deferrals": 0, "tags": {"a": "b"}, "saved": [1],
-        "submitted_at": "1970-01-01T00:00:00+00:00", "shard": shard, "trace": {"traceparent": "00-1"},
+        "task_id": outcome["taskId"],
+        "fence": outcome["fence"],
+        "handler": "describe",
+        "queue": "default",
+        "worker_id": "w1",
+        "attempt": 2,
+        "retries_left": 1,
+        "deferrals": 0,
+        "tags": {"a": "b"},
+        "saved": [1],
+        "submitted_at": "1970-01-01T00:00:00+00:00",
+        "shard": shard,
+        "trace": {"traceparent": "00-1"},
         "schedule": {
-            "name": "nightly", "at": "1970-01-02T00:00:00+00:00",
-            "previous_at": None, "missed": 2, "reason": "tick",
+            "name": "nightly",
+            "at": "1970-01-02T00:00:00+00:00",
+            "previous_at": None,
+            "missed": 2,
+            "reason": "tick",
         },
     }
 

@@ -59,21 +59,22 @@ def test_a_task_submitted_by_name_gets_its_handler_s_defaults_and_a_log(
     assert (invalid["error"]["code"], invalid["attempts"]) == ("payload_invalid", 1)
     context = client.submit("describe", queue=queue, tags={"a": "b"}).result()
     assert (context["tags"], context["retries_left"]) == ({"a": "b"}, 2)
-    hog = client.submit("hog", queue=queue, timeout="300ms")
-    assert hog.finished()["error"]["code"] == "timed_out"
-    assert "INFO shop: hogging" in cluster.cli("tasks", "logs", hog.id)
+    crash = client.submit("crash", queue=queue)
+    assert crash.finished()["error"]["code"] == "handler_exited"
+    assert "INFO shop: last words" in cluster.cli("tasks", "logs", crash.id)
 
 
 @pytest.mark.long
-def test_a_thread_that_outlives_its_timeout_keeps_its_log(
-    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path
+@pytest.mark.parametrize("mode", ["--concurrency", "--processes"])
+def test_a_handler_that_ignores_its_timeout_keeps_its_log(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path, mode: str
 ) -> None:
-    start()
-    task = client.submit("gated", str(tmp_path / "gate"), queue=queue, timeout="300ms", retries=1, backoff=0)
-    eventually(lambda: task.describe()["attempts"], "the first attempt times out")
+    start(mode, "1")
+    task = client.submit("gated", str(tmp_path / "gate"), queue=queue, timeout="1s")
+    assert task.finished()["error"]["code"] == "timed_out"
     assert "INFO shop: waiting" in cluster.cli("tasks", "logs", task.id)
     (tmp_path / "gate").touch()
-    assert task.result() == 2
+    assert client.submit("echo", 1, queue=queue).result() == 1
 
 
 @pytest.mark.long

@@ -22,7 +22,7 @@ RESEND_SECONDS = 2.0
 """The pause after the blob store has not taken a value."""
 CALLS_BYTES_PLAIN = 256
 """Up to this size, the report of an attempt's calls is not treated as a value."""
-WAIT_MS, RESEND_WAIT_MS, PROGRESS_WAIT_MS, STOP_WAIT_MS = 10_000, 1_000, 1_000, 200
+WAIT_MS, RESEND_WAIT_MS, PROGRESS_WAIT_MS = 10_000, 1_000, 1_000
 
 
 @dataclass
@@ -87,7 +87,7 @@ class Attempts:
             if attempt.give_up_at <= now:
                 attempt.give_up()
             elif attempt.give_up_at < math.inf:
-                poll.wait_ms = min(poll.wait_ms, STOP_WAIT_MS)
+                poll.wait_ms = min(poll.wait_ms, math.ceil((attempt.give_up_at - now) * 1000))
             self._report(poll, attempt)
         poll.free = max(0, poll.free)
         return poll

@@ -117,3 +117,8 @@ async def large(size: int, context: DurableContext) -> str:
     text = await context.step("text", lambda: "x" * size)
     await context.sleep("suspend", "2500ms")
     return text
+
+
+@handler
+async def joins(queue: str, context: Context) -> str:
+    return (await context.submit(ship, os.devnull, queue=queue, unique=queue)).id

@@ -25,7 +25,7 @@ from .cluster import Cluster, Console, eventually
 from .durable_scenarios import QUEUE, SCENARIOS, WRITES_LOG, read_effects
 
 TESTS = Path(__file__).parent
-WAIT = "90s"
+WAIT = "60s"
 
 
 def start_worker(
@@ -33,7 +33,9 @@ def start_worker(
 ) -> subprocess.Popen[bytes]:
     paths = f"{TESTS.parent}:{Path(reeve_tasks.__file__).parents[1]}"
     argv = (sys.executable, "-m", "reeve_tasks", "worker", f"tests.{module}", "--queues", queue, *flags)
-    return cluster.spawn(*argv, env={"PYTHONPATH": paths, "REEVE_CONSOLE": url or cluster.url, **env})
+    return cluster.spawn(
+        *argv, env={"PYTHONPATH": paths, "REEVE_CONSOLE": url or cluster.url, "REEVE_RELEASE": "v0", **env}
+    )
 
 
 def read_steps(cluster: Cluster, task: Task[Any]) -> list[dict[str, Any]]:
@@ -329,3 +331,21 @@ def test_a_replay_needs_no_poll_for_each_step(cluster: Cluster, reeve: Reeve) ->
     assert 500 < replay_starts > len(polls) - 10
     worker.kill()
     trap.shutdown()
+
+
+@pytest.mark.long
+def test_a_child_cannot_join_a_task_of_another_queue(cluster: Cluster, reeve: Reeve) -> None:
+    queue = new_queue()
+    key = cluster.cli("token", "create", queue, "--may", "work,submit", "--queues", queue).strip()
+    worker = start_worker(cluster, queue, url=f"{cluster.console.origin}/#key={key}")
+    reeve.submit(app.ship, "private", queue=new_queue(), unique=queue)
+    error = reeve.submit(app.joins, queue, queue=queue).finished(WAIT)["error"]
+    assert "cannot access the queue of that task" in error["message"]
+    worker.kill()
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("stable")
+def test_stores_large_results(cluster: Cluster, reeve: Reeve) -> None:
+    cluster.start_history()
+    assert reeve.submit(app.large, 5_000_000, queue=app.STABLE_QUEUE).result(WAIT) == "x" * 5_000_000

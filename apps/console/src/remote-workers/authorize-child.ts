@@ -4,17 +4,22 @@ import { ReeveError, type ReeveFacts, type TaskRequest } from '@reeve/sdk';
 import { ApiError } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
 import { authorizeSubmit, findForeignIds } from '../api/tasks/authorize-submit.ts';
-import { foreignTaskError, requireRight } from '../auth/caller.ts';
+import { foreignTaskError, requireQueueOfTask, requireRight } from '../auth/caller.ts';
 
 /** A child is submitted with the rights of its worker's API key, not with those of the console. */
 export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown, unknown>, 'state' | 'caller'>) {
   // The submit may outlast the poll that has carried it.
   const context = { state, caller, signal: new AbortController().signal };
-  const authorize: AuthorizeChild = async (task) => {
+  const authorize: AuthorizeChild = async (child) => {
     try {
       requireRight(caller, 'submit');
-      await authorizeSubmit(context, task as TaskRequest);
-      if ((await findForeignIds(context, [task as TaskRequest])).size > 0) throw foreignTaskError(caller);
+      if ('task' in child) {
+        await authorizeSubmit(context, child.task as TaskRequest);
+        if ((await findForeignIds(context, [child.task as TaskRequest])).size > 0) throw foreignTaskError(caller);
+      } else if (caller.queues !== undefined) {
+        // Unlike a submitter, a parent can read the result of the task that it has joined, and cancel it.
+        requireQueueOfTask(caller, (await state.reeve.task(child.joined).describe()).spec);
+      }
       return undefined;
     } catch (error) {
       const isCoded = error instanceof ApiError || error instanceof ReeveError;

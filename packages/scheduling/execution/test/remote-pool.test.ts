@@ -65,3 +65,22 @@ describe('a console that takes over a worker', () => {
     expect(ends).toMatchObject([{ error: { code: 'handler_not_durable' } }]);
   });
 });
+
+test('a durable task is delivered only while the console has room for its engine', async () => {
+  const begun: string[] = [];
+  let hasRoom = false;
+  const pool = new RemotePool({
+    taken: [],
+    handlers: { names: ['pay'], runOptions: { pay: { durable: true } } },
+    durable: { hasRoom: () => hasRoom, begin: ({ taskId }) => void begun.push(taskId) },
+    graceMs: 1,
+    onEnd: () => undefined,
+    onChange: () => undefined,
+    announceStart: async () => 'announced',
+  });
+  pool.add({ ...payment, repeat: 'repeatable', start: undefined, hasJournal: true });
+  const take = () => pool.take({ running: NOTHING, taken: NOTHING, free: 1 });
+  expect([await take(), begun]).toEqual([[], []]);
+  hasRoom = true;
+  expect([(await take()).length, begun]).toEqual([1, [payment.taskId]]);
+});

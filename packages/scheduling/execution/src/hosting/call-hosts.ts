@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-handler';
-import { estimateJsonSize } from '@reeve/tasks';
+import { estimateJsonSize, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, failed } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { DeliveredTask, RemotePool } from '../remote/remote-pool.ts';
@@ -20,8 +20,8 @@ export interface ReportedAttempt extends Attempt {
   readonly exchange?: ExchangeReport | undefined;
 }
 
-/** Resolves to the refusal if the worker's API key may not submit this child. */
-export type AuthorizeChild = (task: object) => Promise<ChildAnswer | undefined>;
+/** Resolves to the refusal if the worker's API key may not submit this child, or have the task that the submit has joined. */
+export type AuthorizeChild = (child: { readonly task: object } | { readonly joined: TaskId }) => Promise<ChildAnswer | undefined>;
 
 export interface CallHostsOptions {
   readonly pool: RemotePool;
@@ -184,10 +184,12 @@ export class CallHosts {
 
   async #askAboutChild(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
     const { session, children } = this.#options;
-    const refusal = request.do === 'submit' ? await this.#authorize?.(request.task) : undefined;
+    const refusal = request.do === 'submit' ? await this.#authorize?.({ task: request.task }) : undefined;
     if (refusal !== undefined) return refusal;
     if (this.#hosted.get(spec.taskId)?.task.spec !== spec) return new Promise(() => {});
-    const answer = await children.answer(spec, request, session.requests.findChildRun(spec));
+    const served = await children.answer(spec, request, session.requests.findChildRun(spec));
+    const placed = request.do === 'submit' && served.kind === 'done' ? (served.value as ChildPlacement) : undefined;
+    const answer = (placed?.how === 'joined' && (await this.#authorize?.({ joined: placed.taskId }))) || served;
     // A failure that only reflects the loss of the session must not reach the handler, which continues at another console.
     const isCutOff = answer.kind === 'failed' && this.#hosted.get(spec.taskId)?.task.spec !== spec;
     return isCutOff ? new Promise(() => {}) : answer;

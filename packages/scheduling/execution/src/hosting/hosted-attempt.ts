@@ -61,7 +61,12 @@ export class HostedAttempt implements ExchangeHost {
   constructor(options: HostedAttemptOptions) {
     const { spec, source, graceMs, logger, onChange } = options;
     this.#options = options;
-    const requests = { ...options.requests, journal: (_: AttemptSpec, request: DurableRequest) => this.#ask(request) };
+    const requests: AttemptRequests = {
+      ...options.requests,
+      journal: (_, request) => this.#ask(request),
+      child: (_, request) =>
+        options.requests.child(spec, request.do === 'submit' ? { ...request, trace: this.#proxy.trace } : request),
+    };
     const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), {
       graceMs,
       isIsolated: false,

@@ -29,6 +29,8 @@ export class ProxyHandler {
   received = 0;
   /** The handler has one call open at a time, so it has had the earlier answers. */
   lastAnswer: CallAnswer | undefined;
+  /** The span of the handler's latest submit. */
+  trace: SubmitCall['trace'];
   readonly #options: ProxyHandlerOptions;
   readonly #queue: Call[] = [];
   #arrived: Deferred<void> | undefined;
@@ -124,6 +126,7 @@ export class ProxyHandler {
   #submit(context: DurableHandlerContext, call: SubmitCall & { readonly id: number }): Promise<unknown> {
     const { id, task, childKey, detach, undo, site } = call;
     const { handler, payload, ...given } = task;
+    this.trace = call.trace;
     const options = { ...given, childKey: childKey as string, detach: detach ?? false, ...(undo && this.#toUndo(id)) };
     return atSite(site, () => context.submit(handler as string, payload, options));
   }
@@ -146,8 +149,14 @@ export class ProxyHandler {
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
     const { attempt, tries } = this.#options;
     const name = attempt.durableScope?.findStep()?.name ?? '';
-    const end = await tries.run({ ...subject, name, step, onWrite: (write) => this.#write(write) });
-    return this.#end(end);
+    let isAnnounced = attempt.streams !== undefined;
+    const onWrite = (write: Write) => {
+      // A first attempt assumes that there are no chunks to void, but another console may have stored some of this try.
+      if (write.stream !== undefined && !isAnnounced) attempt.openStreams().beginStep(name);
+      isAnnounced ||= write.stream !== undefined;
+      this.#write(write);
+    };
+    return this.#end(await tries.run({ ...subject, name, step, onWrite }));
   }
 
   #end(end: FunctionEnd): unknown {

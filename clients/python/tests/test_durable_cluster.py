@@ -135,6 +135,8 @@ class Trap(http.server.ThreadingHTTPServer):
 
 
 class _Relay(http.server.BaseHTTPRequestHandler):
+    disable_nagle_algorithm = True
+
     def do_POST(self) -> None:
         trap: Any = self.server
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -302,7 +304,7 @@ def test_a_child_needs_the_rights_of_the_key(
     cluster: Cluster, reeve: Reeve, rights: str, child_queue: str | None
 ) -> None:
     queue = new_queue()
-    key = cluster.cli("token", "create", queue, "--may", rights, "--queues", queue).strip()
+    key = cluster.cli("token", "create", queue, "--may", rights, "--queue", queue).strip()
     # With one slot, which the parent has to lend to its children.
     worker = start_worker(cluster, queue, "--concurrency", "1", url=f"{cluster.console.origin}/#key={key}")
     status = reeve.submit(app.submits_to, child_queue or queue, queue=queue).finished(WAIT)
@@ -336,7 +338,7 @@ def test_a_replay_needs_no_poll_for_each_step(cluster: Cluster, reeve: Reeve) ->
 @pytest.mark.long
 def test_a_child_cannot_join_a_task_of_another_queue(cluster: Cluster, reeve: Reeve) -> None:
     queue = new_queue()
-    key = cluster.cli("token", "create", queue, "--may", "work,submit", "--queues", queue).strip()
+    key = cluster.cli("token", "create", queue, "--may", "work,submit", "--queue", queue).strip()
     worker = start_worker(cluster, queue, url=f"{cluster.console.origin}/#key={key}")
     reeve.submit(app.ship, "private", queue=new_queue(), unique=queue)
     error = reeve.submit(app.joins, queue, queue=queue).finished(WAIT)["error"]

@@ -77,7 +77,8 @@ export class HostedAttempt implements ExchangeHost {
     });
     this.#attempt = attempt;
     this.#tries = new RemoteTries(onChange);
-    const onMisuse = (error: Error) => this.#replay?.fail(error);
+    // The replay of an undo repeats the misuse that has failed the task, and may report it when the undos have begun.
+    const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
     this.#proxy = new ProxyHandler({ attempt, tries: this.#tries, onAnswer: onChange, onMisuse });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);

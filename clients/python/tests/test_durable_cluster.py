@@ -176,7 +176,7 @@ def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Calla
         task.send_signal("bid", bid)
     error = task.finished(WAIT)["error"]
     assert (error["message"], error.get("undoFailed")) == ("ValueError: ('seat', [1, 2], 'ship')", None)
-    assert trap.sprung.is_set()
+    assert trap.sprung.wait(60)
     trap.shutdown()
     counts = collections.Counter(read_effects(path))
     # A repetition has the same idempotency key, and so the same line.

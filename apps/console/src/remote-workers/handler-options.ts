@@ -19,7 +19,8 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
       new ApiError({ code: 'invalid_argument' }, `The durable handler "${name.slice(0, 200)}" ${reason}.`);
     if (!handlers.includes(name) || name === FALLBACK_HANDLER) throw refuse('must be listed by its name in "handlers"');
     if (options.get(name)?.defaults?.repeat === 'once') throw refuse('cannot run at most once');
-    if (pinned && !labels?.[RELEASE_LABEL]) throw refuse(`is pinned, but the worker has no release. Name it with --release, or the label "${RELEASE_LABEL}"`);
+    if (pinned && !labels?.[RELEASE_LABEL])
+      throw refuse(`is pinned, but the worker has no release. Name it with --release, or the label "${RELEASE_LABEL}"`);
     options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }), ...(source && { source }) });
   }
   return Object.fromEntries(options);

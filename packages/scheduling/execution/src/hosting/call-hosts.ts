@@ -21,7 +21,9 @@ export interface ReportedAttempt extends Attempt {
 }
 
 /** Resolves to the refusal if the worker's API key may not submit this child, or have the task that the submit has joined. */
-export type AuthorizeChild = (child: { readonly task: object } | { readonly joined: TaskId }) => Promise<ChildAnswer | undefined>;
+export type AuthorizeChild = (
+  child: { readonly task: object } | { readonly joined: TaskId },
+) => Promise<ChildAnswer | undefined>;
 
 export interface CallHostsOptions {
   readonly pool: RemotePool;

@@ -35,7 +35,7 @@ import urllib.parse
 import uuid
 import warnings
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Awaitable, Callable, Dict, Iterator, List, Optional, Tuple, Union, cast
+from typing import Any, Awaitable, Callable, ClassVar, Dict, Iterator, List, Optional, Tuple, Union, cast
 
 log = logging.getLogger("reeve")
 RESULT_BYTES_MAX = STATE_BYTES_MAX = 32 * 1024 * 1024
@@ -323,7 +323,7 @@ def shared_loop() -> asyncio.AbstractEventLoop:
 class Part:
     """One value that travels between a task and a console. If it cannot, only that task fails."""
 
-    CODES = {
+    CODES: ClassVar[Dict[str, str]] = {
         "result": "result_invalid",
         "checkpoint": "state_invalid",
         "stream write": "stream_invalid",

@@ -48,7 +48,7 @@ export const languages: readonly Language[] = [
 function buildGo(main: string): string {
   const module = temporaryDirectory();
   mkdirSync(join(module, 'reeve'));
-  cpSync(join(clients, 'go/reeve/worker.go'), join(module, 'reeve/worker.go'));
+  cpSync(join(here, '../../dist/clients/worker.go'), join(module, 'reeve/worker.go'));
   cpSync(main, join(module, 'main.go'));
   writeFileSync(join(module, 'go.mod'), 'module example.org/abroad\n\ngo 1.19\n');
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '-mod=mod', GOTOOLCHAIN: 'local', GOPROXY: 'off' };

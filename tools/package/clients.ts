@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OUT, ROOT } from './entries.ts';
+import { joinGoFiles } from './go-file.ts';
 import { buildWheel } from './wheel.ts';
 
 /** Writes the clients for other languages. The console serves each of these files under `/clients/`. */
@@ -9,7 +10,7 @@ export function bundleClients(): void {
   const folder = join(OUT, 'clients');
   mkdirSync(folder, { recursive: true });
   copyFileSync(join(ROOT, 'clients/python/reeve_worker.py'), join(folder, 'reeve_worker.py'));
-  copyFileSync(join(ROOT, 'clients/go/reeve/worker.go'), join(folder, 'worker.go'));
+  writeFileSync(join(folder, 'worker.go'), joinGoFiles(join(ROOT, 'clients/go')));
   const { name, content } = buildWheel(join(ROOT, 'clients/python'));
   writeFileSync(join(folder, name), content);
   // For `pip install --find-links`, whose address then needs no version.

@@ -88,6 +88,7 @@ class Dog:
     name: str
 
 
+NO_LINES: list[object] = []
 CUSTOMER = Customer(userId=UUID(int=7))
 ORDER = Order([Line(Decimal("9.90"), Colour.BLUE)], {"city": "Köln", "since": NOW.date()}, CUSTOMER, [Order([])])
 
@@ -130,8 +131,8 @@ def test_decode_reads_what_javascript_writes() -> None:
         (Order, {"lines": [{"price": "1"}, {"price": "abc"}]}, "lines[1].price"),
         (Order, {"lines": [{"price": "1", "colour": "green"}]}, "lines[0].colour"),
         (Order, {"lines": [{"price": "-1"}]}, "lines[0]"),
-        (Order, {"lines": [], "parts": [{"lines": [], "address": {"city": 5}}]}, "parts[0].address.city"),
-        (Order, {"lines": [], "customer": {"userId": "x"}}, "customer.userId"),
+        (Order, {"lines": NO_LINES, "parts": [{"lines": NO_LINES, "address": {"city": 5}}]}, "parts[0].address.city"),
+        (Order, {"lines": NO_LINES, "customer": {"userId": "x"}}, "customer.userId"),
         (dict[str, int], {"a b": True}, "['a b']"),
         (list[int], [2**53], "[0]"),
         (list[Annotated[int, pydantic.Field(gt=0)]], [0], "[0]"),

@@ -4,6 +4,7 @@ KAZOO_ADDRESSES lists the servers, comma-separated. KAZOO_CASES lists the tests,
 written to standard output as a line of JSON, and the runner is asked there to stop and start a server (see
 foreign-cases.ts).
 """
+
 import gc
 import json
 import os
@@ -15,7 +16,8 @@ import unittest.mock
 sys.modules.setdefault("mock", unittest.mock)
 objgraph = types.ModuleType("objgraph")
 objgraph.count = lambda name, objects=None: sum(
-    type(o).__name__ == name for o in (gc.get_objects() if objects is None else objects))
+    type(o).__name__ == name for o in (gc.get_objects() if objects is None else objects)
+)
 sys.modules.setdefault("objgraph", objgraph)
 
 import kazoo.testing.harness as harness  # noqa: E402
@@ -78,6 +80,6 @@ failures = {}
 def pytest_runtest_logreport(report):
     name = report.nodeid
     if not report.passed:
-        failures.setdefault(name, "%s in %s: %s" % (report.outcome, report.when, report.longrepr))
+        failures.setdefault(name, f"{report.outcome} in {report.when}: {report.longrepr}")
     if report.when == "teardown":
         say(case=name, **({"why": failures[name]} if name in failures else {}))

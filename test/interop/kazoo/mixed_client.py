@@ -3,6 +3,7 @@
 It reads requests as JSON lines, such as {"id": 1, "handle": "a", "what": "acquire"}, and answers each with
 {"id": 1, "answer": ...} or {"id": 1, "error": ...}. Each handle runs its requests in order on one thread.
 """
+
 import json
 import os
 import queue
@@ -33,7 +34,7 @@ class CriticalSection:
         self.shares_max = request.get("limit", sys.maxsize)
 
     def visit(self):
-        own = os.path.join(self.path, "%s-%s" % (self.kind, uuid.uuid4()))
+        own = os.path.join(self.path, f"{self.kind}-{uuid.uuid4()}")
         open(own, "x").close()
         self.look()
         if self.kind == "exclusive":

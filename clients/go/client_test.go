@@ -114,7 +114,7 @@ type reportedTask struct {
 func runLoggingTask(t *testing.T, bytesMax int64) reportedTask {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	var assign sync.Once
+	var assign, finish sync.Once
 	reports := make(chan reportedTask, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var poll struct{ Finished []reportedTask }
@@ -127,7 +127,7 @@ func runLoggingTask(t *testing.T, bytesMax int64) reportedTask {
 			assign.Do(func() { tasks = `{"taskId":"id","fence":1,"handler":"talk"}` })
 		}
 		for _, report := range poll.Finished {
-			reports <- report
+			finish.Do(func() { reports <- report }) // The shutdown may repeat the poll.
 			stop()
 		}
 		_, _ = io.WriteString(w, `{"workerId":"w","lease":"l","leaseMs":30000,"tasks":[`+tasks+`]}`)

@@ -47,7 +47,7 @@ class CriticalSection:
         alone = sum(name.startswith("exclusive-") for name in inside)
         shared = sum(name.startswith("shared-") for name in inside)
         if not (shared <= self.shares_max if alone == 0 else alone == 1 and shared == 0):
-            met = "met-%s-%d-%d-%s" % (self.kind, alone, shared, uuid.uuid4())
+            met = f"met-{self.kind}-{alone}-{shared}-{uuid.uuid4()}"
             open(os.path.join(self.path, met), "x").close()
 
     def count(self):

@@ -24,7 +24,7 @@ const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 if (output('git', 'status', '--porcelain') !== '') throw new PackageError('commit what has changed, or discard it');
 if (output('git', 'tag', '--list', `v${version}`) !== '') {
   throw new PackageError(
-    `${version} is released: raise "version" in package.json, and say in CHANGELOG.md what is new`,
+    `${version} is released: raise "version" in package.json and pyproject.toml, and say in CHANGELOG.md what is new`,
   );
 }
 for (const [command, ...argv] of CHECKS) {

@@ -14,16 +14,17 @@ import { typeProblems } from './type-problems.ts';
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
 const TUTORIAL = 'docs/getting-started.md';
-/** These pages need other machines or toolchains, and have their own tests. */
+/** The pages whose paths start like this need other machines or toolchains, and have their own tests. */
 const TESTED_ELSEWHERE = [
   'docs/operations/three-machines.md',
   'docs/operations/runbook.md',
   'docs/guides/other-languages.md',
+  'docs/guides/python',
 ];
 
 const pages = readdirSync(join(repository, 'docs'), { encoding: 'utf8', recursive: true })
   .map((name) => `docs/${name}`)
-  .filter((path) => path.endsWith('.md') && ![TUTORIAL, ...TESTED_ELSEWHERE].includes(path))
+  .filter((path) => path.endsWith('.md') && ![TUTORIAL, ...TESTED_ELSEWHERE].some((start) => path.startsWith(start)))
   .sort();
 const load = (path: string) => examplesIn(path, readFileSync(join(repository, path), 'utf8'));
 const tutorial = load(TUTORIAL);

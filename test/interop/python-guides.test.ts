@@ -51,7 +51,8 @@ describe('the Python guides, in a new virtual environment,', () => {
 
   test('pass Pyright in strict mode against the installed wheel', async () => {
     const cwd = temporaryDirectory();
-    for (const [name, text] of examples.flatMap(({ files }) => Object.entries(files))) writeFileSync(join(cwd, name), text);
+    for (const [name, text] of examples.flatMap(({ files }) => Object.entries(files)))
+      writeFileSync(join(cwd, name), text);
     writeFileSync(join(cwd, 'pyrightconfig.json'), JSON.stringify({ typeCheckingMode: 'strict', exclude: ['test_*'] }));
     const pyright = new TestProcess([join(repository, 'node_modules/.bin/pyright'), '--pythonpath', python], { cwd });
     await pyright.exited;

@@ -132,7 +132,7 @@ def test_logging_reaches_the_log_of_its_own_task(served: MemoryConsole) -> None:
 def test_a_long_log_keeps_its_end(served: MemoryConsole) -> None:
     log = served.run("flood")["log"]
     assert len(log) == attempt.LOG_LENGTH_MAX
-    assert log.splitlines()[-1].startswith("INFO shop: line 999 ")
+    assert log.splitlines()[-1].startswith("line 999 ")
 
 
 @pytest.mark.parametrize("name", ["produce", "produce_async"])

@@ -68,9 +68,9 @@ async def chat(name: str, context: Context) -> None:
 
 
 @handler
-def flood() -> None:
+def flood(_: Any, context: Context) -> None:
     for line in range(1_000):
-        logger.info("line %d %s", line, "x" * 100)
+        context.log("line", line, "x" * 100)
     raise ValueError("enough")
 
 

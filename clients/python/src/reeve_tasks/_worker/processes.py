@@ -158,8 +158,8 @@ class Child:
         with self._lock:
             self.job, is_killed = None, self._is_killed
         job.outbox.put(None)
-        # A cancelled coroutine may leave a thread or a subprocess behind.
-        if is_killed or job.stop_reason in ("timed_out", "cancelled"):
+        # A cancelled coroutine may leave a thread or a subprocess behind. `taken` is how a durable attempt ends.
+        if is_killed or job.stop_reason not in (None, "taken"):
             self.retire(KILL_SECONDS)
         else:  # First, so that the poll with the outcome also offers the slot.
             self._pool.on_idle(self)

@@ -109,9 +109,10 @@ def nested(payload: Any, context: Context) -> Any:
 @handler
 def submit(payload: Any) -> Any:
     """Submits a task, with a short deadline if the payload names another console."""
+    options = {name: value["key"] if name == "unique" else value for name, value in payload["options"].items()}
     with Reeve(payload["link"], timeout=0.5) if "link" in payload else Reeve() as reeve:
         try:
-            return {"id": reeve.submit("none", **payload["options"]).id}
+            return {"id": reeve.submit("none", **options).id}
         except ReeveError as error:
             return {"id": error.task_id, "code": error.code}
 

@@ -47,7 +47,7 @@ def problem(status: int, code: str, headers: str = "", **fields: object) -> byte
 def accept(request: Received) -> bytes:
     """Answers a submit."""
     if request.path.endswith("/batch"):
-        tasks: list[Any] = [] if request.body["dryRun"] else request.body["tasks"]
+        tasks: list[Any] = [] if request.body.get("dryRun") else request.body["tasks"]
         return respond(200, {"tasks": [{"taskId": task["id"]} for task in tasks]})
     return respond(201, {"taskId": request.path.rpartition("/")[2]})
 

@@ -366,6 +366,48 @@ def test_gather_opens_a_bounded_number_of_connections(serve: Serve) -> None:
     assert len({request.client_port for request in console.requests}) <= limited.REQUESTS_MAX
 
 
+def submit_together(reeve: AsyncReeve, ids: list[str]) -> list[Any]:
+    async def submit_many() -> list[Any]:
+        return await asyncio.gather(*(reeve.submit("add", id=one) for one in ids), return_exceptions=True)
+
+    return asyncio.run(submit_many())
+
+
+def test_concurrent_submits_share_a_request(serve: Serve) -> None:
+    console, ids = serve(accept), [new_task_id() for _ in range(50)]
+    assert [task.id for task in submit_together(AsyncReeve(console.url, api_key="secret"), ids)] == ids
+    assert sorted(request.method for request in console.requests) == ["POST", "PUT", "PUT"]
+
+
+@pytest.mark.parametrize(("status", "code", "is_unknown"), [(409, "task_exists", False), (503, "unreachable", True)])
+def test_each_submit_of_a_failed_group_has_its_own_outcome(
+    serve: Serve, status: int, code: str, is_unknown: bool
+) -> None:
+    ids = [new_task_id() for _ in range(10)]
+
+    def reply(request: Received) -> bytes:
+        if request.method == "POST":
+            return problem(status, code)
+        return problem(409, "task_exists") if request.path.endswith(ids[-1]) else accept(request)
+
+    *tasks, error = submit_together(AsyncReeve(serve(reply).url, api_key="secret"), ids)
+    assert [task.id for task in tasks] == ids[:-1]
+    assert (error.code, error.outcome_unknown) == ("task_exists", is_unknown)
+
+
+def test_a_group_survives_the_cancellation_of_its_first_caller(serve: Serve) -> None:
+    console, ids = serve(accept), [new_task_id() for _ in range(6)]
+    reeve = AsyncReeve(console.url, api_key="secret")
+
+    async def submit_many() -> list[str]:
+        calls = [asyncio.ensure_future(reeve.submit("add", id=one)) for one in ids]
+        await asyncio.sleep(0)
+        calls.pop(2).cancel()
+        return [task.id for task in await asyncio.gather(*calls)]
+
+    assert asyncio.run(submit_many()) == ids[:2] + ids[3:]
+
+
 def test_slow_tasks_do_not_hold_back_a_result(serve: Serve, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(limited, "LONG_POLLS_MAX", 2)
     done = respond(200, {"status": {"outcome": "succeeded", "result": 5}})

@@ -67,11 +67,12 @@ class Transport:
         """Returns how long the next long poll may wait."""
         return seconds
 
-    async def call(self, request: Request, deadline: Deadline | None = None) -> dict[str, Any]:
-        """Returns the JSON of the response. Raises `ReeveError`."""
+    async def call(
+        self, request: Request, deadline: Deadline | None = None, *, may_have_run: bool = False
+    ) -> dict[str, Any]:
+        """Returns the JSON of the response. Raises `ReeveError`. `may_have_run` is about an earlier try."""
         deadline = deadline or Deadline(self.timeout + request.upload_seconds)
         tries = Tries(self, deadline)
-        may_have_run = False
         try:
             while True:
                 try:

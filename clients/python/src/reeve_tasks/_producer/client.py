@@ -22,6 +22,7 @@ from .requests import Signal, TaskRequest
 from .schedule_calls import ScheduleCalls
 from .schedules import AsyncSchedules, Schedules
 from .submit import BATCH_DEFAULT, submit_many, submit_one
+from .submit_groups import SubmitGroups
 from .task import AsyncTask, Task
 from .task_calls import TaskCalls
 
@@ -50,6 +51,7 @@ class Reeve:
         """
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._transport = Transport(target, BlockingIo(), to_seconds(timeout, "timeout"))
+        self._groups = SubmitGroups(self._transport)
         self.schedules: Schedules = Schedules(ScheduleCalls(self._transport))
 
     @overload
@@ -76,7 +78,7 @@ class Reeve:
         self, handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
     ) -> Task[Any]:
         """Stores a task durably. Pass the handler to have its defaults applied and its types checked, or its name."""
-        return Task(run_blocking(submit_one(self._transport, handler, payload, options, signal=signal)))
+        return Task(run_blocking(submit_one(self._groups, handler, payload, options, signal=signal)))
 
     def submit_all(
         self, requests: Iterable[TaskRequest[R]], *, by: str | None = None, batch_max: int = BATCH_DEFAULT
@@ -145,6 +147,7 @@ class AsyncReeve:
         """
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._transport = LimitedTransport(target, to_seconds(timeout, "timeout"))
+        self._groups = SubmitGroups(self._transport)
         self.schedules: AsyncSchedules = AsyncSchedules(ScheduleCalls(self._transport))
 
     @overload
@@ -171,7 +174,7 @@ class AsyncReeve:
         self, handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
     ) -> AsyncTask[Any]:
         """Stores a task durably. Pass the handler to have its defaults applied and its types checked, or its name."""
-        return AsyncTask(await submit_one(self._transport, handler, payload, options, signal=signal))
+        return AsyncTask(await submit_one(self._groups, handler, payload, options, signal=signal))
 
     async def submit_all(
         self, requests: Iterable[TaskRequest[R]], *, by: str | None = None, batch_max: int = BATCH_DEFAULT

@@ -12,16 +12,19 @@ from .._ids import new_task_id
 from .._json import dumps
 from .._options import without_none
 from .requests import Signal, TaskRequest, check_name, to_value
+from .submit_groups import TASK_BYTES_MAX, SubmitGroups
 from .task_calls import TaskCalls
 from .tracing import trace_submit
 
 BATCH_DEFAULT, BATCH_MAX = 500, 1_000
 BATCH_BYTES_MAX = 1_000_000
 """Below the 1 MiB that nginx accepts by default."""
+_SENT_ALONE = frozenset(("signal", "unique", "debounce"))
+"""A batch takes no signal, and a task that joins or replaces another must not depend on its neighbours."""
 
 
 async def submit_one(
-    transport: Transport,
+    groups: SubmitGroups,
     handler: Handler[Any, Any] | str,
     payload: object,
     options: Mapping[str, object],
@@ -38,14 +41,19 @@ async def submit_one(
         body["signal"] = _to_signal_fields(signal)
     with trace_submit([task]) as headers:
         try:
-            request = Request("PUT", f"/tasks/{task['id']}", dumps(body), is_write=True, headers=headers)
-            placed = await transport.call(request)
+            text = dumps(body)
+            request = Request("PUT", f"/tasks/{task['id']}", text, is_write=True, headers=headers)
+            if headers or len(text) > TASK_BYTES_MAX or not _SENT_ALONE.isdisjoint(body):
+                placed = await groups.transport.call(request)
+            else:
+                item = b'{"id":%b,%b' % (dumps(task["id"]), text[1:])
+                placed = await groups.submit(task.get("queue", "default"), item, request)
         except ReeveError as error:
             _rename(error)
             if error.outcome_unknown and error.task_id is None:
                 error.task_id = task["id"]
             raise
-    return TaskCalls(transport, placed["taskId"], result_type, placed)
+    return TaskCalls(groups.transport, placed["taskId"], result_type, placed)
 
 
 async def submit_many(

@@ -1,6 +1,7 @@
 import type { Logger } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import type { WorkerSettings } from '@reeve/execution';
 import { AttemptMetrics, BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { Reeve } from '@reeve/sdk';
@@ -33,6 +34,7 @@ import { createPorts } from './http/ports.ts';
 import { startNotifier } from './notifications/notifier.ts';
 import { readDetailedReasons } from './overview/detailed-reasons.ts';
 import { buildOverview } from './overview/overview.ts';
+import type { ServedLiveLogs } from './remote-workers/live-logs.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
 import { TRANSFERS, WorkerValues } from './remote-workers/worker-values.ts';
 
@@ -42,6 +44,8 @@ const OVERVIEW_MS_MAX = 250;
 const REASONS_MS_MAX = 5_000;
 /** Polls workers even without viewers, so that the index learns the release of short-lived workers. */
 const WORKER_POLL_MS = 10_000;
+
+type WithClient = <T>(work: (client: Coordination) => Promise<T>, options: RequestOptions) => Promise<T>;
 
 export interface ConsoleOptions
   extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'connectTimeoutMs'> {
@@ -65,6 +69,8 @@ export interface ConsoleOptions
   /** An authenticating reverse proxy. */
   readonly proxy?: ProxyOptions | undefined;
   readonly gateway?: Gateway | undefined;
+  /** Starts to serve the logs of HTTP workers' tasks. Without it, only their tails are stored. */
+  readonly serveLogs?: ((withClient: WithClient) => Promise<ServedLiveLogs>) | undefined;
   /** Maximum number of tasks in memory. Beyond it, the oldest finished tasks are dropped. */
   readonly tasksMax?: number | undefined;
   readonly logger: Logger;
@@ -182,7 +188,9 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
   const servers = resolveTarget(options).connect;
   const { connection, layout } = getSession(reeve);
   const blobs = new BlobClient({ run: (work) => connection.run(work), layout, tls: connection.tls }, TRANSFERS);
-  return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), onAttempt, logger });
+  const { serveLogs: serve } = options;
+  const serveLogs = serve && (() => serve((work, limits) => connection.run(work, limits)));
+  return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), serveLogs, onAttempt, logger });
 }
 
 function startPolls({ caches, taskTokens }: ConsoleState): NodeJS.Timeout {

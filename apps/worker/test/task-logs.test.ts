@@ -99,3 +99,20 @@ test('AttemptLog drops output when the disk falls behind, and notes how much', a
   const [all] = await stretchesFrom(log, 0);
   expect(all?.text).toBe(`${'a'.repeat(40)}\n… 70 bytes dropped: the disk was too slow\nd`);
 });
+
+test('TaskLogs.writeAt() skips repeated output, continues an ended log, and starts over after a gap', async () => {
+  const logs = new TaskLogs(silent);
+  const attempt = attemptOf('remote');
+  const write = async (from: number, text: string) => {
+    logs.writeAt(attempt, { from, text });
+    const piece = await logs.read(attempt, 0);
+    return [piece?.from, piece?.bytes.toString(), piece?.total];
+  };
+  expect(await write(4, 'c')).toEqual([4, 'c', 5]);
+  expect(await write(0, 'aéb')).toEqual([0, 'aéb', 4]);
+  expect(await write(1, 'ébc')).toEqual([0, 'aébc', 5]);
+  expect(await write(0, 'a')).toEqual([0, 'aébc', 5]);
+  logs.ended(attempt, { kind: 'failed' });
+  expect(await write(5, 'd')).toEqual([0, 'aébcd', 6]);
+  expect(await write(9, 'z')).toEqual([9, 'z', 10]);
+});

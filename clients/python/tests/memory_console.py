@@ -33,6 +33,8 @@ class MemoryConsole:
         self.saves: dict[str, Any] = {}
         self.writes: dict[str, dict[int, Json]] = {}
         self.blobs: dict[str, Any] = {}
+        self.output: dict[str, bytes] = {}
+        self.output_id = "first"
         self.unstored: set[str] = set()
         self.lease_ms = 30_000
         self._queue: list[Json] = []
@@ -91,7 +93,8 @@ class MemoryConsole:
         with self.changing():
             self.intercept(route, body)
             self.requests.append((route, body))
-            lease = {"lease": "0", "leaseMs": self.lease_ms, "inlineBytesMax": INLINE_BYTES_MAX}
+            lease: Json = {"lease": "0", "leaseMs": self.lease_ms, "inlineBytesMax": INLINE_BYTES_MAX}
+            lease["outputId"] = self.output_id
             if route == "workers":
                 return {**lease, "workerId": f"w{len(self.bodies('workers'))}"}
             if route == "upload":
@@ -109,6 +112,10 @@ class MemoryConsole:
         for one in body["running"] + body["finished"]:
             task_id = one["taskId"]
             self.writes.setdefault(task_id, {}).update({write["serial"]: write for write in one.get("writes", ())})
+            if output := one.get("output"):
+                known = self.output.get(task_id, b"").ljust(output["from"], b"?")
+                text = output["text"].encode()
+                self.output[task_id] = known[: output["from"]] + text + known[output["from"] + len(text) :]
             if task_id in self.unstored and ("save" in one or "result" in one):
                 unstored.append(task_id)
                 continue

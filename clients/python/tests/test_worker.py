@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import os
+import random
+import re
 import signal
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Generator, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
@@ -18,7 +22,7 @@ import pytest
 
 import reeve_tasks
 from reeve_tasks import Context, ReeveError, Worker, handler
-from reeve_tasks._worker import attempt, attempts, command, event_loop, processes
+from reeve_tasks._worker import attempt, attempts, command, event_loop, live_log, processes
 
 from . import worker_handlers
 from .cluster import eventually
@@ -127,6 +131,66 @@ def test_logging_reaches_the_log_of_its_own_task(served: MemoryConsole) -> None:
     for name, task in tasks.items():
         lines = [*(f"INFO shop: {name} {line}" for line in range(3)), f"WARNING shop: {name} in a thread"]
         assert served.outcome(task)["log"].splitlines() == [*lines, f"{name} ends"]
+
+
+def test_a_long_log_arrives_whole(served: MemoryConsole) -> None:
+    task = served.add("flood")
+    served.outcome(task)
+    assert served.output[task].decode() == "".join(f"line {line} {'x' * 100}\n" for line in range(1_000))
+
+
+def test_a_running_task_s_log_arrives_and_follows_a_change_of_console(console: MemoryConsole, tmp_path: Path) -> None:
+    with working(console):
+        task = console.add("gated", str(tmp_path / "gate"))
+        console.until(lambda: console.output.get(task) == b"INFO shop: waiting\n")
+        with console.changing():
+            console.output, console.output_id = {}, "second"
+        console.until(lambda: console.output.get(task) == b"INFO shop: waiting\n")
+        (tmp_path / "gate").touch()
+        assert "output" in console.outcome(task)
+        assert console.output[task] == b"INFO shop: waiting\n"
+
+
+def test_a_log_that_a_proxy_refuses_does_not_fail_its_task(console: MemoryConsole) -> None:
+    @handler
+    def wordy(_: None, context: Context) -> int:
+        for _line in range(100):
+            context.log("x" * 1_000)
+        return 1
+
+    def refuse(_: str, body: Json) -> None:
+        if len(str(body)) > 20_000:
+            raise Refusal(413)
+
+    console.intercept = refuse
+    with working(console, wordy):
+        assert console.run("wordy")["result"] == 1
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_live_log_gives_each_byte_one_offset(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(live_log, "UNSENT_BYTES_MAX", 300 if seed % 2 else 100_000)
+    monkeypatch.setattr(live_log, "KEPT_BYTES", 50)
+    chance, log, written, received = random.Random(seed), live_log.LiveLog(), "", b""
+    for turn in itertools.count():
+        if turn < 100:
+            written += (text := "".join(chance.choices("aé😀", k=chance.randrange(60))))
+            log.add(text)
+        elif log.due_bytes == 0:
+            break
+        offset, piece = log.take(chance.randrange(200))
+        assert offset <= len(received)
+        assert piece.startswith(received[offset : offset + len(piece)])
+        received += piece.decode().encode()[len(received) - offset :]
+        if chance.random() < 0.7:
+            log.acknowledge(offset + len(piece))
+        if turn < 100 and chance.random() < 0.1:
+            log.rewind()
+    rest = written.encode()
+    for kept, dropped in re.findall(rb"([^\n]*)(?:\n\S+ (\d+) bytes dropped\n)?", received):
+        assert rest.startswith(kept)
+        rest = rest[len(kept) + int(dropped or 0) :]
+    assert rest == b""
 
 
 def test_a_long_log_keeps_its_end(served: MemoryConsole) -> None:
@@ -366,6 +430,29 @@ def test_processes_do_not_outlive_a_killed_worker(console: MemoryConsole) -> Non
         pids = [int(pid) for pid in console.progress(console.add("hog")).split()]
         process.kill()
         eventually(lambda: not any(map(is_alive, pids)), "the handler and its subprocess are gone")
+
+
+def test_a_process_with_a_leftover_thread_is_replaced(console: MemoryConsole, tmp_path: Path) -> None:
+    with working(console, processes=1):
+        task = console.add("offloading", str(tmp_path / "gate"))
+        pid = int(console.progress(task))
+        console.stop(task, "taken")
+        eventually(lambda: not is_alive(pid), "the process is gone")
+        assert console.run("echo", 1)["result"] == 1
+
+
+@pytest.mark.long
+def test_processes_end_with_the_lease_of_a_frozen_worker(console: MemoryConsole) -> None:
+    console.lease_ms = 3_000
+    with command_running(console, "--processes", "1") as process:
+        pids = [int(pid) for pid in console.progress(console.add("hog")).split()]
+        renewed = time.monotonic() + 5
+        console.until(lambda: time.monotonic() > renewed)
+        assert all(map(is_alive, pids))
+        process.send_signal(signal.SIGSTOP)
+        eventually(lambda: not any(map(is_alive, pids)), "the handler and its subprocess are gone")
+        process.send_signal(signal.SIGCONT)
+        assert console.run("echo", 1)["result"] == 1
 
 
 def test_a_signal_drains_and_a_second_hands_back(console: MemoryConsole) -> None:

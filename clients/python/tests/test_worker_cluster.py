@@ -14,7 +14,7 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Reeve, Task, TaskRequest, new_task_id
 
-from .cluster import WAIT_SECONDS, Cluster, eventually
+from .cluster import REEVE, WAIT_SECONDS, Cluster, eventually
 
 Start = Callable[..., "subprocess.Popen[bytes]"]
 
@@ -62,6 +62,41 @@ def test_a_task_submitted_by_name_gets_its_handler_s_defaults_and_a_log(
     crash = client.submit("crash", queue=queue)
     assert crash.finished()["error"]["code"] == "handler_exited"
     assert "INFO shop: last words" in cluster.cli("tasks", "logs", crash.id)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("mode", ["--concurrency", "--processes"])
+def test_a_log_can_be_followed_through_the_failure_of_a_console(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path, mode: str
+) -> None:
+    failing, source, followed = cluster.start_console(), tmp_path / "source", tmp_path / "followed"
+    source.write_text("één\n")
+    start(mode, "1", console=f"{failing.origin},{cluster.url}")
+    task = client.submit("diary", str(source), queue=queue)
+    follower = cluster.spawn("sh", "-c", f'exec "$@" >{followed}', "sh", *REEVE, "tasks", "logs", task.id, "--follow")
+    eventually(lambda: followed.exists() and followed.read_text() == "één\n", "the first line is shown")
+    failing.kill()
+    with source.open("a", buffering=1) as file:
+        file.write("two\n")
+        eventually(lambda: followed.read_text() == "één\ntwo\n", "the second line is shown")
+        file.write(f"{'x' * 2_000}\nend\n")
+    assert follower.wait(WAIT_SECONDS) == 0
+    assert followed.read_text() == source.read_text()
+    assert cluster.cli("tasks", "logs", task.id).strip() == source.read_text().strip()
+
+
+@pytest.mark.long
+def test_the_log_of_a_killed_worker_remains(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path
+) -> None:
+    killed = start("--lease", "4s")
+    task = client.submit("gated", str(tmp_path / "gate"), queue=queue)
+    eventually(lambda: "waiting" in cluster.cli("tasks", "logs", task.id), "the line is shown")
+    killed.kill()
+    (tmp_path / "gate").touch()
+    start()
+    assert task.result() == 2
+    assert "INFO shop: waiting" in cluster.cli("tasks", "logs", task.id, "--attempt", "1")
 
 
 @pytest.mark.long

@@ -113,6 +113,23 @@ def gated(gate: str, context: Context) -> int:
 
 
 @handler
+async def offloading(gate: str, context: Context) -> None:
+    """Leaves a thread behind when it is cancelled."""
+    await asyncio.to_thread(gated, gate, context)
+
+
+@handler
+def diary(gate: str, context: Context) -> None:
+    """Logs each line that is appended to the file, until it is "end"."""
+    seen = 0
+    while "end" not in (lines := Path(gate).read_text().splitlines())[:seen]:
+        for line in lines[seen:]:
+            context.log(line)
+        seen = len(lines)
+        time.sleep(0.01)
+
+
+@handler
 def hog(_: Any, context: Context) -> None:
     """Starts a subprocess, and holds the GIL."""
     logger.info("hogging")

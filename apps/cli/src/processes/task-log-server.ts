@@ -28,6 +28,9 @@ export function withTaskLogs(command: Command): Command {
     .option('--no-logs', 'Do not keep or serve full task logs; only the tail is stored with each task');
 }
 
+/** Runs work with the current session. */
+type WithClient = <T>(work: (client: Coordination) => Promise<T>, options: RequestOptions) => Promise<T>;
+
 /** Serves a worker's task logs to clients that present the fleet token. The worker keeps running if this fails. */
 export class TaskLogServer implements ServedTaskLogs {
   readonly logs: TaskLogs;
@@ -37,13 +40,18 @@ export class TaskLogServer implements ServedTaskLogs {
   readonly #sweeps = setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS).unref();
   #server: TokenServer | undefined;
   #address: string | undefined;
-  #client: Coordination | undefined;
+  #withClient: WithClient | undefined;
 
   constructor(
     context: Context,
     raw: RawTaskLogs,
-    { logs, logger }: { readonly logs: TaskLogs; readonly logger: Logger },
+    {
+      logs,
+      logger,
+      withClient,
+    }: { readonly logs: TaskLogs; readonly logger: Logger; readonly withClient?: WithClient },
   ) {
+    this.#withClient = withClient;
     this.logs = logs;
     this.#context = context;
     this.#logger = logger;
@@ -55,7 +63,7 @@ export class TaskLogServer implements ServedTaskLogs {
   }
 
   useSession(client: Coordination): void {
-    this.#client = client;
+    this.#withClient = (work) => work(client);
   }
 
   async stop(): Promise<void> {
@@ -87,7 +95,7 @@ export class TaskLogServer implements ServedTaskLogs {
 
   async #readToken(options: RequestOptions): Promise<string | undefined> {
     const { FleetStore } = await import('@reeve/task-store/fleets');
-    return this.#client && new FleetStore(this.#client, this.#context.settings.root).token(options);
+    return this.#withClient?.((client) => new FleetStore(client, this.#context.settings.root).token(options), options);
   }
 
   async #answer(request: AuthorizedRequest): Promise<void> {
@@ -104,8 +112,9 @@ export class TaskLogServer implements ServedTaskLogs {
   async #dropDeleted(only?: TaskId): Promise<void> {
     const { Layout } = await import('@reeve/tasks');
     const layout = new Layout(this.#context.settings.root);
+    const options = { timeoutMs: LOOKUP_MS_MAX };
     const findCzxid = async (taskId: TaskId) =>
-      (await this.#client?.exists(layout.task(taskId), { timeoutMs: LOOKUP_MS_MAX }))?.czxid;
+      (await this.#withClient?.((client) => client.exists(layout.task(taskId), options), options))?.czxid;
     await this.logs.dropDeleted(findCzxid, only);
   }
 }

@@ -15,6 +15,7 @@ import { BlobWaits, type CompletionResult, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { Lease, ValueReferences } from './lease.ts';
+import { LiveLogs, type ServedLiveLogs } from './live-logs.ts';
 import { findStoreDeadline } from './store-wait.ts';
 import { TaskInputs } from './task-inputs.ts';
 import { TaskReports } from './task-reports.ts';
@@ -34,6 +35,7 @@ export interface RemoteWorkerOptions {
   readonly values: WorkerValues;
   readonly references: ValueReferences;
   readonly budget: HostingBudget;
+  readonly taskLogs: ServedLiveLogs | undefined;
   /** The connect string, for error messages. */
   readonly servers: string;
   readonly onAttempt: WorkerSettings['onAttempt'];
@@ -51,7 +53,7 @@ export interface WaitOptions {
 }
 
 /** The response to a poll, and the contents of the next lease. */
-export type PollResult = Omit<TurnAnswer, 'lease' | 'inlineBytesMax'> & {
+export type PollResult = Omit<TurnAnswer, 'lease' | 'inlineBytesMax' | 'outputId'> & {
   readonly nextLease: Pick<Lease, 'tasks' | 'stops' | 'unstoredAt' | 'endsAt'>;
 };
 
@@ -73,6 +75,7 @@ export class RemoteWorker {
   readonly #store: RemoteWorkerStore;
   readonly #session: WorkerSession;
   readonly #reports: TaskReports;
+  readonly #logs: LiveLogs;
   readonly #children: ChildService;
   readonly #calls: CallHosts;
   readonly #slots: number;
@@ -85,12 +88,16 @@ export class RemoteWorker {
     this.#options = options;
     const { workerId } = lease;
     this.#store = new RemoteWorkerStore(client, workerId, layout);
+    this.#logs = new LiveLogs(options.taskLogs?.logs);
     this.#pool = new RemotePool({
       taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
       handlers: { names: record.handlers, runOptions: lease.runOptions ?? {} },
       graceMs: GRACE_MS,
       durable: { hasRoom: () => budget.hasRoom, begin: (task) => this.#calls.begin(task) },
-      onEnd: (spec, end) => this.#calls.ended(spec, end),
+      onEnd: (spec, end) => {
+        this.#logs.ended(spec.taskId, end);
+        this.#calls.ended(spec, end);
+      },
       announceStart: (spec) => this.#session.requests.announceStart(spec),
       onChange: () => this.#notify(),
     });
@@ -115,6 +122,7 @@ export class RemoteWorker {
         pid: record.pid,
         onReleased: (taskId, result) => {
           this.#calls.release(taskId);
+          this.#logs.ended(taskId);
           this.#reports.released(taskId, result);
         },
       },
@@ -127,6 +135,7 @@ export class RemoteWorker {
       ...shared,
       requests: this.#session.requests,
       values,
+      logs: this.#logs,
       waits: this.blobWaits,
       lookUpResult,
     });
@@ -201,6 +210,7 @@ export class RemoteWorker {
     this.#closed.abort();
     this.#session.end();
     this.#calls.close();
+    this.#logs.close();
     void this.#children.close();
     void this.#pool.abortAll();
     this.#notify();
@@ -269,7 +279,8 @@ interface PendingPoll {
   readonly isOpen: () => boolean;
 }
 
-function toSettings({ record, lease, layout, tls, onAttempt, logger }: RemoteWorkerOptions, slots: number) {
+function toSettings(options: RemoteWorkerOptions, slots: number) {
+  const { record, lease, layout, tls, taskLogs, onAttempt, logger } = options;
   const { queues, fleet, labels, memoryMb: memoryMaxMb, resources } = record;
   return completeSettings({
     connect: '',
@@ -280,6 +291,7 @@ function toSettings({ record, lease, layout, tls, onAttempt, logger }: RemoteWor
     fleet,
     labels,
     ...(tls && { tls }),
+    ...(taskLogs && { taskLogs }),
     ...(memoryMaxMb !== undefined && { memoryMaxMb }),
     ...(resources && { resources }),
     onAttempt,

@@ -6,6 +6,7 @@ import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
 import type { AttemptResult, TaskId } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { ValueReferences } from './lease.ts';
+import type { LiveLogs } from './live-logs.ts';
 import { RefusedValue } from './poll-body.ts';
 import { parseReportedResult } from './reported-result.ts';
 import { parseReportedWrites } from './reported-writes.ts';
@@ -17,6 +18,7 @@ export interface TaskReportsOptions {
   readonly pool: RemotePool;
   readonly requests: WorkerSession['requests'];
   readonly values: WorkerValues;
+  readonly logs: LiveLogs;
   readonly waits: WorkerSession['blobWaits'];
   readonly references: ValueReferences;
   /** For a result that is repeated because the response was lost: looks up whether it was written. */
@@ -73,6 +75,7 @@ export class TaskReports {
     const { pool, requests, waits } = this.#options;
     const given = pool.given(reported.taskId, reported.fence);
     if (given === undefined) return;
+    if (reported.output !== undefined) this.#options.logs.write(given.spec, reported.output);
     if (reported.uploading === true) {
       pool.markReturned(given);
       // The upload may have gone to another console.
@@ -96,6 +99,7 @@ export class TaskReports {
     const given = pool.given(taskId, fence);
     if (given !== undefined) {
       pool.markReturned(given);
+      this.#options.logs.complete(given.spec, reported.output);
       await this.#save(reported, given, deadline);
       const failure = await this.#storeStreams(reported, given);
       if (failure === undefined) await this.#storeResult(reported, given, deadline);

@@ -98,6 +98,13 @@ const writes = z
   .optional()
   .describe('Stream chunks and published states, in order. Resend them until a poll that carries them is answered.');
 
+const output = z
+  .strictObject({
+    from: z.int().min(0).describe('The offset of the text in the log of the attempt, in bytes of UTF-8.'),
+    text: z.string(),
+  })
+  .optional();
+
 const running = z.strictObject({
   taskId,
   fence,
@@ -113,6 +120,7 @@ const running = z.strictObject({
   save,
   saveReference,
   writes,
+  output: output.describe('Further output, if the last response had `outputId`. Resend it until a poll is answered.'),
   exchange: exchangeReport.optional(),
 });
 
@@ -150,6 +158,7 @@ const finished = z.strictObject({
   saveReference,
   writes,
   log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
+  output: output.describe('The rest of the output. Without it, readers get only the tail from `log`.'),
 });
 
 export const turnRequest = z
@@ -236,6 +245,10 @@ export const turnAnswer = z
       .describe(
         'The tasks whose large result or state the blob store has not taken yet. Keep reporting them as running, and send the value again in a few seconds.',
       ),
+    outputId: z
+      .string()
+      .optional()
+      .describe('Present if the console takes `output`. When it changes, send the end of each log again.'),
     exchanges: z.array(exchangeAnswer).optional().describe('Answers to the calls of running tasks.'),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))

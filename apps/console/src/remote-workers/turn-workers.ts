@@ -14,6 +14,7 @@ import { ApiError } from '../api/api-error.ts';
 import { toRunOptions } from './handler-options.ts';
 import { interrupted } from './interrupted.ts';
 import { type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
+import type { ServedLiveLogs } from './live-logs.ts';
 import { RemoteWorker, type WaitOptions } from './remote-worker.ts';
 import type { Registration, TurnAnswer, TurnRequest, Upload } from './turn-schemas.ts';
 import { INLINE_BYTES_MAX, type WorkerValues } from './worker-values.ts';
@@ -31,6 +32,8 @@ export interface TurnWorkersOptions {
   readonly tls?: ClientOptions['tls'] | undefined;
   readonly layout: Layout;
   readonly values: WorkerValues;
+  /** Called once, for the first worker. */
+  readonly serveLogs?: (() => Promise<ServedLiveLogs>) | undefined;
   /** Called for each attempt whose result was recorded. */
   readonly onAttempt: WorkerSettings['onAttempt'];
   readonly logger: Logger;
@@ -62,10 +65,18 @@ export class TurnWorkers {
   readonly #options: TurnWorkersOptions;
   readonly #workers = new Map<string, Connected>();
   readonly #budget = new HostingBudget();
+  readonly #outputId = randomBytes(6).toString('base64url');
   #key: Promise<Buffer> | undefined;
+  #servingLogs: Promise<ServedLiveLogs> | undefined;
+  #taskLogs: ServedLiveLogs | undefined;
 
   constructor(parts: TurnWorkersOptions) {
     this.#options = parts;
+  }
+
+  /** The address that serves the logs of the workers' tasks, once a worker has polled. */
+  get logsAddress(): string | undefined {
+    return this.#taskLogs?.address;
   }
 
   /** Registers a worker. It gets tasks only from its first poll on, because this response may be lost. */
@@ -106,7 +117,8 @@ export class TurnWorkers {
       clearTimeout(connected.idleTimer);
       try {
         const { nextLease, ...answer } = await (await connected.worker).turn(request, lease, waitOptions);
-        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }), inlineBytesMax: INLINE_BYTES_MAX };
+        const offers = { inlineBytesMax: INLINE_BYTES_MAX, ...(this.logsAddress && { outputId: this.#outputId }) };
+        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }), ...offers };
       } finally {
         connected.turns -= 1;
         if (connected.turns === 0) this.#releaseWhenIdle(connected, lease);
@@ -167,6 +179,7 @@ export class TurnWorkers {
   async stop(): Promise<void> {
     this.#options.values.stop();
     await Promise.all([...this.#workers.values()].map((connected) => this.#release(connected, 'moving')));
+    await this.#taskLogs?.stop();
   }
 
   /** Closes the session of a worker that this console is not serving. Succeeds if the session has already ended. */
@@ -203,6 +216,8 @@ export class TurnWorkers {
   /** Resumes a worker's session, whichever console held it before. */
   async #resume(lease: Lease, onClosed: () => void): Promise<RemoteWorker> {
     const { layout, values, onAttempt, logger } = this.#options;
+    this.#servingLogs ??= this.#options.serveLogs?.();
+    this.#taskLogs = await this.#servingLogs;
     const references = new ValueReferences(await this.#leaseKey(), lease.workerId);
     const client = await this.#open(lease.leaseMs, lease.session);
     try {
@@ -222,6 +237,7 @@ export class TurnWorkers {
         values,
         references,
         budget: this.#budget,
+        taskLogs: this.#taskLogs,
         servers: this.#options.servers,
         onAttempt,
         tls: this.#options.tls,

@@ -41,6 +41,8 @@ export interface LogAccess {
   readonly workers: () => Promise<readonly WorkerSummary[]>;
   /** Returns the token that workers require for log requests. */
   readonly token: () => Promise<string>;
+  /** Asked last. A console still has the logs of an HTTP worker that is gone. */
+  readonly fallback?: string | undefined;
 }
 
 /** Fetches the logs of a task's attempts from workers. */
@@ -78,7 +80,9 @@ export class AttemptLogs {
     const isItself = (worker: WorkerSummary) => worker.workerId === workerId;
     const others = workers.filter((worker) => !isItself(worker) && host !== undefined && worker.record?.host === host);
     const addresses = [...workers.filter(isItself), ...others].flatMap(({ record }) => record?.logs ?? []);
-    return addresses.slice(0, WORKERS_MAX);
+    const { fallback = [] } = this.#access;
+    // The HTTP workers of one console share its address.
+    return [...new Set([...new Set(addresses)].slice(0, WORKERS_MAX).concat(fallback))];
   }
 
   async #fetch(url: string): Promise<LogPiece | undefined> {

@@ -26,6 +26,8 @@ interface Entry {
   readonly taskId: TaskId;
   readonly fence: number;
   readonly log: AttemptLog;
+  /** The offset of the log's first byte in the output. */
+  readonly from: number;
 }
 
 /** Holds the output of running and recently finished attempts, for `reeve tasks logs` and the console. */
@@ -45,7 +47,7 @@ export class TaskLogs {
     this.#limits = limits;
   }
 
-  write(attempt: AttemptSpec, pieces: readonly OutputPiece[]): void {
+  write(attempt: AttemptSpec, pieces: readonly Pick<OutputPiece, 'text'>[]): void {
     const { log } = this.#getOrCreate(attempt);
     if (log.isClosed) return;
     const before = log.kept;
@@ -55,6 +57,25 @@ export class TaskLogs {
     );
     this.#bytes += log.kept - before;
     this.#evict();
+  }
+
+  /** Takes output that may repeat earlier output. After a gap, or from before its start, the log starts over. */
+  writeAt(attempt: AttemptSpec, { from, text }: { readonly from: number; readonly text: string }): void {
+    const key = toKey(attempt);
+    const known = this.#find(key);
+    const isContinued = known?.fence === attempt.fence && from >= known.from && from <= known.from + known.log.total;
+    if (isContinued) {
+      // The attempt may have been served elsewhere for a while.
+      for (const logs of [this.#ended, this.#brief]) logs.delete(key);
+      this.#running.set(key, known);
+    }
+    const entry = isContinued ? known : this.#create(attempt, from);
+    const added = Buffer.from(text).subarray(entry.from + entry.log.total - from);
+    if (added.length > 0) this.write(attempt, [{ text: added.toString() }]);
+  }
+
+  forget(attempt: LoggedAttempt): void {
+    for (const logs of [this.#running, this.#ended, this.#brief]) this.#drop(logs, toKey(attempt));
   }
 
   ended(attempt: AttemptSpec, { kind }: Pick<AttemptResult, 'kind'>): void {
@@ -70,9 +91,10 @@ export class TaskLogs {
 
   /** Reads from the offset `from`. Returns undefined if the log is not retained. */
   async read(attempt: LoggedAttempt, from: number): Promise<LogPiece | undefined> {
-    const key = toKey(attempt);
-    const { log } = this.#running.get(key) ?? this.#ended.get(key) ?? this.#brief.get(key) ?? {};
-    return log === undefined || log.isClosed ? undefined : log.read(from);
+    const entry = this.#find(toKey(attempt));
+    if (entry === undefined || entry.log.isClosed) return undefined;
+    const piece = await entry.log.read(from - entry.from);
+    return { bytes: piece.bytes, from: entry.from + piece.from, total: entry.from + piece.total };
   }
 
   /**
@@ -90,14 +112,20 @@ export class TaskLogs {
     }
   }
 
+  #find(key: string): Entry | undefined {
+    return this.#running.get(key) ?? this.#ended.get(key) ?? this.#brief.get(key);
+  }
+
   #getOrCreate(attempt: AttemptSpec): Entry {
-    const key = toKey(attempt);
-    const known = this.#running.get(key);
-    if (known?.fence === attempt.fence) return known;
+    const known = this.#running.get(toKey(attempt));
+    return known?.fence === attempt.fence ? known : this.#create(attempt, 0);
+  }
+
+  #create(attempt: AttemptSpec, from: number): Entry {
     // After a manual retry, attempt numbers start again at 1.
-    for (const logs of [this.#running, this.#ended, this.#brief]) this.#drop(logs, key);
-    const kept = { taskId: attempt.taskId, fence: attempt.fence, log: new AttemptLog(this.#limits) };
-    this.#running.set(key, kept);
+    this.forget(attempt);
+    const kept = { taskId: attempt.taskId, fence: attempt.fence, log: new AttemptLog(this.#limits), from };
+    this.#running.set(toKey(attempt), kept);
     return kept;
   }
 

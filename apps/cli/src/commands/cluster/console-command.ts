@@ -1,7 +1,9 @@
 import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
+import type { Logger } from '@reeve/base';
 import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
 import { followTlsFiles } from '@reeve/client/tls';
+import type { ConsoleOptions } from '@reeve/console';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace, withClient } from '../../context.ts';
@@ -17,11 +19,12 @@ import { CONSOLE_PORT } from '../../processes/console-port.ts';
 import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
+import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
 
-interface RawConsole extends RawStart {
+interface RawConsole extends RawStart, RawTaskLogs {
   readonly port: number;
   readonly host: string;
   readonly apiPort?: number;
@@ -77,7 +80,7 @@ export function addConsole(program: Command, act: Act): void {
       headerName,
     )
     .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted');
-  withSettings(withStartTimeout(command))
+  withSettings(withTaskLogs(withStartTimeout(command)))
     .addHelpText('after', examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key'))
     .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
   addConsoleLink(command, act);
@@ -116,6 +119,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
     allowOrigins,
     proxy,
     secret,
+    serveLogs: toLogServer(context, raw, logger),
     logger,
   };
   const running = await startService(context, { ...raw, logger }, async () => {
@@ -146,6 +150,16 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const health = async () => toHealth((await running.isConnected()) ? undefined : 'not connected to a coordinator');
   const probe = { health, metrics: running.readMetrics };
   return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+}
+
+function toLogServer(context: Context, raw: RawTaskLogs, logger: Logger): ConsoleOptions['serveLogs'] {
+  if (!raw.logs) return undefined;
+  return async (withClient) => {
+    const { TaskLogs } = await import('@reeve/worker');
+    const server = new TaskLogServer(context, raw, { logs: new TaskLogs(logger), logger, withClient });
+    await server.served;
+    return server;
+  };
 }
 
 function followCertificates(files: readonly string[]): () => readonly CertificateExpiry[] {

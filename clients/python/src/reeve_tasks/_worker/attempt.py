@@ -10,6 +10,7 @@ from collections.abc import Callable
 from .._calls.exchange import Exchange
 from .._json import dumps
 from .link import Control, Json, Outcome, StopReason
+from .live_log import LiveLog
 from .outcome import to_stopped
 from .part import Part, to_members
 
@@ -38,6 +39,7 @@ class Attempt:
         self.resend_at = 0.0
         self.saving: Part | None = None
         """The checkpoint that is being sent."""
+        self.output = LiveLog()
         self._wake = wake
         self._lock = threading.Lock()
         self._control: Control | None = None
@@ -50,6 +52,7 @@ class Attempt:
         self._progress = self._reported_progress = b""
         self._is_progress_due = False
         """Whether a poll will follow soon anyway."""
+        self._is_output_due = False
 
     def progress(self, fraction: float, note: str) -> None:
         self._progress = to_members({"progress": fraction, "note": note})
@@ -60,6 +63,9 @@ class Attempt:
     def log(self, text: str) -> None:
         with self._lock:
             self._log = (self._log + text)[-LOG_LENGTH_MAX:]
+        if self.output.add(text) or not self._is_output_due:
+            self._is_output_due = True
+            self._wake()
 
     def save(self, state: bytes) -> None:
         with self._lock:
@@ -157,6 +163,14 @@ class Attempt:
         if is_changing:
             self._is_progress_due = True
         return self._reported_progress, is_changing
+
+    def expect_output(self) -> bool:
+        """Returns whether there is output to send. Then the poll has to be short, because no further line ends it."""
+        self._is_output_due = False
+        is_due = not self.is_over and self.output.due_bytes > 0
+        if is_due:
+            self._is_output_due = True
+        return is_due
 
     def report_calls(self, room: int) -> Json | None:
         with self._lock:

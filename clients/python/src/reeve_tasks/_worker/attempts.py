@@ -8,10 +8,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .._json import dumps
-from .attempt import Attempt
+from .attempt import SUCCESS_LOG_LENGTH_MAX, Attempt
 from .consoles import RequestError
 from .link import Json
-from .part import Part
+from .live_log import KEPT_BYTES, URGENT_BYTES
+from .part import SMALL_BYTES, Part
 
 POLL_BYTES_MAX = 512 * 1024
 """Of the values in one poll. Proxies often refuse more than 1 MiB."""
@@ -38,6 +39,9 @@ class Poll:
     carried: dict[Attempt, list[Part]] = field(default_factory=dict[Attempt, list[Part]])
     """The values in it, which are resent until a poll that carries them is answered."""
     calls: dict[Attempt, Json] = field(default_factory=dict[Attempt, Json])
+    output: dict[Attempt, int] = field(default_factory=dict[Attempt, int])
+    """The offset up to which it carries each log."""
+    output_bytes: int = 0
     held_bytes: int = 0
     blocked: int = 0
     unstarted: int = 0
@@ -45,6 +49,12 @@ class Poll:
     def carry(self, attempt: Attempt, part: Part) -> None:
         self.carried.setdefault(attempt, []).append(part)
         self.room -= part.size
+
+    def carry_output(self, attempt: Attempt, offset: int, text: bytes) -> bytes:
+        member = b'"output":' + dumps({"from": offset, "text": text.decode()})
+        self.output[attempt] = offset + len(text)
+        self.room, self.output_bytes = self.room - len(member), self.output_bytes + len(member)
+        return member
 
     def has_room(self, size: int) -> bool:
         """The first value always fits."""
@@ -62,6 +72,7 @@ class Attempts:
         self._call_parts: dict[Attempt, Part] = {}
         self._poll_bytes_max = POLL_BYTES_MAX
         """Shrinks when polls fail, until the value at fault travels alone."""
+        self._output_id: str | None = None
 
     def add(self, attempt: Attempt) -> None:
         if (earlier := self._by_id.get(attempt.id)) is not None:
@@ -95,7 +106,7 @@ class Attempts:
     def acknowledge(self, poll: Poll, unstored: list[str]) -> None:
         """Forgets the values of an answered poll, and the attempts that it has finished."""
         if poll.carried:
-            self._poll_bytes_max = min(POLL_BYTES_MAX, self._poll_bytes_max * 5 // 4 + 1024)
+            self._grow_polls()
         for attempt, parts in poll.carried.items():
             self._call_parts.pop(attempt, None)
             self._move_to_back(attempt)
@@ -111,11 +122,22 @@ class Attempts:
                 attempt.failure = None
         self._call_parts = {one: part for one, part in self._call_parts.items() if not one.is_over and not one.end}
 
+    def acknowledge_output(self, poll: Poll, output_id: str | None) -> None:
+        """A console that has taken the worker over lacks the earlier output, so it gets the end of each log again."""
+        for attempt, offset in poll.output.items():
+            attempt.output.acknowledge(offset)
+        if poll.output and not poll.carried:
+            self._grow_polls()
+        if output_id != self._output_id:
+            self._output_id = output_id
+            for attempt in self._by_id.values():
+                attempt.output.rewind()
+
     def isolate(self, poll: Poll, error: RequestError, renewals: int) -> None:
         """After a failed poll, halves the next one, or blames the only value in it."""
         parts = [(attempt, part) for attempt, own in poll.carried.items() for part in own]
-        if len(parts) > 1 and (error.code is None or error.is_refusal):
-            self._poll_bytes_max = sum(part.size for _, part in parts) // 2
+        if (len(parts) > 1 or poll.output_bytes > SMALL_BYTES) and (error.code is None or error.is_refusal):
+            self._poll_bytes_max = (sum(part.size for _, part in parts) + poll.output_bytes) // 2
         elif len(parts) == 1:
             attempt, part = parts[0]
             failure = part.blame(error, renewals)
@@ -133,7 +155,8 @@ class Attempts:
         last: Part | None = None
         for part in attempt.list_unsent():
             is_waiting = self._waits_for_store(attempt, part, poll.inline_bytes_max)
-            if is_waiting or not poll.has_room(part.size) or (part.is_end and len(poll.finished) == FINISHED_MAX):
+            size = part.size + (attempt.output.due_bytes if part.is_end else 0)
+            if is_waiting or not poll.has_room(size) or (part.is_end and len(poll.finished) == FINISHED_MAX):
                 poll.wait_ms = min(poll.wait_ms, RESEND_WAIT_MS)
                 break
             poll.carry(attempt, part)
@@ -145,6 +168,7 @@ class Attempts:
             if last.kind == "result" and (log := attempt.format_success_log()):
                 members.append(log)
                 poll.room -= len(log)
+            members += self._report_last_output(poll, attempt)
             poll.finished.append(b"{%b}" % b",".join(members))
             poll.free -= attempt.end is None
             return
@@ -153,6 +177,7 @@ class Attempts:
             members.append(progress)
         if is_changing:
             poll.wait_ms = min(poll.wait_ms, PROGRESS_WAIT_MS)
+        members += self._report_output(poll, attempt)
         poll.free -= 1
         poll.unstarted += not attempt.is_started
         if attempt.end is None:
@@ -162,6 +187,28 @@ class Attempts:
             poll.held_bytes += attempt.end.size + (attempt.saving.size if attempt.saving else 0)
             poll.free += poll.held_bytes <= HELD_BYTES_MAX
         poll.running.append(b"{%b}" % b",".join(members))
+
+    def _report_output(self, poll: Poll, attempt: Attempt) -> list[bytes]:
+        if self._output_id is None or not attempt.expect_output():
+            return []
+        poll.wait_ms = min(poll.wait_ms, PROGRESS_WAIT_MS)
+        if poll.is_bare or poll.room <= 0:
+            return []
+        # Half, so that the attempts after this one have room too.
+        offset, text = attempt.output.take(poll.room // 2)
+        if attempt.output.due_bytes >= URGENT_BYTES:
+            poll.wait_ms = 0
+        return [poll.carry_output(attempt, offset, text)]
+
+    def _report_last_output(self, poll: Poll, attempt: Attempt) -> list[bytes]:
+        """Without it, the console drops what it has of the log, and readers get the stored tail."""
+        output = attempt.output
+        is_stored_whole = not output.is_started and output.due_bytes < SUCCESS_LOG_LENGTH_MAX
+        if self._output_id is None or is_stored_whole or output.due_bytes > poll.room:
+            return []
+        if output.due_bytes + KEPT_BYTES <= poll.room:
+            output.rewind()  # In case this poll is the first to reach another console.
+        return [poll.carry_output(attempt, *output.take(poll.room))]
 
     def _report_calls(self, poll: Poll, attempt: Attempt) -> list[bytes]:
         report = attempt.report_calls(0 if poll.is_bare else max(poll.room, 0 if poll.carried else 1))
@@ -191,6 +238,9 @@ class Attempts:
             part.is_uploading = True
             self._upload(attempt, part)
         return (part.is_uploading and not part.is_uploaded) or time.monotonic() < attempt.resend_at
+
+    def _grow_polls(self) -> None:
+        self._poll_bytes_max = min(POLL_BYTES_MAX, self._poll_bytes_max * 5 // 4 + 1024)
 
     def _move_to_back(self, attempt: Attempt) -> None:
         """Lets the values of other attempts go first."""

@@ -21,4 +21,6 @@ class Lease:
         self.until: float = sent + answer["leaseMs"] / 1000
         self.inline_bytes_max: float = answer.get("inlineBytesMax", math.inf)
         """A larger value gets its own request, unless the console is too old for that."""
+        self.output_id: str | None = answer.get("outputId")
+        """Names the console that keeps the output of running tasks, if the latest one does."""
         self.renewals += 1

@@ -51,4 +51,10 @@ class Executor(Protocol):
 
     def start(self, task: Json, link: Link) -> Control: ...
 
+    def hold_until(self, deadline: float) -> None:
+        """The lease now ends at this time of `time.monotonic`."""
+
+    def end_lease(self) -> None:
+        """The poller is about to stop all attempts."""
+
     def close(self) -> None: ...

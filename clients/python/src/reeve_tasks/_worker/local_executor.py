@@ -50,6 +50,12 @@ class LocalExecutor:
             _finish(run, describe_exception(error))
         return run
 
+    def hold_until(self, deadline: float) -> None:
+        """Its handlers freeze together with the poller."""
+
+    def end_lease(self) -> None:
+        """A thread cannot be killed."""
+
     def close(self) -> None:
         if self._loop is not None:
             self._loop.close()

@@ -53,6 +53,7 @@ class Poller:
             try:
                 is_drained = self._poll_until_over()
             finally:  # Without waiting for the polls in flight.
+                self._executor.end_lease()
                 for attempt in self._attempts.list_all():
                     attempt.abandon()
                     attempt.failure = None
@@ -113,6 +114,8 @@ class Poller:
                 if time.monotonic() >= lease.until:
                     break
                 self._attempts.acknowledge(poll, answer.get("unstored", []))
+                self._attempts.acknowledge_output(poll, lease.output_id)
+                self._executor.hold_until(lease.until)
                 self._linger(self._apply(poll, answer))
         return False
 
@@ -154,7 +157,7 @@ class Poller:
         return call.done()
 
     def _on_failure(self, poll: Poll, error: RequestError, failures: int) -> None:
-        if error.code is not None and error.is_permanent and not (poll.carried and error.is_refusal):
+        if error.code is not None and error.is_permanent and not ((poll.carried or poll.output) and error.is_refusal):
             raise error.error from None
         # One failure is routine, as when a console hands the worker over to another.
         if failures == 2 or failures % 25 == 0:

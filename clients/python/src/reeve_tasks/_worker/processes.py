@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import logging
+import math
 import os
 import queue
 import signal
@@ -14,15 +15,17 @@ import sys
 import threading
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
+from .._definitions import Handler
 from .._errors import ReeveError
 from .discovery import Sources
 from .link import Json, Link, Outcome, StopReason
 from .outcome import to_failure, to_stopped
 from .pipe import Pipe
 from .task_log import log
+from .watchdog import Watchdog
 
 KILL_SECONDS = 1.0
 """How long a stopped handler has to return."""
@@ -41,8 +44,10 @@ _BOOT = (
 class Job:
     """An attempt in a child process. It is a `Control`."""
 
-    def __init__(self, number: int, task: Json, link: Link) -> None:
+    def __init__(self, number: int, task: Json, link: Link, *, ends_as_taken: bool) -> None:
         self.number, self.link = number, link
+        self.ends_as_taken = ends_as_taken
+        """Whether `taken` is its normal end, as for a durable attempt while the lease holds."""
         self.child: Child | None = None
         self.stop_reason: StopReason | None = None
         self.outbox = queue.SimpleQueue[tuple[Any, ...] | None]()
@@ -126,11 +131,13 @@ class Child:
                     command, stdin=subprocess.DEVNULL, pass_fds=descriptors, start_new_session=True
                 )
             self._process = process
+            self._pool.watchdog.add(process.pid)
             try:
                 own.setblocking(True)
                 if not self._is_killed:
                     self._talk(own)
             finally:
+                self._pool.watchdog.remove(process.pid)
                 # Its exit code is already set if it has closed the pipe by exiting.
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     process.wait(0 if self._is_killed else 0.2)
@@ -158,8 +165,8 @@ class Child:
         with self._lock:
             self.job, is_killed = None, self._is_killed
         job.outbox.put(None)
-        # A cancelled coroutine may leave a thread or a subprocess behind. `taken` is how a durable attempt ends.
-        if is_killed or job.stop_reason not in (None, "taken"):
+        # A cancelled coroutine may leave a thread or a subprocess behind.
+        if is_killed or not (job.stop_reason is None or (job.stop_reason == "taken" and job.ends_as_taken)):
             self.retire(KILL_SECONDS)
         else:  # First, so that the poll with the outcome also offers the slot.
             self._pool.on_idle(self)
@@ -177,7 +184,11 @@ class Child:
 class ProcessExecutor:
     """Keeps a process for each slot. An attempt that waits for another task keeps its process, but lends its slot."""
 
-    def __init__(self, sources: Sources, size: int, wake: Callable[[], None]) -> None:
+    def __init__(
+        self, sources: Sources, handlers: Mapping[str, Handler[Any, Any]], *, size: int, wake: Callable[[], None]
+    ) -> None:
+        self.watchdog = Watchdog()
+        self._handlers = handlers
         self.blocked_max = max(32, 4 * size)
         self._setup = (sources, list(sys.argv), logging.root.level)
         self._size, self._wake = size, wake
@@ -217,13 +228,24 @@ class ProcessExecutor:
     def start(self, task: Json, link: Link) -> Job:
         with self._lock:
             self._jobs += 1
-            job = Job(self._jobs, task, link)
+            handler = self._handlers.get(task["handler"]) or self._handlers["*"]
+            job = Job(self._jobs, task, link, ends_as_taken=handler.is_durable)
             if self._idle:
                 self._idle.pop().assign(job)
             else:
                 self._waiting.append(job)
                 self.offer(0, 0)
             return job
+
+    def hold_until(self, deadline: float) -> None:
+        self.watchdog.set_deadline(deadline + KILL_SECONDS)
+
+    def end_lease(self) -> None:
+        self.watchdog.set_deadline(math.inf)
+        with self._lock:
+            for child in self._children:
+                if (job := child.job) is not None:
+                    job.ends_as_taken = False
 
     def close(self) -> None:
         with self._lock:
@@ -237,6 +259,7 @@ class ProcessExecutor:
         end = time.monotonic() + EXIT_SECONDS + 1
         for child in children:
             child.ended.wait(max(0, end - time.monotonic()))
+        self.watchdog.close()
 
     def on_idle(self, child: Child) -> None:
         with self._lock:

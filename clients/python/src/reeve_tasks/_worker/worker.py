@@ -159,7 +159,9 @@ class Worker:
             return stack.enter_context(contextlib.closing(LocalExecutor(self._handlers, loop=loop)))
         from .processes import ProcessExecutor  # Producers need none of its imports.
 
-        pool = ProcessExecutor(self._sources, self._registration["slots"], self._shutdown.news.announce)
+        pool = ProcessExecutor(
+            self._sources, self._handlers, size=self._registration["slots"], wake=self._shutdown.news.announce
+        )
         stack.callback(pool.close)
         pool.open(self._shutdown.draining.wait)
         return pool

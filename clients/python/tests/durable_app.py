@@ -5,8 +5,11 @@ from __future__ import annotations
 import asyncio
 import os
 import time
+import uuid
+from dataclasses import dataclass, field
+from typing import Any
 
-from reeve_tasks import Context, DurableContext, Step, durable_handler, handler
+from reeve_tasks import Context, DurableContext, ReeveError, Step, durable_handler, handler
 
 from .durable_scenarios import fail, note
 
@@ -122,3 +125,47 @@ async def large(size: int, context: DurableContext) -> str:
 @handler
 async def joins(queue: str, context: Context) -> str:
     return (await context.submit(ship, os.devnull, queue=queue, unique=queue)).id
+
+
+@dataclass
+class Booking:
+    path: str
+    token: uuid.UUID = field(default_factory=uuid.uuid4)
+    if os.environ.get("BREAKS") == "payload":
+        added: int = field(kw_only=True)
+
+
+def find_type(part: str) -> Any:
+    return int if os.environ.get("BREAKS") == part else str
+
+
+@durable_handler(name="gone" if os.environ.get("BREAKS") == "handler" else "books")
+async def books(booking: Booking, context: DurableContext) -> None:
+    token = str(booking.token)
+    await context.step("seat", lambda: token, returns=find_type("step"), undo=lambda was: note(booking.path, was))
+    try:
+        await context.wait_for_signal("wrong", str)
+    except ReeveError:
+        await context.wait_for_signal("right", find_type("signal"))
+
+    def shipped(path: str) -> int:
+        raise NotImplementedError
+
+    child: Any = handler(name="ship", queue=STABLE_QUEUE)(shipped) if os.environ.get("BREAKS") == "child" else ship
+    await (await context.submit(child, os.devnull, child_key="ship")).result()
+    await context.wait_for_signal("go")
+    raise ValueError(token)
+
+
+@durable_handler
+async def climbs(steps: int, context: DurableContext) -> int:
+    """The list of its calls exceeds one poll after some hundred steps."""
+
+    async def one() -> int:
+        return 1
+
+    total = 0
+    for number in range(steps):
+        context.log("x" * 700)
+        total += await context.step(f"step {number}", one)
+    return total

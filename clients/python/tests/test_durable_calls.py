@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import Any
 
 from reeve_tasks import DurableContext, durable_handler
-from reeve_tasks._calls.exchange import Exchange
+from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
 
@@ -50,6 +50,23 @@ def test_exchange_resends_only_the_open_calls_of_a_plain_handler_within_its_room
     assert exchange.is_blocked
     exchange.post({"type": "forget", "id": 3})
     assert (poll(exchange)[0], exchange.is_blocked) == ({"calls": [{"id": 2}], "waiting": [2]}, False)
+
+
+def test_exchange_holds_back_calls_beyond_the_bytes_that_a_console_keeps() -> None:
+    exchange, task = Exchange(), "x" * (OPEN_BYTES_MAX // 2)
+    for number in (1, 2, 3):
+        exchange.post({"type": "calls", "calls": [{"id": number, "task": task}], "blocks": False})
+    assert poll(exchange, room=2 * OPEN_BYTES_MAX)[0]["waiting"] == [1, 2]
+    assert poll(exchange, {"answers": [{"id": 1}]})[0] == {"waiting": [1, 2]}
+    assert poll(exchange)[0]["waiting"] == [2, 3]
+
+
+def test_exchange_reports_for_how_long_a_try_has_run() -> None:
+    now = 10.0
+    exchange = Exchange(lambda: now)
+    poll(exchange, {"tries": [{"id": "1 pay", "call": 1}]})
+    now = 12.5
+    assert poll(exchange)[0]["tries"][0]["ranMs"] == 2000
 
 
 def test_find_site_tells_blocks_apart() -> None:

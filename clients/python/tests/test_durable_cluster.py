@@ -6,6 +6,7 @@ import collections
 import http.client
 import http.server
 import json
+import shutil
 import subprocess
 import sys
 import threading
@@ -21,7 +22,7 @@ import reeve_tasks
 from reeve_tasks import Chunk, Reeve, Reset, Task
 
 from . import durable_app as app
-from .cluster import Cluster, Console, eventually
+from .cluster import Cluster, Console, eventually, find_free_port
 from .durable_scenarios import QUEUE, SCENARIOS, WRITES_LOG, read_effects
 
 TESTS = Path(__file__).parent
@@ -351,3 +352,83 @@ def test_a_child_cannot_join_a_task_of_another_queue(cluster: Cluster, reeve: Re
 def test_stores_large_results(cluster: Cluster, reeve: Reeve) -> None:
     cluster.start_history()
     assert reeve.submit(app.large, 5_000_000, queue=app.STABLE_QUEUE).result(WAIT) == "x" * 5_000_000
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("stable")
+@pytest.mark.parametrize(
+    ("breaks", "then", "reason"),
+    [
+        ("payload", "go", "could not read the payload"),
+        ("payload", "cancel", "could not read the payload"),
+        ("step", "go", "could not read the result of step 'seat'"),
+        ("step", "cancel", "could not read the result of step 'seat'"),
+        ("signal", "go", "could not read the signal of wait 'right'"),
+        ("child", "go", "could not read the result of child 'ship'"),
+        ("handler", "go", "handler"),
+    ],
+)
+def test_a_task_waits_for_code_that_can_read_it(
+    cluster: Cluster, reeve: Reeve, tmp_path: Path, breaks: str, then: str, reason: str
+) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue)
+    task = reeve.submit("books", {"path": str(path)}, queue=queue)
+    task.send_signal("wrong", 1)
+    task.send_signal("right", "yes")
+    eventually(lambda: any(one["name"] == "go" for one in read_steps(cluster, task)), "it waits")
+    token = read_steps(cluster, task)[0]["value"]
+    worker.terminate()
+    assert worker.wait(60) == 0
+    worker = start_worker(cluster, queue, BREAKS=breaks)
+    task.cancel() if then == "cancel" else task.send_signal("go")
+    eventually(lambda: reason in task.describe().get("reason", {}).get("message", ""), f"the reason has {reason!r}")
+    worker.terminate()
+    assert (worker.wait(60), read_effects(path)) == (0, [])
+    worker = start_worker(cluster, queue)
+    error = task.finished(WAIT)["error"]
+    assert error["code"] == "cancelled" if then == "cancel" else error["message"] == f"ValueError: {token}"
+    assert read_effects(path) == [token]
+    worker.kill()
+
+
+@pytest.mark.long
+def test_the_release_check_leaves_python_tasks_unchecked(cluster: Cluster, reeve: Reeve) -> None:
+    queue = new_queue()
+    worker = start_worker(cluster, queue)
+    task = reeve.submit(app.evolves, queue=queue)
+    eventually(lambda: any(one["name"] == "go" for one in read_steps(cluster, task)), "it waits")
+    worker.terminate()
+    assert worker.wait(60) == 0
+    report = cluster.cli("check-release", str(TESTS / "durable_handlers.mjs"), "--queues", queue, "--json")
+    ((group,),) = (one["groups"] for one in json.loads(report)["handlers"])
+    assert (group["severity"], "not checked" in group["message"]) == ("note", True)
+
+
+NGINX = """
+daemon off; master_process off; pid nginx.pid; error_log stderr; events {{}}
+http {{
+  access_log off; client_body_temp_path body; proxy_temp_path proxy;
+  upstream reeve {{ server 127.0.0.1:{}; server 127.0.0.1:{}; }}
+  server {{ listen 127.0.0.1:{}; location / {{ proxy_pass http://reeve; proxy_set_header Host $http_host; }} }}
+}}
+"""
+
+
+@pytest.mark.long
+@pytest.mark.timeout(300)
+@pytest.mark.skipif(shutil.which("nginx") is None, reason="requires nginx")
+def test_works_behind_a_round_robin_proxy(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    consoles, port, queue = [cluster.start_console(), cluster.start_console()], find_free_port(), new_queue()
+    (tmp_path / "nginx.conf").write_text(NGINX.format(*(one.port for one in consoles), port))
+    proxy = cluster.spawn("nginx", "-p", str(tmp_path), "-c", "nginx.conf", "-e", "stderr")
+    worker = start_worker(cluster, queue, "--concurrency", "201", url=f"http://127.0.0.1:{port}/#key={cluster.key}")
+    long = reeve.submit(app.climbs, 900, queue=queue)
+    tasks = [reeve.submit(app.climbs, 20, queue=queue) for _ in range(200)]
+    assert [task.result(WAIT) for task in tasks] == [20] * 200
+    eventually(lambda: len(read_steps(cluster, long)) > 700, "its calls exceed one poll")
+    consoles[0].restart()
+    consoles[1].kill()
+    assert long.result("120s") == 900
+    for process in (worker, proxy, consoles[0]):
+        process.kill()

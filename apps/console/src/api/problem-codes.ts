@@ -8,6 +8,7 @@ export type ApiErrorCode =
   | 'host_refused'
   | 'not_found'
   | 'worker_gone'
+  | 'other_console'
   | 'invalid_argument'
   | 'unsupported_media_type'
   | 'too_large'
@@ -47,6 +48,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   namespace_full: 409,
   namespace_busy: 409,
   namespace_deleting: 409,
+  other_console: 409,
   worker_gone: 410,
   blob_missing: 410,
   too_large: 413,

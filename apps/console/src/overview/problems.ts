@@ -150,7 +150,7 @@ function strandedTasks({ open = [], cluster }: Sources): readonly Problem[] {
 function handedBackTasks({ open = [] }: Sources): readonly Problem[] {
   return summarizeTail(findChangeProblems(open), (others) => {
     const tasks = others.reduce((sum, problem) => sum + problem.tasks, 0);
-    const message = `${numberText(tasks)} more tasks wait for code with a branch of changed(); run "reeve status"`;
+    const message = `${numberText(tasks)} more tasks wait for code that can continue them; run "reeve status"`;
     return { code: 'change_not_deployed', severity: 'error', message, tasks, page: '/machines' };
   });
 }

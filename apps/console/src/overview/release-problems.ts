@@ -36,8 +36,9 @@ export function findChangeProblems(open: readonly OpenTasks[]): readonly (Proble
     .map(([handler, tasks]) => ({
       code: 'change_not_deployed',
       severity: 'error',
-      message: `${tasks === 1 ? '1 task' : `${tasks.toLocaleString('en')} tasks`} of ${handler} cannot continue: the code of the last worker lacked a branch of changed()`,
-      advice: 'Deploy code that has the call, with no new step in front of it. "reeve status" names the change.',
+      message: `${tasks === 1 ? '1 task' : `${tasks.toLocaleString('en')} tasks`} of ${handler} cannot continue: the code of the last worker lacked a branch of changed(), or could not read a recorded value`,
+      advice:
+        'Deploy code that has the call, with no new step in front of it, or whose types accept the value. "reeve status" names the change.',
       tasks,
       filter: { state: 'waiting', handler },
     }));

@@ -44,6 +44,7 @@ const end = z
     retryAfter: z.string().optional(),
     holdKey: z.string().optional(),
     misuse: z.enum(MISUSE_CODES).optional().describe('Fails the task at once with this code.'),
+    cannotRead: z.string().max(300).optional().describe('A recorded value that this code cannot read. The task waits.'),
   })
   .describe('How a function has ended, with the fields of a finished task.');
 
@@ -84,6 +85,7 @@ const call = z
     }),
     z.strictObject({ id, do: z.literal('all'), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
+    z.strictObject({ id, do: z.literal('payload'), changes: z.unknown().optional() }),
     z.strictObject({
       id,
       do: z.literal('end'),
@@ -108,6 +110,7 @@ export const exchangeReport = z
           id: z.string(),
           from: z.int().min(0).default(0).describe('The number of its writes that precede `writes`.'),
           writes: z.array(write).default([]),
+          ranMs: z.number().min(0).optional().describe('For how long the function has been running.'),
           stopping: z.literal(true).optional().describe('The worker has received `stop`.'),
           end: end.optional(),
         }),

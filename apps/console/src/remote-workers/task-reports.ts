@@ -59,7 +59,7 @@ export class TaskReports {
       };
     const [answers] = await Promise.all([
       Promise.all(finished.map((one) => this.#onFinished(one, deadline).catch(keepUnstored(one)))),
-      Promise.all(running.map((one) => this.#onRunning(one, deadline).catch(keepUnstored(one)))),
+      Promise.all(running.filter((one) => this.#hasNews(one)).map((one) => this.#onRunning(one, deadline).catch(keepUnstored(one)))),
     ]);
     return { finished: answers.filter((answer) => answer !== undefined), unstored };
   }
@@ -69,6 +69,13 @@ export class TaskReports {
     this.#completions.get(taskId)?.resolve(result === 'taken' ? 'taken' : 'written');
     this.#completions.delete(taskId);
     this.#progress.delete(taskId);
+  }
+
+  /** Every poll lists all attempts, and most have nothing to record. */
+  #hasNews(reported: ReportedRunning): boolean {
+    const { taskId, fence, uploading, progress, writes, saveReference } = reported;
+    if ((uploading ?? progress ?? writes ?? saveReference) !== undefined || 'save' in reported) return true;
+    return this.#options.pool.given(taskId, fence)?.spec.hasStreams === true;
   }
 
   async #onRunning(reported: ReportedRunning, deadline: number): Promise<void> {

@@ -51,7 +51,11 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     bodyBytesMax: TURN_BYTES_MAX,
     parseBody: parsePollBody,
     response: schemas.turnAnswer,
-    run: ({ state, caller, params, body, signal, whileWaiting }) => {
+    headers: {
+      'Reeve-Console': 'The `consoleId` of the last response. Any other console refuses the poll with `other_console`.',
+    },
+    run: ({ state, caller, params, headers, body, signal, whileWaiting }) => {
+      state.turnWorkers.requireConsole(headers['reeve-console']);
       const authorizeChild = toChildAuthorizer({ state, caller });
       return state.turnWorkers.turn(workerIdParam(params), body, { signal, whileWaiting, authorizeChild });
     },

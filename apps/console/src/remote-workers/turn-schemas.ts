@@ -189,6 +189,7 @@ export const turnAnswer = z
     lease,
     leaseMs,
     inlineBytesMax,
+    consoleId: z.string().optional().describe('Identifies the console process, for the header `Reeve-Console`.'),
     tasks: z
       .array(
         z.object({

@@ -62,6 +62,7 @@ interface Connected {
  * carries, so any console can serve any worker.
  */
 export class TurnWorkers {
+  readonly #consoleId = randomBytes(8).toString('hex');
   readonly #options: TurnWorkersOptions;
   readonly #workers = new Map<string, Connected>();
   readonly #budget = new HostingBudget();
@@ -106,6 +107,17 @@ export class TurnWorkers {
     });
   }
 
+  /**
+   * Taking a worker over replays all its durable attempts, so a worker behind a load balancer names the console that it wants.
+   *
+   * @throws ApiError `other_console`
+   */
+  requireConsole(consoleId: string | string[] | undefined): void {
+    if (consoleId === undefined || consoleId === this.#consoleId) return;
+    const advice = 'Repeat the request. If that console is gone, omit the header.';
+    throw new ApiError({ code: 'other_console', advice }, 'The header "Reeve-Console" names another console.');
+  }
+
   /** @throws ApiError `worker_gone` if the lease has expired */
   async turn(workerId: string, request: TurnRequest, waitOptions: WaitOptions): Promise<TurnAnswer> {
     return this.#translated(async () => {
@@ -118,7 +130,7 @@ export class TurnWorkers {
       try {
         const { nextLease, ...answer } = await (await connected.worker).turn(request, lease, waitOptions);
         const offers = { inlineBytesMax: INLINE_BYTES_MAX, ...(this.logsAddress && { outputId: this.#outputId }) };
-        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }), ...offers };
+        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }), consoleId: this.#consoleId, ...offers };
       } finally {
         connected.turns -= 1;
         if (connected.turns === 0) this.#releaseWhenIdle(connected, lease);

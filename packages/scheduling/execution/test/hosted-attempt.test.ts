@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from '@jest/globals';
 import type { Logger } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
+import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import type { DurableAnswer, DurableRequest } from '../src/durable-rpc/durable-messages.ts';
@@ -22,6 +23,8 @@ class Cluster {
   readonly signals = ['first', 'second'];
   readonly permits = new Set<number>();
   writes = 0;
+  startedAt = Date.now();
+  timeoutMs = 0;
   /** The console dies at this write. */
   crash: { readonly write: number; readonly when: 'before' | 'after' } | undefined;
   host: HostedAttempt;
@@ -42,8 +45,13 @@ class Cluster {
       return this.host === host ? this.#answer(request) : NEVER;
     };
     const host: HostedAttempt = new HostedAttempt({
-      spec: { ...SPEC, work: { kind: 'handler', handler: 'order', payload: null } } as unknown as AttemptSpec,
+      spec: {
+        ...SPEC,
+        timeoutMs: this.timeoutMs,
+        work: { kind: 'handler', handler: 'order', payload: null },
+      } as unknown as AttemptSpec,
       requests: { journal, output: () => {} } as unknown as AttemptRequests,
+      startedAt: this.startedAt,
       source: undefined,
       graceMs: 60_000,
       logger: {} as Logger,
@@ -198,7 +206,7 @@ test('HostedAttempt sends the recorded outcomes with the start, so that a replay
   cluster.handOver();
   await cluster.host.loaded;
   const [start] = cluster.host.answer({ calls: [], waiting: [0], tries: [] })?.answers ?? [];
-  expect(start?.value).toEqual([
+  expect(start?.value).toHaveProperty('recorded', [
     { name: 'reserve', kind: 'step', value: '1 reserve' },
     { name: 'flaky', kind: 'step', value: '2 flaky' },
     { name: 'approve', kind: 'signal', value: { name: 'approve', payload: 'first' } },
@@ -240,4 +248,41 @@ test('HostedAttempt holds back a retry that no longer reaches the step of a repo
   for (let polls = 0; polls < 10; polls += 1) await worker.poll(cluster);
   expect(worker.ran).toEqual([]);
   cluster.host.close();
+});
+
+test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a hand-over', async (limited) => {
+  const HOUR_MS = 3_600_000;
+  const cluster = new Cluster();
+  if (limited === 'task') Object.assign(cluster, { timeoutMs: HOUR_MS, startedAt: Date.now() - HOUR_MS });
+  cluster.handOver();
+  const calls = [{ id: 1, ...step('slow', limited === 'step' ? { options: { timeout: HOUR_MS } } : {}) }];
+  const report = { calls, waiting: [1], tries: [{ id: '1 slow', from: 0, writes: [], ranMs: HOUR_MS }] };
+  cluster.host.receive(report);
+  while (cluster.host.answer(report) === undefined && cluster.result === undefined) await setImmediate();
+  expect(cluster.host.answer(report)?.tries).toMatchObject([{ id: '1 slow', stop: 'timed_out' }]);
+  cluster.host.receive({ ...report, tries: [{ id: '1 slow', from: 0, writes: [], end: { error: { message: 'Stopped' } } }] });
+  cluster.host.close();
+});
+
+test('HostedAttempt hands a task back if an undo cannot read the result of its step', async () => {
+  const cluster = new Cluster();
+  const times = { startedAt: 0, finishedAt: 0 };
+  const failure = { error: { code: 'handler_failed', message: 'Declined' } };
+  cluster.entries.set('seat', { name: 'seat', kind: 'step', state: 'succeeded', order: 1, undoable: true, ...times });
+  cluster.entries.set(UNDOING_ENTRY, {
+    name: UNDOING_ENTRY,
+    kind: 'step',
+    state: 'succeeded',
+    value: failure,
+    ...times,
+  });
+  cluster.handOver();
+  const report = { calls: [{ id: 1, ...step('seat', { undo: true }) }], waiting: [], tries: [] };
+  cluster.host.receive(report);
+  while (cluster.host.answer(report) === undefined) await setImmediate();
+  const id = cluster.host.answer(report)?.tries?.[0]?.id ?? '';
+  cluster.host.receive({ ...report, tries: [{ id, from: 0, writes: [], end: { cannotRead: 'the seat' } }] });
+  while (cluster.result === undefined) await setImmediate();
+  expect(JSON.stringify(cluster.result)).toContain('"missingChange":"reeve:type of the seat"');
+  expect([...cluster.entries.values()].filter(({ state }) => state === 'failed')).toEqual([]);
 });

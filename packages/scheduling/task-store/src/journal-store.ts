@@ -50,7 +50,7 @@ const CONFLICTS_MAX = 1_000;
 const SHORT_HASH_LENGTH = 10;
 
 /** What a new journal records about its handler. */
-type Author = Pick<JournalRecord, 'hasSchema' | 'release' | 'sourceHash'>;
+type Author = Pick<JournalRecord, 'hasSchema' | 'isHosted' | 'release' | 'sourceHash'>;
 
 /** The attempt no longer owns the task, and nothing was written. */
 type Taken = 'taken';

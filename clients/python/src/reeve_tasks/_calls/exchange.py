@@ -6,13 +6,15 @@ The handler's side posts `start`, `calls`, `forget` and `try`, and receives `ans
 from __future__ import annotations
 
 import itertools
+import time
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from .._json import dumps
 from .._worker.link import Json
 
 START_CALL = 0
-OPEN_CALLS_MAX = 5_000
+OPEN_CALLS_MAX, OPEN_BYTES_MAX = 5_000, 16 * 1024 * 1024
 """Further calls of a plain handler are sent when earlier ones have their answers."""
 
 _Sized = tuple[Json, int]
@@ -20,6 +22,7 @@ _Sized = tuple[Json, int]
 
 @dataclass
 class _Try:
+    began: float
     writes: list[_Sized] = field(default_factory=list[_Sized])
     end: _Sized | None = None
     sent: int = 0
@@ -43,7 +46,8 @@ class _Room:
 class Exchange:
     """Does no I/O, and is not thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
         self.has_news = False
         """Whether the handler has posted something since the last report."""
         self._is_durable = False
@@ -77,12 +81,12 @@ class Exchange:
     def report(self, room: int) -> Json | None:
         """Returns the field `exchange` of a poll, with about `room` bytes of calls and results."""
         self.has_news = False
-        left = _Room(room)
+        left, now = _Room(room), self._clock()
         waiting = [number for number in self._awaited if number not in self._unsent]
-        unsent = itertools.islice(self._unsent.values(), None if self._is_durable else OPEN_CALLS_MAX - len(waiting))
+        unsent = self._unsent.values() if self._is_durable else self._admit(waiting)
         calls = [call for call, _ in itertools.takewhile(lambda sized: left.take(sized[1]), unsent)]
         waiting += (call["id"] for call in calls if call["id"] in self._awaited)
-        tries = [_report_try(id, state, left) for id, state in self._tries.items() if not state.is_end_sent]
+        tries = [_report_try(id, state, left, now) for id, state in self._tries.items() if not state.is_end_sent]
         fields = {"calls": calls, "waiting": waiting, "tries": tries, "more": left.is_exceeded}
         return {name: value for name, value in fields.items() if value}
 
@@ -104,6 +108,18 @@ class Exchange:
             messages += self._request(request)
         return messages
 
+    def _admit(self, waiting: list[int]) -> Iterator[_Sized]:
+        """The unsent calls of a plain handler for which the console has room."""
+        if not self._unsent:
+            return
+        held = sum(self._kept[number][1] for number in waiting)
+        for sized in itertools.islice(self._unsent.values(), OPEN_CALLS_MAX - len(waiting)):
+            # A large call must not wait for small ones, which may be waits for children.
+            if held >= OPEN_BYTES_MAX:
+                return
+            held += sized[1]
+            yield sized
+
     def _settle(self, number: int) -> bool:
         """Returns whether the handler was waiting for this call."""
         if self._awaited.pop(number, None) is None:
@@ -120,7 +136,7 @@ class Exchange:
         messages: list[Json] = []
         state = self._tries.get(request["id"])
         if state is None:
-            state = self._tries[request["id"]] = _Try()
+            state = self._tries[request["id"]] = _Try(self._clock())
             messages.append({"type": "run", **request})
         elif "stop" in request and not state.is_stopping:
             messages.append({"type": "stop", **request})
@@ -132,10 +148,13 @@ def _measure(value: Json) -> _Sized:
     return value, len(dumps(value))
 
 
-def _report_try(id: str, state: _Try, room: _Room) -> Json:
+def _report_try(id: str, state: _Try, room: _Room, now: float) -> Json:
     unsent = state.writes[state.sent :]
     writes = [write for write, _ in itertools.takewhile(lambda sized: room.take(sized[1]), unsent)]
     report: Json = {"id": id, "from": state.sent, "writes": writes}
+    if state.end is None:
+        # In whole seconds, so that most reports repeat the last one.
+        report["ranMs"] = int(now - state.began) * 1000
     if state.is_stopping:
         report["stopping"] = True
     if state.end is not None and room.take(state.end[1]):

@@ -8,7 +8,6 @@ from typing import Any, Generic, TypeVar
 
 from .._calls.wire import ChildHandle, to_cancel
 from .._codec import decode
-from .._definitions import decode_result
 from .._errors import quote
 from .._json import InvalidValueError
 from .._worker.link import Json
@@ -35,14 +34,14 @@ class Call(Generic[T]):
 class DurableChild(ChildHandle, Generic[T]):
     """A task that a durable handler has submitted. Waiting for it suspends the parent."""
 
-    def __init__(self, calls: Calls, submitted: Json, result_type: object) -> None:
-        super().__init__(submitted, result_type)
-        self._calls = calls
+    def __init__(self, calls: Calls, submitted: Json, work: Work) -> None:
+        super().__init__(submitted, work.result_type)
+        self._calls, self._work = calls, work
 
     async def result(self) -> T:
         """Waits for the result. Raises `task_failed`, `task_cancelled`, `task_lost` or `task_expired` without one."""
         result = await self._calls.ask("child.result()", {"do": "result", "child": self._child}, blocks=True)
-        return decode_result(self.id, result, self._result_type)
+        return self._calls.decode(self, result)
 
     async def finished(self) -> dict[str, Any]:
         """Waits for any outcome, and returns the final status."""
@@ -72,7 +71,7 @@ class Calls:
     async def run(self, call: Call[Any]) -> Any:
         value = await self._make(call.subject, lambda: self._add(self._begin(call), call.work), blocks=False)
         is_submit = call.request["do"] == "submit"
-        return DurableChild[Any](self, value, call.work.result_type) if is_submit else self._decode(call, value)
+        return DurableChild[Any](self, value, call.work) if is_submit else self.decode(call, value)
 
     async def run_all(self, items: Sequence[Call[Any] | DurableChild[Any]]) -> list[Any]:
         for item in items:
@@ -96,7 +95,16 @@ class Calls:
 
         has_children = any(not isinstance(item, Call) or item.request["do"] == "submit" for item in items)
         values = await self._make("all()", add, blocks=has_children)
-        return [self._decode(item, value) for item, value in zip(items, values, strict=True)]
+        return [self.decode(item, value) for item, value in zip(items, values, strict=True)]
+
+    def decode(self, item: Call[Any] | DurableChild[Any], value: object) -> Any:
+        """An error that the handler could catch would send a replay down another path than the task has taken."""
+        work = item.work if isinstance(item, Call) else item._work  # pyright: ignore[reportPrivateUsage]
+        is_step = isinstance(item, Call) and item.request["do"] == "step"
+        try:
+            return None if is_step and value is None else decode(value, work.result_type)
+        except InvalidValueError as error:
+            self.session.hand_back(f"the result of {'step' if is_step else 'child'} {quote(work.name)}", error)
 
     async def _make(self, subject: str, add: Callable[[], tuple[list[int], object]], *, blocks: bool) -> Any:
         session = self.session
@@ -124,15 +132,3 @@ class Calls:
             self.session.fail("step_invalid", f"{call.subject} is awaited twice. Keep its result in a variable.")
         del self.unstarted[call]
         return call.request
-
-    def _decode(self, item: Call[Any] | DurableChild[Any], value: object) -> Any:
-        if isinstance(item, DurableChild):
-            return decode_result(item.id, value, item._result_type)  # pyright: ignore[reportPrivateUsage]
-        if item.request["do"] == "submit":
-            return decode_result(item.work.name, value, item.work.result_type)
-        try:
-            return None if value is None else decode(value, item.work.result_type)
-        except InvalidValueError as error:
-            advice = "Keep the type compatible while tasks are running, or give the step a new name."
-            message = f"The recorded result of {item.subject} does not match its type: {error}. {advice}"
-            self.session.fail("step_result_invalid", message)

@@ -34,6 +34,7 @@ T = TypeVar("T")
 
 LENDING_SLEEP_MS = 2_000
 """A task stays on its worker for this long before it is suspended. During a longer sleep, other tasks use its slot."""
+REFUSAL_NAME_LENGTH_MAX = 180
 
 _Undo: TypeAlias = Callable[[], object] | Callable[[T], object] | Callable[[T, Step], object]
 
@@ -203,9 +204,13 @@ class DurableContext(TaskContext):
         try:
             return signal and ReceivedSignal(signal["name"], decode(signal.get("payload"), payload_type))
         except InvalidValueError as error:
-            raise ReeveError(
-                "payload_invalid", f"Invalid payload of signal {quote(signal['name'])}: {error}."
-            ) from None
+            # The step tells later replays that the handler has seen this error, and that the type has not changed.
+            refusal = f"{name[:REFUSAL_NAME_LENGTH_MAX]} (invalid payload)"
+            if name in self._session.succeeded and refusal not in self._session.succeeded:
+                self._session.hand_back(f"the signal of wait {quote(name)}", error)
+            message = f"Invalid payload of signal {quote(signal['name'])}: {error}."
+        await self.step(refusal, lambda: None)
+        raise ReeveError("payload_invalid", message)
 
     @overload
     def submit(

@@ -6,10 +6,12 @@ import contextlib
 from collections.abc import Mapping
 from typing import Any
 
+from .._json import InvalidValueError
 from .._worker.link import Json
 from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception
 
 CAUSES_MAX = 100
+SUBJECT_LENGTH_MAX = 150
 LOG_LENGTH_MAX = 16 * 1024
 
 
@@ -23,6 +25,12 @@ class Suspended(BaseException):
 def to_misuse(code: str, message: str) -> Json:
     """A bug of the handler, which fails its task at once."""
     return {"misuse": code, "error": {"message": message}}
+
+
+def to_unreadable(subject: str, error: InvalidValueError) -> Json:
+    """A recorded value that no longer fits its type. The task waits for other code."""
+    message = f"Cannot read {subject}: {error}. The task waits for code whose type accepts it."
+    return {"cannotRead": subject[:SUBJECT_LENGTH_MAX], "error": {"message": message[:MESSAGE_LENGTH_MAX]}}
 
 
 def describe_step_error(error: BaseException) -> Json:
@@ -39,7 +47,7 @@ def describe_step_error(error: BaseException) -> Json:
 
 def describe_handler_error(error: BaseException, answered: Mapping[int, tuple[BaseException, int]]) -> Json:
     """`answered` has the errors that calls have raised, by `id()`, so that the engine learns which one was fatal."""
-    if isinstance(error, RefusedValueError) and error.code in ("payload_invalid", "result_invalid"):
+    if isinstance(error, RefusedValueError) and error.code == "result_invalid":
         return to_misuse(error.code, str(error)[:MESSAGE_LENGTH_MAX])
     end = describe_exception(error)
     details = {**end["error"], "name": type(error).__name__}

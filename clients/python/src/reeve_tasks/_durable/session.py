@@ -11,9 +11,10 @@ from typing import Any, NoReturn
 from .._calls.exchange import START_CALL
 from .._calls.wire import to_error
 from .._errors import quote
+from .._json import InvalidValueError
 from .._worker.link import Json
 from .._worker.run import Run
-from .ends import LogTail, Suspended, to_misuse
+from .ends import LogTail, Suspended, to_misuse, to_unreadable
 from .tries import Try, Work, current_try
 
 CALLS_MAX = 500_000
@@ -30,6 +31,8 @@ class Session:
         """The errors that calls have raised, by `id()`, with the number of each call."""
         self.tasks: set[asyncio.Task[None]] = set()
         """Those of the running tries."""
+        self.succeeded: set[str] = set()
+        """The names of the steps and waits that had succeeded before this attempt."""
         self.end: Json | None = None
         self.is_over = False
         """No further call is made. The console may still ask for functions."""
@@ -51,10 +54,14 @@ class Session:
 
         run.on_message = on_message
 
-    async def start(self) -> None:
+    async def start(self) -> Json:
+        """Returns what the console knows about the payload."""
         self._link.post({"type": "start"})
-        recorded = (await self._wait(START_CALL))["value"]
+        start = (await self._wait(START_CALL))["value"]
+        recorded = start.pop("recorded")
         self._recorded = {(one["kind"], one["name"]): one.get("value") for one in recorded}
+        self.succeeded = {*start["omitted"], *(one["name"] for one in recorded)}
+        return start
 
     def take_recorded(self, kind: str, name: str) -> object:
         """Returns an outcome that the console has sent ahead, or `UNKNOWN`. The console detects a repeated name."""
@@ -139,6 +146,11 @@ class Session:
         """Fails the task with an error that the handler cannot catch."""
         during = {} if self._answer is None else {"during": self._answer[0]}
         self.finish({"do": "end", "end": to_misuse(code, message), **during})
+        raise Suspended
+
+    def hand_back(self, subject: str, error: InvalidValueError) -> NoReturn:
+        """Leaves the task to code that can read one of its values."""
+        self.finish({"do": "end", "end": to_unreadable(subject, error)})
         raise Suspended
 
     def close(self) -> None:

@@ -16,9 +16,9 @@ from .._errors import ReeveError, quote
 from .._json import InvalidValueError
 from .._worker.django_connections import close_django_connections
 from .._worker.link import Json, Link
-from .._worker.task_log import current_log
+from .._worker.task_log import current_log, log
 from .._worker.threads import Threads
-from .ends import LogTail, describe_step_error, to_misuse
+from .ends import LogTail, describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 
 STREAM_BYTES_MAX = 8 * 1024 * 1024
@@ -106,7 +106,12 @@ class Try:
             raise ReeveError("aborted", "The handler no longer waits for this step.")
         arguments: list[object] = [self._step]
         if undo is not None:
-            arguments.insert(0, None if undo.get("result") is None else decode(undo["result"], work.result_type))
+            try:
+                arguments.insert(0, None if undo.get("result") is None else decode(undo["result"], work.result_type))
+            except InvalidValueError as error:
+                self.misuse = to_unreadable(f"the result of {quote(self.name)} for its undo", error)
+                log.warning("%s", self.misuse["error"]["message"])
+                raise
         arguments = arguments[: _count_arguments(function)]
         is_async = inspect.iscoroutinefunction(function)
         result = function(*arguments) if is_async else await _call_in_thread(function, arguments)

@@ -47,6 +47,7 @@ class Attempt:
         self._writes: list[Part] = []
         self._published: bytes | None = None
         self._exchange: Exchange | None = None
+        self._formatted: tuple[Json | None, bytes] = None, b""
         self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
         self._log = ""
         self._progress = self._reported_progress = b""
@@ -175,6 +176,12 @@ class Attempt:
     def report_calls(self, room: int) -> Json | None:
         with self._lock:
             return None if self._exchange is None or self.is_over else self._exchange.report(room)
+
+    def format_calls(self, report: Json) -> bytes:
+        """Every poll lists all attempts, and most repeat their last report."""
+        if report != self._formatted[0]:
+            self._formatted = report, b'"exchange":' + dumps(report)
+        return self._formatted[1]
 
     def answer_calls(self, report: Json | None, answer: Json | None) -> None:
         with self._lock:

@@ -214,7 +214,7 @@ class Attempts:
         report = attempt.report_calls(0 if poll.is_bare else max(poll.room, 0 if poll.carried else 1))
         if report is None:
             return []
-        text = b'"exchange":' + dumps(report)
+        text = attempt.format_calls(report)
         if len(text) > CALLS_BYTES_PLAIN and not poll.has_room(len(text)):
             poll.wait_ms = 0
             report = attempt.report_calls(0) or {}

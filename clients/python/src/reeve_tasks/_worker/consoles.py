@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import math
+import random
 import ssl
+import time
+from collections.abc import Callable
 
 from .._errors import ReeveError
 from .._http.deadline import Deadline
@@ -16,6 +19,12 @@ from .link import Json
 _CLUSTER_CODES = ("queue_full", "coordinator_full", "blob_store_unavailable")
 """No other console has room or a blob store either."""
 _PROXY_ADVICE = "Raise the proxy's limit on request bodies (client_max_body_size in nginx), or send less."
+MISSES_MAX, SEARCH_SECONDS = 32, 2.0
+"""After this many polls in a row have reached other consoles, or this long, the worker's console counts as gone."""
+MISSES_PER_CONNECTION = 4
+PAUSE_SECONDS_MAX = 0.005
+
+_random = random.SystemRandom()
 
 
 class RequestError(Exception):
@@ -29,7 +38,7 @@ class RequestError(Exception):
         if status == 413:
             message = f"A proxy refused a request of {sent_bytes} bytes with HTTP 413."
             self.code, self.error = "too_large", ReeveError("too_large", message, advice=_PROXY_ADVICE)
-        self.is_permanent = 400 <= status < 500 and status not in (408, 429)
+        self.is_permanent = 400 <= status < 500 and status not in (408, 429) and self.code != "other_console"
         self.is_refusal = self.code in ("too_large", "invalid_argument")
         """Whether the request has failed because of its content."""
         is_broken = isinstance(cause, ConnectionError | ssl.SSLEOFError)
@@ -47,11 +56,30 @@ class Consoles:
         self._transport = Transport(target, BlockingIo())
         self._index = self._resets = 0
 
-    def send(self, method: str, path: str, body: bytes, seconds: float) -> Json:
+    def poll(self, path: str, body: bytes, seconds: float, console_id: str | None, is_due: Callable[[], bool]) -> Json:
+        """Repeats a poll, while it `is_due`, until a load balancer passes it to the console with this id."""
+        began, misses = time.monotonic(), 0
+        headers = None if console_id is None else {"Reeve-Console": console_id}
+        while True:
+            try:
+                return self.send("POST", path, body, seconds - (time.monotonic() - began), headers)
+            except RequestError as error:
+                misses += 1
+                is_over = misses == MISSES_MAX or time.monotonic() - began > min(SEARCH_SECONDS, seconds / 2)
+                if error.code != "other_console" or is_over:
+                    raise
+                if misses % MISSES_PER_CONNECTION == 0:
+                    # A balancer may assign whole connections, and two workers may take turns at a round robin.
+                    self._transport.close()
+                    time.sleep(_random.uniform(0, PAUSE_SECONDS_MAX))
+                if not is_due():
+                    raise
+
+    def send(self, method: str, path: str, body: bytes, seconds: float, headers: dict[str, str] | None = None) -> Json:
         """Gives up after `seconds`. If the console is unavailable, the next request goes to the next console."""
         index = self._index
         try:
-            answer = self._try(Request(method, path, body, wait=seconds), index, Deadline(seconds))
+            answer = self._try(Request(method, path, body, wait=seconds, headers=headers), index, Deadline(seconds))
         except RequestError as error:
             # A single reset may only be a stale connection, so the same console gets one more chance.
             self._resets = self._resets + 1 if error.is_reset else 0

@@ -35,7 +35,7 @@ def execute_sync(run: Run, handler: Handler[Any, Any], wait: Callable[[Awaitable
     return run_blocking(_execute(run, handler, settle))
 
 
-def read_payload(run: Run, handler: Handler[Any, Any]) -> Any:
+def _read_payload(run: Run, handler: Handler[Any, Any]) -> Any:
     try:
         return decode(run.task.get("payload"), handler.payload_type)
     except InvalidValueError as error:
@@ -49,7 +49,7 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     token, span = current_log.set(run.log), None
     try:
         span = start_span(run.task)
-        result = handler(read_payload(run, handler), Context(run))
+        result = handler(_read_payload(run, handler), Context(run))
         if inspect.isawaitable(result):
             result = await settle(result)
         annotation = handler.result_type
@@ -72,7 +72,7 @@ async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
         return to_stopped()
     capture_logging()
     span = start_span(run.task)
-    end = await run_durable(run, handler, lambda: read_payload(run, handler)) or {}
+    end = await run_durable(run, handler) or {}
     if span is not None:
         span.end(end)
     if "error" in end and end.get("again") != "later":

@@ -23,4 +23,6 @@ class Lease:
         """A larger value gets its own request, unless the console is too old for that."""
         self.output_id: str | None = answer.get("outputId")
         """Names the console that keeps the output of running tasks, if the latest one does."""
+        self.console_id: str | None = answer.get("consoleId")
+        """The console that holds the worker's session. Without one, any console may take it over."""
         self.renewals += 1

@@ -133,10 +133,14 @@ class Poller:
 
     def _send(self, body: bytes, seconds: float) -> Future[Json]:
         call, path = Future[Json](), f"{self._lease.path}/turn"
+        console_id = self._lease.console_id
+
+        def is_latest() -> bool:
+            return call in self._in_flight[-1:]
 
         def send() -> None:
             try:
-                call.set_result(self._consoles.send("POST", path, body, seconds))
+                call.set_result(self._consoles.poll(path, body, seconds, console_id, is_latest))
             except Exception as error:
                 call.set_exception(error)
             self._news.interrupt()
@@ -159,6 +163,8 @@ class Poller:
     def _on_failure(self, poll: Poll, error: RequestError, failures: int) -> None:
         if error.code is not None and error.is_permanent and not ((poll.carried or poll.output) and error.is_refusal):
             raise error.error from None
+        if error.code == "other_console" or error.is_console_down:
+            self._lease.console_id = None
         # One failure is routine, as when a console hands the worker over to another.
         if failures == 2 or failures % 25 == 0:
             log.warning("poll failed %d times, retrying: %s", failures, error)

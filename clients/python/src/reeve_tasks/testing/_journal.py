@@ -39,6 +39,7 @@ class Journal:
         self._interrupted: set[str] = set()
         self._undoable: list[str] = []
         self._logged = 0
+        self._accepted: Json = {}
 
     async def replay(self, attempt: VirtualAttempt) -> Json:
         """Serves the handler up to its last call, and returns that. Raises `EndOfAttempt`."""
@@ -48,7 +49,9 @@ class Journal:
         in_all: dict[int, Json] = {}
         while (call := await attempt.next_call()) is not None:
             if call["do"] == "start":
-                attempt.answer(call, value=[])
+                attempt.answer(call, value={"recorded": [], "omitted": [], "hasBegun": False, **self._accepted})
+            elif call["do"] == "payload":
+                self._accepted = {"hasBegun": True, "payload": {"changes": call["changes"]}}
             elif call["do"] == "write":
                 self._write([call["write"]] if self._position >= self._logged else [])
             elif call["do"] in ("end", "restart"):

@@ -129,6 +129,8 @@ class _VirtualTask:
             run.outcome, run.value = "succeeded", decode(end.get("result"), self._handler.result_type)
             return None
         self._journal.forget_path()
+        if "cannotRead" in end:
+            return await self._fail({"code": "change_not_deployed", **end["error"]})
         if end.get("again") == "later":
             self._deferrals += 1
         elif "misuse" in end or end.get("again") == "never" or self._failures >= self._policy["retries"]:

@@ -81,7 +81,7 @@ export class CodeChanges {
     const answer = await answering.catch((error: unknown) => void replay.fail(error));
     await turn.wait();
     if (answer !== false || !retired) return answer ?? new Promise<never>(() => {});
-    replay.stopAtRetired(name);
+    replay.leaveToOtherCode(name);
     return new Promise<never>(() => {});
   }
 

@@ -60,6 +60,8 @@ export interface ReplayHooks {
   /** See `CodeIdentityOptions`. */
   readonly codeId?: string | undefined;
   readonly source?: HandlerSource | undefined;
+  /** What is left of the timeout of an attempt that another console has begun. */
+  readonly timeoutLeftMs?: number | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall?: (name: string) => void;
   /** Called before each pass through the handler. */
@@ -122,7 +124,7 @@ export class DurableAttempt {
   private constructor(attempt: RunningAttempt, { journal, loaded, hooks, identity }: OpenedJournal) {
     watchRaces(findRaceListener);
     this.#hooks = hooks;
-    const { timeoutMs } = attempt.message;
+    const timeoutMs = hooks?.timeoutLeftMs ?? attempt.message.timeoutMs;
     this.#attempt = attempt;
     this.#journal = journal;
     this.#loaded = loaded;
@@ -130,7 +132,7 @@ export class DurableAttempt {
     this.#identity = identity;
     this.#entries = new JournalEntries(journal, loaded.entries, identity.stamp);
     // The timeout limits the handler. Loading the journal may have taken as long as a coordinator failover.
-    attempt.startTimeout();
+    attempt.startTimeout(timeoutMs);
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs : undefined;
     attempt.durableScope = {
       run: loaded.run,

@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs } from '@reeve/base';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { WakeConditions } from '@reeve/tasks';
+import { parseUnreadable, type WakeConditions } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -22,7 +22,8 @@ interface HandBack {
 export async function handBack(missingChange: string, { journal, entries, warn }: HandBack): Promise<WakeConditions> {
   const [last, now] = [entries.find(NAME), journal.now()];
   const count = last !== undefined && now - last.startedAt < SERIES_MS ? Number(last.value) + 1 : 1;
-  if (count === 1)
+  // The worker itself logs why it cannot read a value.
+  if (count === 1 && parseUnreadable(missingChange) === undefined)
     warn(
       `The code of this worker lacks the branch that the task has taken at changed(${quoteValue(missingChange)}), or adds a step, wait or child in front of that call. The task waits for other code.`,
     );

@@ -22,6 +22,7 @@ export interface LoadedJournal {
 /** What a new journal records about its handler. */
 export interface JournalAuthor extends CodeStamp {
   readonly hasSchema: boolean;
+  readonly isHosted?: true;
 }
 
 /** What ends a wait within an attempt. */

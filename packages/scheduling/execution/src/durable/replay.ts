@@ -118,7 +118,7 @@ export class Replay {
   #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
-  #retiredChange: string | undefined;
+  #unsupportedChange: string | undefined;
   #isCancelled = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
@@ -217,7 +217,7 @@ export class Replay {
 
   /** A change of which the task has taken a branch that this code does not have, or has not reached yet. */
   get missingChange(): string | undefined {
-    return this.#retiredChange ?? this.gate?.missingChange;
+    return this.#unsupportedChange ?? this.gate?.missingChange;
   }
 
   hasClaimed(name: string): boolean {
@@ -430,18 +430,18 @@ export class Replay {
     this.#finish({ kind: 'failed', error });
   }
 
-  /** Ends the pass, and leaves the handler where it is. Another pass may continue at once. */
-  stop(): void {
-    this.#finish(this.#toDueSuspension());
+  /** Ends the pass, and leaves the handler where it is. Another pass may continue at `until`. */
+  stop(until = this.journal.now()): void {
+    this.#finish({ kind: 'suspended', conditions: { until } });
   }
 
   #toDueSuspension(): ReplayEnd {
     return { kind: 'suspended', conditions: { until: this.journal.now() } };
   }
 
-  /** Ends the pass, because the task has taken the old branch of a change, and this code has deleted that branch. */
-  stopAtRetired(change: string): void {
-    this.#retiredChange = change;
+  /** Ends the pass, because this code has deleted the task's branch of a change, or cannot read a recorded value. */
+  leaveToOtherCode(change: string): void {
+    this.#unsupportedChange = change;
     this.stop();
   }
 

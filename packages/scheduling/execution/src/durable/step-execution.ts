@@ -39,6 +39,7 @@ export class StepExecution {
   readonly #end = deferred<StepEnd>();
   readonly #abort = new LazyAbort();
   #stopError: TaskError | undefined;
+  #timer: NodeJS.Timeout | undefined;
   #graceTimer: NodeJS.Timeout | undefined;
   #abandonAtMs = Number.POSITIVE_INFINITY;
 
@@ -71,10 +72,7 @@ export class StepExecution {
   }
 
   async run(run: () => unknown): Promise<StepEnd> {
-    const { timeoutMs, graceMs } = this.#options;
-    const onTimeout = () =>
-      this.stop({ code: 'timed_out', message: `The step exceeded its timeout of ${timeoutMs} ms` }, graceMs);
-    const timer = timeoutMs > 0 ? setTimeout(onTimeout, timeoutMs) : undefined;
+    this.startTimeout(0);
     // Some query builders start only when they are awaited, which has to happen inside the step.
     current
       .run(this, async () => run())
@@ -83,9 +81,19 @@ export class StepExecution {
         (error: unknown) => this.fail(error),
       );
     const end = await this.#end.promise;
-    clearTimeout(timer);
+    clearTimeout(this.#timer);
     clearTimeout(this.#graceTimer);
     return end;
+  }
+
+  /** Sets the timeout of a function that has already run for `ranMs`. */
+  startTimeout(ranMs: number): void {
+    const { timeoutMs, graceMs } = this.#options;
+    if (timeoutMs === 0) return;
+    const onTimeout = () =>
+      this.stop({ code: 'timed_out', message: `The step exceeded its timeout of ${timeoutMs} ms` }, graceMs);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(onTimeout, Math.max(0, timeoutMs - ranMs));
   }
 
   /** Aborts the step's signal, and abandons its function if that is still running after `graceMs`. */

@@ -79,6 +79,7 @@ export class CallHosts {
     budget.attempts += 1;
     const host = new HostedAttempt({
       spec,
+      startedAt: task.at,
       requests: this.#requests,
       source: pool.handlers.findSource(spec),
       graceMs,
@@ -96,15 +97,16 @@ export class CallHosts {
   receive(running: readonly ReportedAttempt[], poll: { authorize: AuthorizeChild; isDraining: boolean }): boolean {
     const { budget } = this.#options;
     this.#authorize = poll.authorize;
+    const isHandingOver = poll.isDraining || budget.isOverdrawn;
     let isUrgent = false;
-    for (const { exchange, ...attempt } of running) {
+    for (const attempt of running) {
+      const { exchange } = attempt;
       const host = exchange && this.#findHost(attempt);
       if (exchange === undefined || host === undefined) continue;
       if (exchange.unreadable !== undefined) this.#refuse(attempt, exchange.unreadable);
       isUrgent = host.receive(exchange) || exchange.more === true || isUrgent;
       // The worker has to send its calls first, because they lead to the steps that it is running.
-      const mayHandOver = host instanceof HostedAttempt && host.answer(exchange)?.resend !== true;
-      if (mayHandOver && (poll.isDraining || budget.isOverdrawn)) host.handOver();
+      if (isHandingOver && host instanceof HostedAttempt && host.answer(exchange)?.resend !== true) host.handOver();
     }
     return isUrgent;
   }
@@ -151,9 +153,9 @@ export class CallHosts {
     this.#hosted.delete(taskId);
     host.close();
     children.forget(task.spec);
+    budget.bytes -= host.bytes;
     if (host instanceof ChildCalls) return;
     budget.attempts -= 1;
-    budget.bytes -= host.bytes;
     onChange();
   }
 
@@ -168,7 +170,7 @@ export class CallHosts {
   }
 
   #findHost({ taskId, fence }: Attempt): Hosted['host'] | undefined {
-    const { pool, references, onChange } = this.#options;
+    const { pool, references, budget, onChange } = this.#options;
     const task = pool.given(taskId, fence);
     if (task === undefined) return undefined;
     const known = this.#hosted.get(taskId);
@@ -178,6 +180,9 @@ export class CallHosts {
       ask: (request) => this.#askAboutChild(task.spec, request),
       seal: (child) => references.sealChild(task, child),
       unseal: (text) => references.openChild(task, text),
+      onBytes: (bytes) => {
+        budget.bytes += bytes;
+      },
       onChange,
     });
     this.#hosted.set(taskId, { task, host });

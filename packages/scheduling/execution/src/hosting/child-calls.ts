@@ -9,55 +9,127 @@ export interface ChildCallsOptions {
   /** Lets the worker name its child at any console, and no other task. */
   readonly seal: (child: ChildPlacement) => string;
   readonly unseal: (text: string) => ChildPlacement | undefined;
+  /** Called with the change of `bytes`. */
+  readonly onBytes: (bytes: number) => void;
   readonly onChange: () => void;
+  readonly limits?: typeof CHILD_CALL_LIMITS;
+}
+
+/** Of one attempt. A single call or answer may be larger. */
+const CHILD_CALL_LIMITS = { callBytesMax: 64 * 1024 * 1024, answerBytesMax: 16 * 1024 * 1024 };
+
+interface OpenCall {
+  readonly id: number;
+  callBytes: number;
+  /** Of its answer, or reserved for the answer that is being read again. */
+  answerBytes: number;
+  answer?: CallAnswer;
+  isServing: boolean;
 }
 
 /** Serves the calls of a plain handler on an HTTP worker. They are independent, and each may be repeated. */
 export class ChildCalls implements ExchangeHost {
   readonly #options: ChildCallsOptions;
-  /** Undefined while a call is in flight. */
-  readonly #answers = new Map<number, CallAnswer | undefined>();
+  readonly #limits: typeof CHILD_CALL_LIMITS;
+  readonly #open = new Map<number, OpenCall>();
+  /** The calls whose answers have found no room, with the size of each. They are served again. */
+  readonly #postponed = new Map<OpenCall, { readonly call: Call; readonly answerBytes: number }>();
+  #callBytes = 0;
+  #answerBytes = 0;
   #isClosed = false;
 
   constructor(options: ChildCallsOptions) {
     this.#options = options;
+    this.#limits = options.limits ?? CHILD_CALL_LIMITS;
+  }
+
+  get bytes(): number {
+    return this.#callBytes + this.#answerBytes;
   }
 
   receive({ calls, waiting }: ExchangeReport): boolean {
     const wanted = new Set(waiting);
-    for (const id of this.#answers.keys()) if (!wanted.has(id)) this.#answers.delete(id);
-    const added = calls.filter(({ id }) => wanted.has(id) && !this.#answers.has(id));
-    for (const call of added) void this.#serve(call);
+    for (const [id, open] of this.#open) if (!wanted.has(id)) this.#forget(open);
+    const added = calls.filter(({ id }) => wanted.has(id) && !this.#open.has(id));
+    for (const call of added) this.#add(call);
+    for (const [open, { call, answerBytes }] of this.#postponed) {
+      if (!this.#hasRoom(answerBytes)) break;
+      this.#postponed.delete(open);
+      this.#count(open, { answerBytes });
+      void this.#serve(open, call);
+    }
     return added.length < calls.length;
   }
 
   answer({ waiting }: ExchangeReport, room: number): ExchangeAnswer | undefined {
-    if (waiting.some((id) => !this.#answers.has(id))) return { resend: true };
     const answers: CallAnswer[] = [];
     let left = room;
     for (const id of waiting) {
-      const answer = left > 0 ? this.#answers.get(id) : undefined;
-      if (answer === undefined) continue;
-      answers.push(answer);
-      left -= estimateJsonSize(answer, room);
+      const open = this.#open.get(id);
+      if (open === undefined) return { resend: true };
+      if (open.answer === undefined || left <= 0) continue;
+      answers.push(open.answer);
+      left -= estimateJsonSize(open.answer, room);
     }
     return answers.length === 0 ? undefined : { answers };
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#answers.clear();
+    this.#open.clear();
+    this.#postponed.clear();
   }
 
-  async #serve(call: Call): Promise<void> {
+  #add(call: Call): void {
     const { id } = call;
-    this.#answers.set(id, undefined);
+    const { callBytesMax } = this.#limits;
+    const callBytes = estimateJsonSize(call);
+    const open = { id, callBytes: 0, answerBytes: 0, isServing: false };
+    if (this.#callBytes > 0 && this.#callBytes + callBytes > callBytesMax) {
+      const error = toCallError(refuse(`The open calls exceed ${callBytesMax} bytes. Wait for some answers first.`));
+      this.#open.set(id, { ...open, answer: { id, error } });
+      return;
+    }
+    this.#open.set(id, open);
+    this.#count(open, { callBytes });
+    void this.#serve(open, call);
+  }
+
+  /** A call in flight counts until it is over. */
+  #forget(open: OpenCall): void {
+    this.#open.delete(open.id);
+    this.#postponed.delete(open);
+    this.#count(open, { answerBytes: 0, ...(!open.isServing && { callBytes: 0 }) });
+  }
+
+  #hasRoom(answerBytes: number): boolean {
+    return this.#answerBytes === 0 || this.#answerBytes + answerBytes <= this.#limits.answerBytesMax;
+  }
+
+  #count(open: OpenCall, { callBytes = open.callBytes, answerBytes = open.answerBytes }): void {
+    const before = this.bytes;
+    this.#callBytes += callBytes - open.callBytes;
+    this.#answerBytes += answerBytes - open.answerBytes;
+    Object.assign(open, { callBytes, answerBytes });
+    this.#options.onBytes(this.bytes - before);
+  }
+
+  async #serve(open: OpenCall, call: Call): Promise<void> {
+    const { id } = call;
+    open.isServing = true;
     const answer = await this.#do(call).then(
       (value) => ({ id, value }),
       (error: unknown) => ({ id, error: toCallError(error) }),
     );
-    if (this.#isClosed || !this.#answers.has(id)) return;
-    this.#answers.set(id, answer);
+    open.isServing = false;
+    if (this.#isClosed) return;
+    if (this.#open.get(id) !== open) return this.#count(open, { callBytes: 0 });
+    const answerBytes = estimateJsonSize(answer);
+    const mayBeLarge = call.do === 'result' || call.do === 'finished';
+    if (mayBeLarge && open.answerBytes === 0 && !this.#hasRoom(answerBytes))
+      return void this.#postponed.set(open, { call, answerBytes });
+    open.answer = answer;
+    this.#count(open, { answerBytes });
     this.#options.onChange();
   }
 

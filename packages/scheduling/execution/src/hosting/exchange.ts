@@ -37,6 +37,8 @@ export interface FunctionEnd {
   readonly holdKey?: string | undefined;
   /** `error` is a bug that fails the task at once, and that the handler cannot catch. */
   readonly misuse?: (typeof MISUSE_CODES)[number] | undefined;
+  /** A recorded value that this code cannot read, such as "the payload". The task waits for other code. */
+  readonly cannotRead?: string | undefined;
 }
 
 interface Work {
@@ -73,6 +75,8 @@ export type Call = { readonly id: number } & (
   /** Each item is the id of a call with `inAll`, or a child. */
   | { readonly do: 'all'; readonly items: readonly (number | string)[] }
   | { readonly do: 'write'; readonly write: Write }
+  /** The worker has accepted the payload. Later attempts get `changes` back, which only the worker interprets. */
+  | { readonly do: 'payload'; readonly changes?: unknown }
   /** `during`: the call that was still open, and whose answer the handler no longer needs. */
   | { readonly do: 'end'; readonly end: FunctionEnd; readonly during?: number | undefined }
   | { readonly do: 'restart'; readonly payload?: unknown }
@@ -101,6 +105,8 @@ export interface TryReport {
   /** The number of its writes that precede `writes`. */
   readonly from: number;
   readonly writes: readonly Write[];
+  /** For how long it has been running. */
+  readonly ranMs?: number | undefined;
   readonly stopping?: true | undefined;
   readonly end?: FunctionEnd | undefined;
 }

@@ -2,17 +2,21 @@ import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { durableHandler } from '@reeve/sdk/handlers';
-import { estimateJsonSize, type JournalEntry } from '@reeve/tasks';
+import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
 import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
-import { type AttemptResult, failed, toFailure } from '../attempt/attempt-result.ts';
+import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { HandlerSource } from '../durable/code-identity.ts';
+import { handBack } from '../durable/hand-back.ts';
+import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Replay } from '../durable/replay.ts';
+import { StepExecution } from '../durable/step-execution.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
 import { writeToWorkerLog } from '../handler/task-logger.ts';
 import { serveRequest } from '../pool/serve-request.ts';
+import { findAcceptedPayload, recordAcceptedPayload } from './accepted-payload.ts';
 import {
   type CallAnswer,
   type ExchangeAnswer,
@@ -29,9 +33,13 @@ const RECORDED_BYTES_MAX = 1024 * 1024;
 const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 /** What the engine keeps for each call, beside its values. */
 const CALL_BYTES = 500;
+/** The time to replay the worker's calls after a hand-over. A timeout before that would fail the attempt, not its step. */
+const CATCH_UP_MS = 5_000;
 
 export interface HostedAttemptOptions {
   readonly spec: AttemptSpec;
+  /** When a console delivered the attempt to its worker, in epoch milliseconds. */
+  readonly startedAt: number;
   readonly requests: AttemptRequests;
   readonly source: HandlerSource | undefined;
   readonly graceMs: number;
@@ -79,12 +87,21 @@ export class HostedAttempt implements ExchangeHost {
     this.#tries = new RemoteTries(onChange);
     // The replay of an undo repeats the misuse that has failed the task, and may report it when the undos have begun.
     const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
-    this.#proxy = new ProxyHandler({ attempt, tries: this.#tries, onAnswer: onChange, onMisuse });
+    this.#proxy = new ProxyHandler({
+      attempt,
+      tries: this.#tries,
+      onAnswer: onChange,
+      onMisuse,
+      onPayload: (changes) => recordAcceptedPayload(this.#replay as Replay, changes),
+      onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
+      onAdopt: (ranMs) => this.#continueTimeouts(ranMs),
+    });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
     };
     const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
-    const replayHooks = { source, onPass: (replay: Replay) => this.#onPass(replay) };
+    const timeoutLeftMs = Math.min(spec.timeoutMs, Math.max(CATCH_UP_MS, this.#timeoutLeftMs));
+    const replayHooks = { source, timeoutLeftMs, onPass: (replay: Replay) => this.#onPass(replay) };
     runHandler(
       attempt,
       new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),
@@ -146,7 +163,34 @@ export class HostedAttempt implements ExchangeHost {
   #onEnd(result: AttemptResult): void {
     clearTimeout(this.#graceTimer);
     this.#loaded.resolve();
-    if (!this.#isClosed) this.#options.onEnd({ ...result, startedAt: this.#attempt.startedAt });
+    if (!this.#isClosed) this.#options.onEnd({ ...result, startedAt: this.#options.startedAt });
+  }
+
+  get #timeoutLeftMs(): number {
+    const { spec, startedAt } = this.#options;
+    return Math.max(0, spec.timeoutMs - Math.max(0, Date.now() - startedAt));
+  }
+
+  #continueTimeouts(stepRanMs: number): void {
+    StepExecution.findCaller(this.#replay as Replay)?.startTimeout(stepRanMs);
+    this.#attempt.stopTimeout();
+    this.#attempt.startTimeout(this.#timeoutLeftMs);
+  }
+
+  #handBack(change: string, reader: 'handler' | 'undo'): void {
+    // After a hand-over, the worker's calls may arrive before the journal.
+    void this.loaded
+      .then(async () => {
+        const replay = this.#replay;
+        if (replay === undefined) return;
+        if (replay.undoesFor === undefined) return replay.leaveToOtherCode(change);
+        if (reader === 'handler') return;
+        // The pass would wait for the undo, and record it as failed.
+        const { journal } = this.#attempt;
+        const entries = new JournalEntries(journal, replay.undoesFor.entries.all);
+        this.#attempt.end(toSuspension(await handBack(change, { journal, entries, warn: replay.warn })));
+      })
+      .catch((error: unknown) => this.#attempt.endWithThrown(error));
   }
 
   /** The second pass of an undo runs no code of the handler. */
@@ -154,7 +198,7 @@ export class HostedAttempt implements ExchangeHost {
     this.#replay = replay;
     if (this.#start !== undefined || this.#isClosed) return;
     this.#count(replay.entries.all);
-    this.#start = { id: START_CALL, value: listRecorded(replay) };
+    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...findAcceptedPayload(replay) } };
     this.#loaded.resolve();
     this.#options.onChange();
   }
@@ -169,6 +213,8 @@ export class HostedAttempt implements ExchangeHost {
   #ask(request: DurableRequest): Promise<DurableAnswer> {
     const { spec, requests } = this.#options;
     const toId = (id: number) => this.#permits.get(id) ?? id;
+    if (request.do === 'load' && request.author !== undefined)
+      return requests.journal(spec, { ...request, author: { ...request.author, isHosted: true } });
     if (request.do === 'release') return requests.journal(spec, { ...request, id: toId(request.id) });
     if (request.do === 'pause_permits') return requests.journal(spec, { ...request, ids: request.ids.map(toId) });
     if (request.do !== 'acquire') return requests.journal(spec, request);
@@ -188,6 +234,7 @@ export class HostedAttempt implements ExchangeHost {
 function listRecorded({ entries, earlierRuns }: Replay) {
   const cleanUp = new Set<number | undefined>([...(earlierRuns?.cleanUp ?? []), ...(earlierRuns?.suspected ?? [])]);
   let room = RECORDED_BYTES_MAX;
+  const omitted: string[] = [];
   const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {
     const recorded = {
       name,
@@ -195,11 +242,15 @@ function listRecorded({ entries, earlierRuns }: Replay) {
       value: signal === undefined ? value : { name: signal.name, payload: signal.payload },
     };
     const bytes = estimateJsonSize(recorded, RECORDED_BYTES_MAX);
-    if (bytes > room) return [];
+    if (bytes > room) {
+      omitted.push(name);
+      return [];
+    }
     room -= bytes;
     return [recorded];
   };
-  return entries.all
+  const recorded = entries.all
     .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:') && !cleanUp.has(entry.order))
     .flatMap(toRecorded);
+  return { recorded, omitted };
 }

@@ -6,11 +6,11 @@ import { type MisuseError, misuse } from '../durable/misuse-error.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { toCallError, unwrapEnd } from './call-errors.ts';
 import type { Call, CallAnswer, FunctionEnd, SubmitCall, TryRequest, Write } from './exchange.ts';
-import type { RemoteTries } from './remote-tries.ts';
+import { type RemoteTries, toTryId } from './remote-tries.ts';
 
 const MESSAGE_MAX = 4_096;
 
-type OpenCall = Exclude<Call, { readonly do: 'write' | 'end' | 'restart' }>;
+type OpenCall = Exclude<Call, { readonly do: 'write' | 'payload' | 'end' | 'restart' }>;
 
 export interface ProxyHandlerOptions {
   readonly attempt: RunningAttempt;
@@ -18,6 +18,11 @@ export interface ProxyHandlerOptions {
   readonly onAnswer: () => void;
   /** Ends the pass with an error that the handler cannot catch. */
   readonly onMisuse: (error: MisuseError) => void;
+  readonly onPayload: (changes: unknown) => Promise<void>;
+  /** Leaves the task to other code, because the handler or an undo cannot read a recorded value. */
+  readonly onUnreadable: (subject: string, reader: 'handler' | 'undo') => void;
+  /** Called inside a step whose function has been running since another console began it. */
+  readonly onAdopt: (ranMs: number) => void;
 }
 
 /**
@@ -52,6 +57,9 @@ export class ProxyHandler {
     this.received = call.id;
     this.#queue.push(call);
     this.#arrived?.resolve();
+    // At once, because the replay for an undo ends when it has delivered the last outcome.
+    if (call.do === 'end' && call.end.cannotRead !== undefined)
+      this.#options.onUnreadable(call.end.cannotRead, 'handler');
     if (call.do !== 'end' || call.end.misuse === undefined || call.during === undefined) return;
     this.#cutOff = call;
     if (this.#open === call.during) void this.#end(call.end);
@@ -61,9 +69,11 @@ export class ProxyHandler {
     for (;;) {
       for (const call of this.#queue.splice(0)) {
         if (call.id === this.#cutOff?.during) return this.#end(this.#cutOff.end);
+        if (call.do === 'end' && call.end.cannotRead !== undefined) return new Promise(() => {});
         if (call.do === 'end') return this.#end(call.end);
         if (call.do === 'restart') return context.restart(call.payload);
         if (call.do === 'write') this.#write(call.write);
+        else if (call.do === 'payload') await this.#options.onPayload(call.changes);
         else if ('inAll' in call && call.inAll === true) this.#inAll.set(call.id, call);
         else await this.#answer(context, call);
       }
@@ -147,8 +157,10 @@ export class ProxyHandler {
   }
 
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
-    const { attempt, tries } = this.#options;
+    const { attempt, tries, onAdopt, onUnreadable } = this.#options;
     const name = attempt.durableScope?.findStep()?.name ?? '';
+    const ranMs = tries.findRanMs(toTryId(name, step.attempt));
+    if (ranMs !== undefined) onAdopt(ranMs);
     let isAnnounced = attempt.streams !== undefined;
     const onWrite = (write: Write) => {
       // A first attempt assumes that there are no chunks to void, but another console may have stored some of this try.
@@ -156,7 +168,10 @@ export class ProxyHandler {
       isAnnounced ||= write.stream !== undefined;
       this.#write(write);
     };
-    return this.#end(await tries.run({ ...subject, name, step, onWrite }));
+    const end = await tries.run({ ...subject, name, step, onWrite });
+    if (end.cannotRead === undefined) return this.#end(end);
+    onUnreadable(end.cannotRead, 'undo');
+    return new Promise(() => {});
   }
 
   #end(end: FunctionEnd): unknown {

@@ -10,6 +10,8 @@ interface Try {
   readonly writes: Write[];
   end?: FunctionEnd | undefined;
   isRequested: boolean;
+  /** When the worker began it, by `performance.now()`. */
+  beganMs?: number | undefined;
   changed?: Deferred<void>;
 }
 
@@ -47,6 +49,12 @@ export class RemoteTries {
     return this.#tries.has(id);
   }
 
+  /** For how long a try has been running that another console has begun. */
+  findRanMs(id: string): number | undefined {
+    const { beganMs, end } = this.#tries.get(id) ?? {};
+    return beganMs === undefined || end !== undefined ? undefined : performance.now() - beganMs;
+  }
+
   /** Stands for the function of a step. Its writes are made here, where the engine attributes them to the step. */
   async run({ name, step, onWrite, ...subject }: TryToRun): Promise<FunctionEnd> {
     const { attempt, idempotencyKey, signal } = step;
@@ -77,8 +85,9 @@ export class RemoteTries {
   }
 
   /** Returns true if the report repeats something. */
-  receive({ id, from, writes, end }: TryReport): boolean {
+  receive({ id, from, writes, ranMs, end }: TryReport): boolean {
     const state = this.#ensure(id);
+    if (ranMs !== undefined) state.beganMs ??= performance.now() - ranMs;
     if (state.end !== undefined) return end !== undefined || writes.length > 0;
     if (from > state.received) return false;
     const known = state.received - from;

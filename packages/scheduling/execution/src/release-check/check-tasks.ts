@@ -123,7 +123,10 @@ class Scan {
       this.#finishUnread(head);
       return false;
     }
-    const decision = this.#options.scope.classify(head.spec, { hasJournal: head.journal !== undefined });
+    const decision = this.#options.scope.classify(head.spec, {
+      hasJournal: head.journal !== undefined,
+      isHosted: head.journal?.record.isHosted,
+    });
     if (decision === 'ignore') {
       this.#report.ignore();
       this.#advance();

@@ -14,6 +14,11 @@ export interface LoadedRelease {
 
 type Worker = Pick<WorkerRecord, 'handlers' | 'queues'>;
 
+interface JournalFacts {
+  readonly hasJournal: boolean;
+  readonly isHosted?: boolean | undefined;
+}
+
 export interface ReleaseScopeOptions extends Pick<ReleaseSelection, 'queues' | 'only' | 'ignore'> {
   readonly release: LoadedRelease;
   /** The workers that are running. */
@@ -46,7 +51,7 @@ export class ReleaseScope {
     this.#queues = new Set(queues ?? ['default', ...declared, ...served]);
   }
 
-  classify(spec: TaskSpec, { hasJournal }: { readonly hasJournal: boolean }): Verdict | 'replay' | 'ignore' {
+  classify(spec: TaskSpec, { hasJournal, isHosted }: JournalFacts): Verdict | 'replay' | 'ignore' {
     const { work, queue } = spec;
     const { queues, only, ignore, release } = this.#options;
     if (work.kind !== 'handler' || isWorkflow(spec)) return 'ignore';
@@ -55,6 +60,8 @@ export class ReleaseScope {
       return 'ignore';
     const isExported = this.#handlers.has(handler);
     if (!isExported && !this.#queues.has(queue)) return 'ignore';
+    if (!isExported && isHosted === true)
+      return toVerdict('served_elsewhere', 'are not checked: their handler is in another language');
     const pin = spec.pinnedTo ?? spec.on?.[RELEASE_LABEL];
     if (pin !== undefined) return toVerdict('pinned', `are pinned to the release ${quoteValue(pin)}`);
     if (!isExported && this.#isServedElsewhere(handler, queue))

@@ -137,8 +137,25 @@ function describeDeferral(retry: RetryRecord | undefined): WaitingReason | undef
   return error?.code === 'blob_store_unavailable' ? { code: 'awaiting_blob', message: error.message } : undefined;
 }
 
+/** No `changed()` call can have a name with this prefix. */
+const UNREADABLE_PREFIX = 'reeve:type of ';
+
+/** Names the change of a type that no longer fits a task's value, such as "the payload". */
+export function toUnreadableChange(subject: string): string {
+  return UNREADABLE_PREFIX + subject;
+}
+
+export function parseUnreadable(change: string): string | undefined {
+  return change.startsWith(UNREADABLE_PREFIX) ? change.slice(UNREADABLE_PREFIX.length) : undefined;
+}
+
 /** Explains the wait of a task that its last worker has handed back. */
 export function describeMissingChange(change: string): WaitingReason {
+  const subject = parseUnreadable(change);
+  if (subject !== undefined) {
+    const message = `the code of the last worker could not read ${subject}; deploy code whose type accepts it, as that worker's log explains`;
+    return { code: 'change_not_deployed', message };
+  }
   const message = `the code of the last worker lacked the task's branch of changed(${JSON.stringify(change)}); deploy code that has it, with no new step in front of the call`;
   return { code: 'change_not_deployed', message };
 }

@@ -154,6 +154,8 @@ export interface JournalRecord extends CodeStamp {
   readonly run: number;
   /** Whether the handler that began it had a payload schema. Absent for a workflow, and before version 1.3. */
   readonly hasSchema?: boolean;
+  /** Set if a console has begun it for an HTTP worker. */
+  readonly isHosted?: true;
 }
 
 /** A signal that has not been consumed, stored in the znode `signals/<bucket>/<taskId>/<name>~<hash of id>`. */

@@ -373,6 +373,7 @@ const journal = z.object({
   firstRun: z.int(),
   run: z.int(),
   hasSchema: z.boolean().exactOptional(),
+  isHosted: z.literal(true).exactOptional(),
 });
 
 const signal = z.object({

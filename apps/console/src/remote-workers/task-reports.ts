@@ -59,7 +59,11 @@ export class TaskReports {
       };
     const [answers] = await Promise.all([
       Promise.all(finished.map((one) => this.#onFinished(one, deadline).catch(keepUnstored(one)))),
-      Promise.all(running.filter((one) => this.#hasNews(one)).map((one) => this.#onRunning(one, deadline).catch(keepUnstored(one)))),
+      Promise.all(
+        running
+          .filter((one) => this.#hasNews(one))
+          .map((one) => this.#onRunning(one, deadline).catch(keepUnstored(one))),
+      ),
     ]);
     return { finished: answers.filter((answer) => answer !== undefined), unstored };
   }

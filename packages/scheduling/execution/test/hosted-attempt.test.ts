@@ -260,7 +260,10 @@ test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a
   cluster.host.receive(report);
   while (cluster.host.answer(report) === undefined && cluster.result === undefined) await setImmediate();
   expect(cluster.host.answer(report)?.tries).toMatchObject([{ id: '1 slow', stop: 'timed_out' }]);
-  cluster.host.receive({ ...report, tries: [{ id: '1 slow', from: 0, writes: [], end: { error: { message: 'Stopped' } } }] });
+  cluster.host.receive({
+    ...report,
+    tries: [{ id: '1 slow', from: 0, writes: [], end: { error: { message: 'Stopped' } } }],
+  });
   cluster.host.close();
 });
 

@@ -23,7 +23,7 @@ def find_changes(data: Any, value: Any) -> Json | None:
         except InvalidValueError:  # Only the validation can build it.
             return None
         return None if form == data else {"value": form}
-    is_list = isinstance(value, list)
+    is_list = _is_a(value, list)
     given = _list_members(data) if isinstance(data, list if is_list else dict) else None
     is_replaced = given is None or (not _is_record(type(value)) and given.keys() != members.keys())
     base = dict[Any, Any]() if given is None or is_replaced else given
@@ -51,12 +51,13 @@ def restore(data: object, changes: Json | None, annotation: Any) -> Any:
 def _apply(data: Any, changes: Json | None) -> Any:
     if changes is None or "value" in changes:
         return data if changes is None else changes["value"]
+    is_list = _is_a(data, list)
     for key, one in changes["members"].items():
-        if type(data) is list:
+        if is_list:
             data[int(key)] = _apply(data[int(key)], one)
         else:
             data[key] = _apply(data.get(key), one)
-    return cast(Any, data)
+    return data
 
 
 def _overwrite(value: Any, recorded: Any, annotation: Any) -> Any:
@@ -73,7 +74,7 @@ def _overwrite(value: Any, recorded: Any, annotation: Any) -> Any:
             value = _build(recorded, annotation)
         return value
     for name, hint in _read_fields(cls).items():
-        if type(recorded) is dict and name in recorded and hasattr(value, name):
+        if _is_a(recorded, dict) and name in recorded and hasattr(value, name):
             object.__setattr__(value, name, _overwrite(getattr(value, name), recorded[name], hint))
     return value
 
@@ -81,10 +82,10 @@ def _overwrite(value: Any, recorded: Any, annotation: Any) -> Any:
 def _build(data: Any, annotation: Any) -> Any:
     """Like `decode`, but without the validators of models and dataclasses."""
     cls = _strip(annotation)
-    if type(data) is list and typing.get_origin(cls) is list:
-        return [_build(item, _find_member_type(cls, 0)) for item in cast("list[Any]", data)]
-    if type(data) is not dict or not _is_record(cls):
-        return decode(cast(Any, data), annotation if data is None else cls)
+    if _is_a(data, list) and typing.get_origin(cls) is list:
+        return [_build(item, _find_member_type(cls, 0)) for item in data]
+    if not _is_a(data, dict) or not _is_record(cls):
+        return decode(data, annotation if data is None else cls)
     values = {name: _build(data[name], hint) for name, hint in _read_fields(cls).items() if name in data}
     value: Any = cls.model_construct(**values) if is_model(cls) else cls.__new__(cls)
     for field in () if is_model(cls) else dataclasses.fields(cls):
@@ -113,8 +114,17 @@ def _find_member_type(annotation: Any, key: Any) -> Any:
     return (typing.get_args(container) or (Any,))[-1]
 
 
+def _is_a(value: object, cls: object) -> bool:
+    """Unlike `isinstance`, it leaves the static type of JSON data at `Any`."""
+    return type(value) is cls
+
+
 def _is_record(cls: Any) -> bool:
-    return isinstance(cls, type) and (dataclasses.is_dataclass(cls) or is_model(cls))
+    return _is_class(cls) and (dataclasses.is_dataclass(cls) or is_model(cls))
+
+
+def _is_class(value: object) -> bool:
+    return isinstance(value, type)
 
 
 def _read_fields(cls: Any) -> dict[str, Any]:
@@ -126,9 +136,9 @@ def _read_fields(cls: Any) -> dict[str, Any]:
 
 def _list_members(value: Any) -> dict[Any, Any] | None:
     cls = cast(Any, type(value))
-    if cls is list:
-        return dict(enumerate(value))
-    if cls is dict:
+    if _is_a(value, list):
+        return dict[Any, Any](enumerate(value))
+    if _is_a(value, dict):
         return value if all(type(key) is str for key in value) else None
     names = cls.model_fields if is_model(cls) else None
     if names is None and _is_record(cls):

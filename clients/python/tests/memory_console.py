@@ -19,8 +19,8 @@ INLINE_BYTES_MAX = 100_000
 class Refusal(Exception):
     """Raise it in `intercept`. Without a code it is a proxy's page, and with status 0 a closed connection."""
 
-    def __init__(self, status: int, code: str | None = None) -> None:
-        self.status, self.code = status, code
+    def __init__(self, status: int, code: str | None = None, detail: str = "") -> None:
+        self.status, self.code, self.detail = status, code, detail
 
 
 class MemoryConsole:
@@ -161,7 +161,9 @@ def _build_handler(console: MemoryConsole) -> type[BaseHTTPRequestHandler]:
                 elif refusal.code is None:
                     self._respond(refusal.status, "text/html", "A page")
                 else:
-                    self._respond(refusal.status, "application/problem+json", {"code": refusal.code})
+                    self._respond(
+                        refusal.status, "application/problem+json", {"code": refusal.code, "detail": refusal.detail}
+                    )
 
         do_DELETE = do_POST
 

@@ -17,7 +17,7 @@ from .attempts import Attempts, Poll
 from .consoles import Consoles, RequestError
 from .lease import Lease
 from .link import Executor, Json
-from .outcome import to_stopped
+from .outcome import to_failure, to_stopped
 from .part import Part, to_members
 from .shutdown import Shutdown
 from .task_log import log
@@ -161,6 +161,11 @@ class Poller:
         return call.done()
 
     def _on_failure(self, poll: Poll, error: RequestError, failures: int) -> None:
+        if poll.calls and error.is_refusal and 'Unknown field "exchange"' in error.error.message:
+            message = "Child tasks require consoles of version 1.3 or later. Upgrade all consoles."
+            for attempt in poll.calls:
+                attempt.abandon(to_failure("handler_failed", message, is_final=False))
+            return
         if error.code is not None and error.is_permanent and not ((poll.carried or poll.output) and error.is_refusal):
             raise error.error from None
         if error.code == "other_console" or error.is_console_down:

@@ -108,5 +108,10 @@ export function describeKeptOutcomes(
   const steps = [...new Set(shown.map(({ after }) => quote(after)))];
   const subject = steps.length === 1 ? `step ${steps[0]} runs` : `steps ${steps.join(', ')} run`;
   const list = names.join(', ') + (kept.length > NAMED_MAX ? ' and more' : '');
-  return `The ${subject} again, but this retry keeps these later results: ${list}. If any of them has used or approved the old outcome, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and the step that runs again or, for a signal, its wait.`;
+  // A retry from the step delivers its later signals again, so only one from their waits helps with those.
+  const starts = [
+    kept.some(({ kind }) => kind !== 'signal') && 'the step that runs again',
+    kept.some(({ kind }) => kind === 'signal') && 'the wait of a signal that has to be sent again',
+  ].filter((start) => start !== false);
+  return `The ${subject} again, but this retry keeps these later results: ${list}. If any of them has used or approved the old outcome, cancel the task and run "reeve tasks retry ${root} --fresh", or retry it with --from and ${starts.join(', or ')}.`;
 }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import hashlib
 import math
 from collections.abc import Mapping
@@ -14,7 +15,7 @@ from .._errors import quote
 from .._json import to_json
 from .._worker.link import Json
 from ._attempt import VirtualAttempt
-from ._types import RecordedStep
+from ._types import RecordedStep, RecordedSteps, Records
 from ._world import CallError, World, find_delay
 
 STEPS_MAX = 1_000
@@ -29,34 +30,46 @@ class EndOfAttempt(Exception):
 
 
 class Journal:
-    def __init__(self, world: World, task_id: str, policy: Mapping[str, Any]) -> None:
+    def __init__(
+        self, world: World, task_id: str, policy: Mapping[str, Any], given: Mapping[str, RecordedStep] | None = None
+    ) -> None:
         self.is_interrupted = False
         self._world, self._policy, self._run = world, policy, world.run
         self._key = f"{task_id} {len(world.run.restarts)}"
-        self._run.steps = {}
-        self._wake_at: dict[str, float] = {}
+        self._run.steps = steps = RecordedSteps(copy.deepcopy(dict(given or {})))
+        earlier = given.records if isinstance(given, RecordedSteps) else Records(order=list(steps))
+        self.records = steps.records = records = copy.deepcopy(earlier)
+        self._wake_at = records.wake_at = {name: at - earlier.now for name, at in earlier.wake_at.items()}
+        self._undoable = records.undoable
+        self._inherited = list(records.order)
+        self._inherited_outcomes = {name for name, step in steps.items() if step.state != "pending"}
+        world.inherited_children = {name for name in records.order if name not in steps}
         self._history: list[str] = []
         self._interrupted: set[str] = set()
-        self._undoable: list[str] = []
         self._logged = 0
-        self._accepted: Json = {}
 
     async def replay(self, attempt: VirtualAttempt) -> Json:
         """Serves the handler up to its last call, and returns that. Raises `EndOfAttempt`."""
         self._attempt, self._position, self._is_cleaning_up = attempt, 0, False
         self._calls: dict[str, Json] = {}
         self._errors: dict[int, Json] = {}
+        self._asked_changes: set[str] = set()
         in_all: dict[int, Json] = {}
         while (call := await attempt.next_call()) is not None:
             if call["do"] == "start":
-                attempt.answer(call, value={"recorded": [], "omitted": [], "hasBegun": False, **self._accepted})
+                start = {"recorded": [], "omitted": list(self._inherited_outcomes), "hasBegun": bool(self._inherited)}
+                attempt.answer(call, value={**start, **self.records.accepted})
             elif call["do"] == "payload":
-                self._accepted = {"hasBegun": True, "payload": {"changes": call["changes"]}}
+                self.records.accepted = {"hasBegun": True, "payload": {"changes": call["changes"]}}
             elif call["do"] == "write":
                 self._write([call["write"]] if self._position >= self._logged else [])
             elif call["do"] in ("end", "restart"):
+                if self._inherited and "cannotRead" in (end := call.get("end", {})):
+                    reason = end.get("error", {}).get("message", end["cannotRead"])
+                    raise AssertionError(f"The task would wait for other code. {reason}")
                 if "error" not in call.get("end", ()):
                     self._reach("its end")
+                    self._require_changes()
                 return self._restore_error(call)
             elif call.get("inAll"):
                 in_all[call["id"]] = call
@@ -118,10 +131,13 @@ class Journal:
         name = f"child {call['childKey']}" if verb == "submit" else call["name"]
         self._reach(f"{verb} {quote(call.get('childKey', name))}")
         if verb == "changed":
-            return self._world.changes.get(name, True)
+            return self._answer_change(name, is_retired=call["options"]["retired"])
         if name in self._calls:
             _fail("step_duplicate", f"The name {quote(name)} is used twice. In a loop, include the index.")
         self._calls[name] = call
+        if name not in self.records.order:
+            self._require_changes()
+            self.records.order.append(name)
         if verb == "submit":
             self._check_cancellation(name, is_new=name not in self._wake_at)
             self._wake_at[name] = 0
@@ -130,6 +146,8 @@ class Journal:
         if name not in self._run.steps and len(self._run.steps) >= STEPS_MAX and not self._is_cleaning_up:
             _fail("step_limit", f"{quote(name)} exceeds the limit of {STEPS_MAX} steps and waits. Use restart().")
         step = self._run.steps.get(name) or RecordedStep(verb)
+        if step.kind != verb:
+            _fail("step_changed", f"{quote(name)} is recorded as a {step.kind}, and is now a {verb}. Use a new name.")
         if call.get("options", {}).get("cancellable", True):
             self._check_cancellation(name, is_new=step.state == "pending")
         self._run.steps[name] = step
@@ -139,6 +157,30 @@ class Journal:
             message = f'Step "{name}" failed: {step.error["message"]}'
             raise CallError("step_failed", message, step=name, cause=step.error)
         return step.value
+
+    def _answer_change(self, name: str, *, is_retired: bool) -> bool:
+        records = self.records
+        if name not in records.changes:
+            records.changes[name] = self._world.changes.get(name, is_retired or not self._had_passed())
+            if records.changes[name] and not is_retired:
+                records.required_changes.add(name)
+        if is_retired and self._inherited and not records.changes[name]:
+            raise AssertionError(f"The task would wait for other code: it is on the old branch of {quote(name)}.")
+        self._asked_changes.add(name)
+        return records.changes[name]
+
+    def _had_passed(self) -> bool:
+        """Whether the earlier code had got beyond this point, or may have."""
+        if not self._inherited:
+            return False
+        if self._inherited[-1] not in self._calls:
+            return True
+        return all(name in self._inherited_outcomes for name in self._calls)
+
+    def _require_changes(self) -> None:
+        if self._inherited and (missing := self.records.required_changes - self._asked_changes):
+            branch = f"it has taken the new branch of changed({quote(min(missing))})"
+            raise AssertionError(f"The task would wait for other code: {branch}, and this code has not reached it.")
 
     async def _advance(self, name: str, step: RecordedStep, call: Json) -> None:
         options = call.get("options", {})

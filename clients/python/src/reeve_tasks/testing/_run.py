@@ -33,8 +33,9 @@ def run_handler(handler: Handler[P, R], payload: P | None = None, **options: Unp
     """Runs a task to its end, with its retries. Sleeps, signal timeouts and backoffs take no real time.
 
     A durable handler is replayed at each wait, and the test fails if it then makes other calls. `children` has for each
-    child handler a result, an exception, a function of the JSON payload, or a handler to run. `changes` has the answers
-    of `changed()`, by default True. `cancel_after` cancels a durable task, and `stop_after` ends the test of one that
+    child handler a result, an exception, a function of the JSON payload, or a handler to run. `steps` of an earlier
+    run continues that task, as after a deployment. `changes` overrides the answers of `changed()`.
+    `cancel_after` cancels a durable task, and `stop_after` ends the test of one that
     never ends. In an async test, use `run_handler_async`.
     """
     return asyncio.run(run_handler_async(handler, payload, **options))
@@ -49,7 +50,7 @@ async def run_handler_async(
     for name in options:
         if name not in RunOptions.__optional_keys__:
             raise invalid_argument(f"Unknown option {quote(name)}.", suggest(name, RunOptions.__optional_keys__))
-        if name in (("saved",) if handler.is_durable else ("signals", "changes", "cancel_after")):
+        if name in (("saved",) if handler.is_durable else ("signals", "steps", "changes", "cancel_after")):
             raise invalid_argument(
                 f"The option {name!r} requires a {'plain' if handler.is_durable else 'durable'} handler."
             )
@@ -64,7 +65,7 @@ class _VirtualTask:
         self._world = World(options, self._run, lambda child, given: run_handler_async(child, given, **children))
         self._id = new_task_id()
         self._policy = {**handler.defaults, "retries": options.get("retries", handler.defaults.get("retries", 0))}
-        self._journal = Journal(self._world, self._id, self._policy)
+        self._journal = Journal(self._world, self._id, self._policy, options.get("steps"))
         self._failures = self._deferrals = 0
 
     async def complete(self) -> HandlerRun[Any]:
@@ -87,6 +88,7 @@ class _VirtualTask:
             if wake_at is not None and min(wake_at, world.stop_at) < math.inf:
                 world.now = max(world.now, min(wake_at, world.stop_at))
             if wake_at is None or wake_at > world.now:
+                self._journal.records.now = world.now
                 run.elapsed = timedelta(milliseconds=world.now)
                 return run
 
@@ -155,6 +157,7 @@ class _VirtualTask:
             "queue": self._policy.get("queue", "default"),
             "workerId": "test-worker",
             "attempt": self._run.attempts,
+            "resumptions": self._run.attempts - 1 - self._failures - self._deferrals,
             "fence": self._run.attempts,
             "retriesLeft": self._policy["retries"] - self._failures,
             "deferrals": self._deferrals,

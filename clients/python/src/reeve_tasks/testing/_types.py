@@ -27,6 +27,7 @@ class ScriptedSignal:
 class RunOptions(TypedDict, total=False):
     signals: Sequence[ScriptedSignal]
     children: Mapping[Handler[Any, Any] | str, object]
+    steps: Mapping[str, RecordedStep]
     changes: Mapping[str, bool]
     retries: int
     cancel_after: Duration
@@ -45,6 +46,28 @@ class RecordedStep:
     """The result as JSON. Of a signal: its `name` and `payload`."""
     error: dict[str, Any] | None = None
     failures: int = 0
+
+
+@dataclass
+class Records:
+    """What a journal knows beside the outcomes of its steps."""
+
+    order: list[str] = field(default_factory=list[str])
+    """The steps, waits and children, as they have begun."""
+    wake_at: dict[str, float] = field(default_factory=dict[str, float])
+    undoable: list[str] = field(default_factory=list[str])
+    changes: dict[str, bool] = field(default_factory=dict[str, bool])
+    required_changes: set[str] = field(default_factory=set[str])
+    """Those whose new branch the task has taken, and that are not retired."""
+    accepted: dict[str, Any] = field(default_factory=dict[str, Any])
+    """What the start of an attempt says about the payload."""
+    now: float = 0
+
+
+class RecordedSteps(dict[str, RecordedStep]):
+    """The steps by name, with all else that another run needs to continue the task."""
+
+    records: Records
 
 
 @dataclass(frozen=True)
@@ -66,7 +89,7 @@ class HandlerRun(Generic[R]):
     error: dict[str, Any] | None = None
     """The `code` and `message` of the task's error, and its `stack` if it has one."""
     steps: dict[str, RecordedStep] = field(default_factory=dict[str, RecordedStep])
-    """By name, since the last restart."""
+    """By name, since the last restart. Pass it as `steps` to continue the task on other code."""
     undone: list[str] = field(default_factory=list[str])
     """The steps and child keys whose `undo` has succeeded, in that order."""
     children: list[SubmittedChild] = field(default_factory=list[SubmittedChild])

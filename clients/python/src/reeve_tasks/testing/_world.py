@@ -40,6 +40,8 @@ class World:
         signals = [(to_ms(one.after, "after"), one) for one in options.get("signals", ())]
         self.signals = sorted(signals, key=lambda pair: pair[0])
         self._mocks = {to_handler_name(name): mock for name, mock in options.get("children", {}).items()}
+        self.inherited_children: set[str] = set()
+        """The journal's names of the children that earlier code has submitted."""
         self._run_child = run_child
         self._ids: dict[object, str] = {}
         self._children: dict[str, SubmittedChild] = {}
@@ -52,7 +54,8 @@ class World:
         id = self._ids.setdefault(identity, task.get("id") or new_task_id())
         if id not in self._children:
             self._children[id] = child
-            self.run.children.append(child)
+            if f"child {child.child_key}" not in self.inherited_children:
+                self.run.children.append(child)
         return {"child": id, "taskId": id, "joined": False}
 
     def has_finished(self, id: str) -> bool:

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import ctypes
 import os
 import time
 import uuid
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from reeve_tasks import Context, DurableContext, ReeveError, Step, durable_handler, handler
 
-from .durable_scenarios import fail, note
+from .durable_scenarios import fail, note, read_effects
 
 STABLE_QUEUE, NODE_QUEUE = "durable-stable", "durable-node"
 IS_CHANGED = "CHANGED" in os.environ
@@ -169,3 +171,50 @@ async def climbs(steps: int, context: DurableContext) -> int:
         context.log("x" * 700)
         total += await context.step(f"step {number}", one)
     return total
+
+
+@durable_handler
+async def hangs(given: tuple[str, str], context: DurableContext) -> None:
+    """The first try of a step, and of an undo, never ends."""
+    path, how = given
+
+    def hang(name: str, step: Step) -> None:
+        note(path, f"{name} {step.attempt}")
+        if step.attempt == 1:
+            (ctypes.PyDLL(None).sleep if how == "gil" else time.sleep)(1000)
+
+    async def beside(step: Step) -> None:
+        if "hang 2" not in read_effects(Path(path)):
+            await asyncio.sleep(2.5)
+        note(path, f"beside {step.attempt}")
+
+    options: dict[str, Any] = {"timeout": 0.5, "retries": 1, "backoff": 0.01}
+    await context.step("first", lambda: None, undo=lambda _, step: hang("undo", step), **options)
+    hanging = context.step("hang", lambda step: hang("hang", step), **options)
+    await context.all([context.step("beside", beside, retries=0), hanging])
+    await context.step("last", lambda: fail(OSError("No route")), retries=0)
+
+
+@durable_handler
+async def blocks_loop(path: str, context: DurableContext) -> None:
+    async def block(step: Step) -> None:
+        note(path, f"block {step.attempt}")
+        time.sleep(7 if step.attempt == 1 else 0)  # noqa: ASYNC251
+
+    await context.step("block", block, timeout=0.5, retries=1, backoff=0.01)
+
+
+@durable_handler
+async def hangs_until_cancelled(given: tuple[str, bool], context: DurableContext) -> None:
+    path, is_in_step = given
+
+    def hang() -> None:
+        note(path, "hang")
+        ctypes.PyDLL(None).sleep(1000)
+
+    await context.step("first", lambda: None, undo=lambda: note(path, "undo"))
+    if is_in_step:
+        await context.step("hang", hang)
+    elif not read_effects(Path(path)):
+        hang()
+    await context.sleep("rest", "1h")

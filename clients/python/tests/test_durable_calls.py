@@ -9,6 +9,8 @@ from collections.abc import AsyncGenerator
 from decimal import Decimal
 from typing import Any
 
+import pytest
+
 from reeve_tasks import DurableContext, durable_handler
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.results import find_result_type
@@ -130,3 +132,20 @@ def test_find_result_type_follows_a_lambda_only_to_its_outermost_call() -> None:
     assert find_result_type(functools.partial(shop.total, 1)) is Decimal
     assert find_result_type(lambda: Shop().total(1)) is Any
     assert find_result_type(lambda: [shop.total(1)]) is Any
+
+
+@pytest.mark.parametrize("can_kill", [True, False])
+def test_a_hung_handler_is_charged_only_for_the_stopped_tries_that_have_run(can_kill: bool) -> None:
+    exchange = Exchange(lambda: 10)
+    exchange.answered(None, {"tries": [{"id": id} for id in ("hung", "unbegun", "parallel")]})
+    for id in ("hung", "parallel"):
+        exchange.post({"type": "begin", "id": id})
+    assert exchange.find_hang_time(can_kill=can_kill) == float("inf")
+    exchange.answered(None, {"tries": [{"id": "hung", "stop": "timed_out"}]})
+    exchange.post({"type": "try", "id": "hung", "writes": []})
+    assert exchange.find_hang_time(can_kill=can_kill) == (11 if can_kill else float("inf"))
+    exchange.answered(None, {"tries": [{"id": "unbegun", "stop": "timed_out"}]})
+    assert exchange.find_hang_time(can_kill=can_kill) == 11
+    exchange.give_up()
+    report = exchange.report(10_000) or {}
+    assert (report["hung"], [one["id"] for one in report["tries"] if "end" in one]) == (True, ["hung"])

@@ -432,3 +432,52 @@ def test_works_behind_a_round_robin_proxy(cluster: Cluster, reeve: Reeve, tmp_pa
     assert long.result("120s") == 900
     for process in (worker, proxy, consoles[0]):
         process.kill()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("how", ["gil", "thread"])
+def test_kills_a_hung_step_and_undo(cluster: Cluster, reeve: Reeve, tmp_path: Path, how: str) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, "--processes", "1")
+    task = reeve.submit(app.hangs, (str(path), how), queue=queue)
+    assert "No route" in task.finished(WAIT)["error"]["message"]
+    assert sorted(read_effects(path)) == ["beside 1", "hang 1", "hang 2", "undo 1", "undo 2"]
+    failures = {step["name"]: step.get("failures", 0) for step in read_steps(cluster, task)}
+    assert (failures["hang"], failures["beside"]) == (1, 0)
+    worker.kill()
+
+
+@pytest.mark.long
+def test_a_blocked_loop_uses_up_no_further_try(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue)
+    reeve.submit(app.blocks_loop, str(path), queue=queue).result(WAIT)
+    assert read_effects(path) == ["block 1", "block 2"]
+    worker.kill()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_in_step", [True, False])
+def test_cancels_a_hung_handler(cluster: Cluster, reeve: Reeve, tmp_path: Path, is_in_step: bool) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, "--processes", "1")
+    task = reeve.submit(app.hangs_until_cancelled, (str(path), is_in_step), queue=queue)
+    eventually(path.exists, "the handler hangs")
+    task.cancel()
+    assert task.finished("30s")["error"]["code"] == "cancelled"
+    assert read_effects(path) == ["hang", "undo"]
+    worker.kill()
+
+
+@pytest.mark.long
+def test_a_drain_hands_back_a_hung_step(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, "--processes", "1")
+    task = reeve.submit(app.hangs, (str(path), "gil"), queue=queue)
+    eventually(path.exists, "the step hangs")
+    worker.terminate()
+    assert worker.wait(60) == 0
+    worker = start_worker(cluster, queue, "--processes", "1")
+    task.finished(WAIT)
+    assert sorted(read_effects(path)) == ["beside 1", "hang 1", "hang 2", "undo 1", "undo 2"]
+    worker.kill()

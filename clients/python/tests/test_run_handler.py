@@ -120,3 +120,42 @@ def test_times_out_a_plain_handler() -> None:
 def test_refuses_an_option_without_effect() -> None:
     with pytest.raises(ReeveError, match="requires a durable handler"):
         run_handler(parent, 1, cancel_after="1s")
+
+
+def test_continues_a_task_on_new_code() -> None:
+    ran: list[str] = []
+
+    @durable_handler
+    async def before(_: None, context: DurableContext) -> None:
+        await context.step("charge", lambda: ran.append("charge"))
+        await context.sleep("delivery", "3d")
+
+    @durable_handler
+    async def after(_: None, context: DurableContext) -> bool:
+        name = "taxed" if await context.changed("tax") else "charge"
+        await context.step(name, lambda: ran.append(name))
+        await context.sleep("delivery", "9d")
+        return await context.changed("later")
+
+    @durable_handler
+    async def unsafe(_: None, context: DurableContext) -> None:
+        await context.step("delivery", lambda: None)
+
+    steps = run_handler(before, stop_after="1d").steps
+    run = run_handler(after, steps=steps)
+    assert (run.result, run.elapsed, ran) == (True, timedelta(days=2), ["charge"])
+    assert steps["delivery"].state == "pending"
+    assert (run_handler(unsafe, steps=steps).error or {})["code"] == "step_changed"
+    with pytest.raises(AssertionError, match=r"new branch of changed\('tax'\)"):
+        run_handler(before, steps=run_handler(after, stop_after="1d").steps)
+    assert ran == ["charge", "taxed"]
+
+
+def test_logs_a_resumption_as_the_same_attempt(caplog: pytest.LogCaptureFixture) -> None:
+    @durable_handler
+    async def fails_late(_: None, context: DurableContext) -> None:
+        await context.sleep("nap", "1h")
+        raise OSError("down")
+
+    assert run_handler(fails_late, retries=1).attempts == 3
+    assert [record.getMessage().split()[1] for record in caplog.records] == ["1", "2"]

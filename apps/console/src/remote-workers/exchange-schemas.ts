@@ -118,6 +118,10 @@ export const exchangeReport = z
       .default([])
       .describe('The functions that are running, or whose end no answered poll has carried.'),
     unreadable: z.string().optional().describe('Why a value of the attempt is not valid JSON. Fails the task.'),
+    hung: z
+      .literal(true)
+      .optional()
+      .describe('The worker has given up the handler. Tries without an `end` do not count, and the task is replayed.'),
     more: z.literal(true).optional().describe('The worker has more to send, so the poll does not wait.'),
   })
   .meta({ id: 'ExchangeReport', description: 'The calls of a durable handler, or those about child tasks.' });

@@ -107,6 +107,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
     ...(tags && { tags }),
     ...(schedule && { schedule }),
     ...(deferrals && { deferrals }),
+    ...(spec.resumptions && { resumptions: spec.resumptions }),
     ...(timeoutMs > 0 && { timeoutMs }),
     ...(spec.shard && { shard: spec.shard }),
     ...(repeat === 'once' && { once: true }),

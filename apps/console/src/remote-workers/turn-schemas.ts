@@ -196,6 +196,7 @@ export const turnAnswer = z
           taskId,
           fence,
           attempt: z.int().meta({ description: 'Attempt number, starting at 1.' }),
+          resumptions: z.int().optional().describe('How many of the attempts only resumed a durable task, if any.'),
           deferrals: z.int().optional().meta({ description: 'Number of earlier attempts that were deferred, if any.' }),
           handler: z.string(),
           payload: z.unknown().optional(),

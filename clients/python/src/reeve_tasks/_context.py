@@ -108,7 +108,7 @@ class TaskContext:
 
     @property
     def attempt(self) -> int:
-        """The attempt number, starting at 1."""
+        """The attempt number, starting at 1. Unlike the CLI, it counts each resumption of a durable task."""
         return self._run.task["attempt"]
 
     @property

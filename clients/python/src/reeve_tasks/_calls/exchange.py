@@ -1,11 +1,12 @@
 """The poller's side of an attempt's calls. It keeps whatever the next console would need to continue.
 
-The handler's side posts `start`, `calls`, `forget` and `try`, and receives `answer`, `run` and `stop`.
+The handler's side posts `start`, `calls`, `forget`, `begin` and `try`, and receives `answer`, `run` and `stop`.
 """
 
 from __future__ import annotations
 
 import itertools
+import math
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -16,6 +17,8 @@ from .._worker.link import Json
 START_CALL = 0
 OPEN_CALLS_MAX, OPEN_BYTES_MAX = 5_000, 16 * 1024 * 1024
 """Further calls of a plain handler are sent when earlier ones have their answers."""
+HANG_SECONDS = 1.0
+"""How long a stopped try has to react. A console abandons it after two seconds, and asks for the next one."""
 
 _Sized = tuple[Json, int]
 
@@ -27,7 +30,11 @@ class _Try:
     end: _Sized | None = None
     sent: int = 0
     is_end_sent: bool = False
-    is_stopping: bool = False
+    stop: str | None = None
+    stopped_at: float = math.inf
+    has_noticed_stop: bool = False
+    is_pending: bool = True
+    """Its function is due, and has not been called."""
 
 
 class _Room:
@@ -50,6 +57,8 @@ class Exchange:
         self._clock = clock
         self.has_news = False
         """Whether the handler has posted something since the last report."""
+        self.is_hung = False
+        """Whether the handler's side is given up."""
         self._is_durable = False
         self._kept: dict[int, _Sized] = {}
         """All calls of a durable handler, because a console replays them. Of a plain one, those without an answer."""
@@ -64,6 +73,12 @@ class Exchange:
         return not self._tries and any(self._awaited.values())
 
     def post(self, message: Json) -> None:
+        if self.is_hung:
+            return
+        if message["type"] == "begin":
+            if (state := self._tries.get(message["id"])) is not None:
+                state.is_pending = False
+            return
         self.has_news = True
         if message["type"] == "start":
             self._is_durable, self._awaited[START_CALL] = True, False
@@ -76,7 +91,27 @@ class Exchange:
             self._settle(message["id"])
         elif (state := self._tries.get(message["id"])) is not None and state.end is None:
             state.writes += map(_measure, message["writes"])
+            if state.is_pending and state.stop == "timed_out":
+                state.stopped_at = -math.inf  # Blocking code has used up its time.
+                return
             state.end = _measure(message["end"]) if "end" in message else None
+            state.has_noticed_stop = state.stop is not None
+
+    def find_hang_time(self, *, can_kill: bool) -> float:
+        """When the handler's side has to be given up, unless its stopped tries react.
+
+        A thread that cannot be killed is left running, as long as the event loop can begin the next try.
+        """
+        open_tries = (state for state in self._tries.values() if state.end is None and not self.is_hung)
+        times = (state.stopped_at for state in open_tries if can_kill or not state.has_noticed_stop)
+        return min(times, default=math.inf) + HANG_SECONDS
+
+    def give_up(self) -> None:
+        """Ends the tries that have run and were stopped. The console repeats the others without counting them."""
+        self.is_hung = self.has_news = True
+        for state in self._tries.values():
+            if state.end is None and state.stop is not None and not state.is_pending:
+                state.end = _measure(describe_stopped_try(state.stop))
 
     def report(self, room: int) -> Json | None:
         """Returns the field `exchange` of a poll, with about `room` bytes of calls and results."""
@@ -88,6 +123,7 @@ class Exchange:
         waiting += (call["id"] for call in calls if call["id"] in self._awaited)
         tries = [_report_try(id, state, left, now) for id, state in self._tries.items() if not state.is_end_sent]
         fields = {"calls": calls, "waiting": waiting, "tries": tries, "more": left.is_exceeded}
+        fields["hung"] = self.is_hung and not left.is_exceeded
         return {name: value for name, value in fields.items() if value}
 
     def answered(self, report: Json | None, answer: Json | None) -> list[Json]:
@@ -103,6 +139,8 @@ class Exchange:
             self._unsent, self.has_news = dict(self._kept), True
             for state in self._tries.values():
                 state.sent, state.is_end_sent = 0, False
+        if self.is_hung:
+            return []
         messages = [{"type": "answer", **one} for one in answer.get("answers", ()) if self._settle(one["id"])]
         for request in answer.get("tries", ()):
             messages += self._request(request)
@@ -136,12 +174,19 @@ class Exchange:
         messages: list[Json] = []
         state = self._tries.get(request["id"])
         if state is None:
-            state = self._tries[request["id"]] = _Try(self._clock())
+            state = self._tries[request["id"]] = _Try(self._clock(), is_pending="stop" not in request)
             messages.append({"type": "run", **request})
-        elif "stop" in request and not state.is_stopping:
+        elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})
-        state.sent, state.is_end_sent, state.is_stopping = 0, False, state.is_stopping or "stop" in request
+        if "stop" in request and state.stop is None:
+            state.stop, state.stopped_at = request["stop"], self._clock()
+        state.sent, state.is_end_sent = 0, False
         return messages
+
+
+def describe_stopped_try(reason: str) -> Json:
+    name, code = ("TimeoutError", "timed_out") if reason == "timed_out" else ("AbortError", "aborted")
+    return {"error": {"name": name, "code": code, "message": f"The step was stopped: {reason}"}}
 
 
 def _measure(value: Json) -> _Sized:
@@ -155,7 +200,7 @@ def _report_try(id: str, state: _Try, room: _Room, now: float) -> Json:
     if state.end is None:
         # In whole seconds, so that most reports repeat the last one.
         report["ranMs"] = int(now - state.began) * 1000
-    if state.is_stopping:
+    if state.stop is not None:
         report["stopping"] = True
     if state.end is not None and room.take(state.end[1]):
         report["end"] = state.end[0]

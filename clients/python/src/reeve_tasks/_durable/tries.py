@@ -11,10 +11,11 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._calls.exchange import describe_stopped_try
 from .._codec import decode
 from .._errors import ReeveError, quote
 from .._json import InvalidValueError
-from .._worker.django_connections import close_django_connections
+from .._worker.django_connections import close_django_connections, own_django_connections
 from .._worker.link import Json, Link
 from .._worker.task_log import current_log, log
 from .._worker.threads import Threads
@@ -61,21 +62,20 @@ class Try:
         self._stop: str | None = request.get("stop")
         self._awaited: asyncio.Future[Any] | None = None
         self._written = 0
-        self._has_ended = False
+        self._is_announced = self._has_ended = False
 
     async def run(self) -> None:
         """Never raises."""
         current_try.set(self)
         current_log.set(self.log.add)
         try:
-            end = self._describe_result(await self._call())
+            with own_django_connections():
+                end = self._describe_result(await self._call())
         except BaseException as error:  # Includes cancellation and sys.exit().
             end = describe_step_error(error)
         # Another console may be the one that records it, and knows nothing of the timeout.
         if self._stop is not None:
-            code = "timed_out" if self._stop == "timed_out" else "aborted"
-            end = {"error": {"name": "TimeoutError" if code == "timed_out" else "AbortError", "code": code}}
-            end["error"]["message"] = f"The step was stopped: {self._stop}"
+            end = describe_stopped_try(self._stop)
         self._has_ended = True
         self._link.post({"type": "try", "id": self.id, "writes": self.log.take(), "end": self.misuse or end})
 
@@ -114,16 +114,22 @@ class Try:
                 raise
         arguments = arguments[: _count_arguments(function)]
         is_async = inspect.iscoroutinefunction(function)
-        result = function(*arguments) if is_async else await _call_in_thread(function, arguments)
+        result = function(*arguments) if is_async else await _call_in_thread(function, arguments, self._announce)
         if not inspect.isawaitable(result):
             return result
-        self._awaited = asyncio.ensure_future(_guard(result))
+        self._awaited = asyncio.ensure_future(_guard(result, self._announce))
         if self._stop is not None:
             self._awaited.cancel()
         value, error = await self._awaited
         if error is not None:
             raise error
         return value
+
+    def _announce(self) -> None:
+        """Called just before the function's code runs. A try that blocking code has kept from it does not count."""
+        if not self._is_announced:
+            self._is_announced = True
+            self._link.post({"type": "begin", "id": self.id})
 
     def _describe_result(self, result: object) -> Json:
         if self._work is None or "undo" in self._request:
@@ -135,9 +141,10 @@ class Try:
         return {} if data is None else {"result": data}
 
 
-async def _guard(awaitable: Any) -> tuple[object, BaseException | None]:
+async def _guard(awaitable: Any, announce: Callable[[], None]) -> tuple[object, BaseException | None]:
     """A task that ends with SystemExit would stop the event loop."""
     try:
+        announce()
         return await awaitable, None
     except BaseException as error:
         return None, error
@@ -152,13 +159,16 @@ def _count_arguments(function: Callable[..., Any]) -> int:
     return sum(one.default is one.empty and one.kind <= one.POSITIONAL_OR_KEYWORD for one in parameters)
 
 
-async def _call_in_thread(function: Callable[..., Any], arguments: list[object]) -> object:
+async def _call_in_thread(
+    function: Callable[..., Any], arguments: list[object], announce: Callable[[], None]
+) -> object:
     """A lambda may block, or return a coroutine, and only calling it shows which."""
     done, variables = Future[tuple[object, BaseException | None]](), contextvars.copy_context()
     done.set_running_or_notify_cancel()
 
     def call() -> None:
         try:
+            announce()
             end = variables.run(function, *arguments), None
         except BaseException as error:
             end = None, error

@@ -13,6 +13,7 @@ from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
 from .outcome import to_stopped
 from .part import Part, to_members
+from .task_log import log
 
 STOP_SECONDS = 1.5
 """A console waits two seconds for a stopped attempt. One that is reported in time keeps its log."""
@@ -48,6 +49,8 @@ class Attempt:
         self._published: bytes | None = None
         self._exchange: Exchange | None = None
         self._formatted: tuple[Json | None, bytes] = None, b""
+        self._is_end_held = False
+        """A handler that was given up has ended. The console still has to suspend the task."""
         self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
         self._log = ""
         self._progress = self._reported_progress = b""
@@ -94,12 +97,15 @@ class Attempt:
             if self._is_open():
                 self._exchange = self._exchange or Exchange()
                 self._exchange.post(message)
-        self._wake()
+        if message["type"] != "begin":
+            self._wake()
 
     def finish(self, outcome: Outcome) -> None:
         with self._lock:
+            if self.stop_reason is None and self._exchange is not None and self._exchange.is_hung:
+                self._is_end_held = True
             # What a stopped handler returns may be partial.
-            if self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
+            elif self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
                 self.end = Part.from_failure(self._describe_stop())
             elif isinstance(outcome, bytes):
                 self.end = Part("result", b'"result":' + outcome)
@@ -173,6 +179,20 @@ class Attempt:
             self._is_output_due = True
         return is_due
 
+    def check_hang(self, now: float) -> float:
+        """Gives up a durable handler whose step ignores its stop. Otherwise returns when that may be due."""
+        with self._lock:
+            exchange, control = self._exchange, self._control
+            if exchange is None or control is None or self.stop_reason is not None or not self._is_open():
+                return math.inf
+            if (hang_at := exchange.find_hang_time(can_kill=control.can_kill)) > now:
+                return hang_at
+            exchange.give_up()
+        cause = "its process is killed" if control.can_kill else "the event loop is blocked"
+        log.warning("a step of task %s has not stopped in time, and %s; the task continues by a replay", self.id, cause)
+        control.kill()
+        return math.inf
+
     def report_calls(self, room: int) -> Json | None:
         with self._lock:
             return None if self._exchange is None or self.is_over else self._exchange.report(room)
@@ -208,7 +228,9 @@ class Attempt:
             if self.stop_reason is not None or self.end is not None:
                 return
             self.stop_reason, self.give_up_at, control = reason, time.monotonic() + STOP_SECONDS, self._control
-        if control is not None:
+        if self._is_end_held:
+            self.finish(to_stopped())
+        elif control is not None:
             control.stop(reason)
 
     def give_up(self) -> None:

@@ -97,8 +97,8 @@ class Attempts:
         for attempt in self._by_id.values():
             if attempt.give_up_at <= now:
                 attempt.give_up()
-            elif attempt.give_up_at < math.inf:
-                poll.wait_ms = min(poll.wait_ms, math.ceil((attempt.give_up_at - now) * 1000))
+            elif (due_at := min(attempt.give_up_at, attempt.check_hang(now))) < math.inf:
+                poll.wait_ms = min(poll.wait_ms, math.ceil((due_at - now) * 1000))
             self._report(poll, attempt)
         poll.free = max(0, poll.free)
         return poll

@@ -12,6 +12,7 @@ from .._definitions import Handler
 from .._durable.attempt import run_durable
 from .._http.io import run_blocking
 from .._json import InvalidValueError
+from .django_connections import own_django_connections
 from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
 from .run import Run
@@ -21,9 +22,10 @@ from .tracing import start_span
 
 async def execute_async(run: Run, handler: Handler[Any, Any]) -> Outcome:
     """Runs a handler in the current asyncio task. Never raises."""
-    if handler.is_durable:
-        return await _execute_durable(run, handler)
-    return await _execute(run, handler, lambda awaitable: awaitable)
+    with own_django_connections():
+        if handler.is_durable:
+            return await _execute_durable(run, handler)
+        return await _execute(run, handler, lambda awaitable: awaitable)
 
 
 def execute_sync(run: Run, handler: Handler[Any, Any], wait: Callable[[Awaitable[Any]], Any]) -> Outcome:
@@ -82,4 +84,5 @@ async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
 
 def _log_failure(run: Run, error: Json) -> None:
     task, details = run.task, error.get("stack", error["message"]).rstrip()
-    log.warning("attempt %d of task %s (%s) failed: %s", task["attempt"], task["taskId"], task["handler"], details)
+    number = task["attempt"] - task.get("resumptions", 0)  # As the CLI and the console count.
+    log.warning("attempt %d of task %s (%s) failed: %s", number, task["taskId"], task["handler"], details)

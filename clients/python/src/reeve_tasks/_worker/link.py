@@ -28,7 +28,12 @@ class Link(Protocol):
 class Control(Protocol):
     """What the poller's side sends to a handler's side. No call blocks."""
 
+    can_kill: bool
+
     def stop(self, reason: StopReason) -> None: ...
+
+    def kill(self) -> None:
+        """Ends the handler at once, or else stops it."""
 
     def acknowledge(self, saves: int, writes: int) -> None:
         """So many checkpoints and chunks of the attempt are stored."""

@@ -44,6 +44,8 @@ _BOOT = (
 class Job:
     """An attempt in a child process. It is a `Control`."""
 
+    can_kill = True
+
     def __init__(self, number: int, task: Json, link: Link, *, ends_as_taken: bool) -> None:
         self.number, self.link = number, link
         self.ends_as_taken = ends_as_taken
@@ -60,6 +62,11 @@ class Job:
         timer = threading.Timer(KILL_SECONDS, lambda: self.child and self.child.kill(self))
         timer.daemon = True
         timer.start()
+
+    def kill(self) -> None:
+        self.stop_reason = self.stop_reason or "failed"
+        if self.child is not None:
+            self.child.kill(self)
 
     def acknowledge(self, saves: int, writes: int) -> None:
         self.outbox.put(("acknowledge", saves, writes))

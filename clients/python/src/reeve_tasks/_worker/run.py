@@ -21,6 +21,8 @@ LINE_LENGTH_MAX = 8_192
 class Run:
     """The same in a thread, on an event loop and in a child process. It is a `Control`, and thread-safe."""
 
+    can_kill = False
+
     def __init__(self, task: Json, link: Link) -> None:
         self.task = task
         """The task as the poll has delivered it, with its inputs downloaded and with `workerId`."""
@@ -80,6 +82,9 @@ class Run:
             callbacks, self._on_stop = self._on_stop, []
         for callback in callbacks:
             callback()
+
+    def kill(self) -> None:
+        self.stop("taken")
 
     def acknowledge(self, saves: int, writes: int) -> None:
         with self._lock:

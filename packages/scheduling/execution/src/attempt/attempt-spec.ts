@@ -39,6 +39,8 @@ export interface AttemptSpec {
   readonly retriesLeft?: number | undefined;
   /** Number of earlier attempts that were deferred. Default: 0. */
   readonly deferrals?: number | undefined;
+  /** Number of attempts that only resumed the task, including this one. Default: 0. */
+  readonly resumptions?: number | undefined;
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
   /** Number of restarts by its durable handler. Default: 0. */

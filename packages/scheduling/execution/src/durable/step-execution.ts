@@ -120,6 +120,13 @@ export class StepExecution {
     this.#finish({ kind: 'threw', error });
   }
 
+  /** Ends the step as interrupted, even after its timeout, so that this try does not count. */
+  discard(): void {
+    if (this.hasEnded) return;
+    this.#stopError = undefined;
+    this.#finish({ kind: 'abandoned' });
+  }
+
   #finish(end: StepEnd): void {
     this.hasEnded = true;
     this.#end.resolve(end);

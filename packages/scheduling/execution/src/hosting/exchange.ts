@@ -119,6 +119,8 @@ export interface ExchangeReport {
   readonly tries: readonly TryReport[];
   /** Why a value of the attempt cannot be read. */
   readonly unreadable?: string | undefined;
+  /** A function has ignored its stop, so the worker has given up the handler. No further try will end. */
+  readonly hung?: true | undefined;
   /** The worker has more to send, so the poll must not wait. */
   readonly more?: true | undefined;
 }

@@ -94,6 +94,7 @@ export class HostedAttempt implements ExchangeHost {
       onMisuse,
       onPayload: (changes) => recordAcceptedPayload(this.#replay as Replay, changes),
       onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
+      onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
       onAdopt: (ranMs) => this.#continueTimeouts(ranMs),
     });
     attempt.onAbort = (error) => {
@@ -114,7 +115,7 @@ export class HostedAttempt implements ExchangeHost {
     return this.#loaded.promise;
   }
 
-  receive({ calls, tries }: ExchangeReport): boolean {
+  receive({ calls, tries, hung }: ExchangeReport): boolean {
     if (this.#attempt.ended) return false;
     const { received } = this.#proxy;
     const repeats = tries.map((report) => this.#tries.receive(report));
@@ -128,11 +129,12 @@ export class HostedAttempt implements ExchangeHost {
       const message = `The calls, results and output of the attempt exceed ${ATTEMPT_BYTES_MAX} bytes. Move work into child tasks.`;
       this.#attempt.end(failed('step_limit', message, 'never'));
     }
+    if (hung) void this.loaded.then(() => this.#suspendHung());
     return repeats.includes(true) || calls.some(({ id }) => id <= received);
   }
 
-  answer({ calls, waiting, tries: reported }: ExchangeReport): ExchangeAnswer | undefined {
-    if (this.#attempt.ended) return undefined;
+  answer({ calls, waiting, tries: reported, hung }: ExchangeReport): ExchangeAnswer | undefined {
+    if (this.#attempt.ended || hung) return undefined;
     const { received, lastAnswer } = this.#proxy;
     if ((calls.at(-1)?.id ?? 0) > received || waiting.some((id) => id > received)) return { resend: true };
     const answers = [this.#start, lastAnswer].flatMap((answer) =>
@@ -145,6 +147,15 @@ export class HostedAttempt implements ExchangeHost {
   /** Suspends the task before its next step. A step that has begun under another console is recorded first. */
   handOver(): void {
     if (!this.#tries.listUnrequested().some(({ id, name }) => id === this.#findNextTry(name))) this.#attempt.handOver();
+  }
+
+  /** Records the tries that have ended, and leaves the rest to a replay. */
+  #suspendHung(): void {
+    if (this.#attempt.ended) return;
+    // Without the hand-over, the replay for an undo would be followed by the undos.
+    this.#attempt.handOver();
+    this.#replay?.stop();
+    this.#tries.giveUp();
   }
 
   /** Returns undefined if the step has its outcome. */

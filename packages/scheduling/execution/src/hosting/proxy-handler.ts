@@ -23,6 +23,8 @@ export interface ProxyHandlerOptions {
   readonly onUnreadable: (subject: string, reader: 'handler' | 'undo') => void;
   /** Called inside a step whose function has been running since another console began it. */
   readonly onAdopt: (ranMs: number) => void;
+  /** Called inside a step whose try the worker has given up. */
+  readonly onGivenUp: () => void;
 }
 
 /**
@@ -157,7 +159,7 @@ export class ProxyHandler {
   }
 
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
-    const { attempt, tries, onAdopt, onUnreadable } = this.#options;
+    const { attempt, tries, onAdopt, onGivenUp, onUnreadable } = this.#options;
     const name = attempt.durableScope?.findStep()?.name ?? '';
     const ranMs = tries.findRanMs(toTryId(name, step.attempt));
     if (ranMs !== undefined) onAdopt(ranMs);
@@ -169,6 +171,7 @@ export class ProxyHandler {
       this.#write(write);
     };
     const end = await tries.run({ ...subject, name, step, onWrite });
+    if (end === undefined) return onGivenUp();
     if (end.cannotRead === undefined) return this.#end(end);
     onUnreadable(end.cannotRead, 'undo');
     return new Promise(() => {});

@@ -33,6 +33,7 @@ export class RemoteTries {
   /** The tries whose end the engine waits for. */
   readonly #requests = new Map<string, TryRequest>();
   readonly #onChange: () => void;
+  #isGivenUp = false;
 
   constructor(onChange: () => void) {
     this.#onChange = onChange;
@@ -55,8 +56,17 @@ export class RemoteTries {
     return beganMs === undefined || end !== undefined ? undefined : performance.now() - beganMs;
   }
 
-  /** Stands for the function of a step. Its writes are made here, where the engine attributes them to the step. */
-  async run({ name, step, onWrite, ...subject }: TryToRun): Promise<FunctionEnd> {
+  /** The worker will report no further end. */
+  giveUp(): void {
+    this.#isGivenUp = true;
+    for (const { changed } of this.#tries.values()) changed?.resolve();
+  }
+
+  /**
+   * Stands for the function of a step. Its writes are made here, where the engine attributes them to the step.
+   * Returns undefined if the try was given up.
+   */
+  async run({ name, step, onWrite, ...subject }: TryToRun): Promise<FunctionEnd | undefined> {
     const { attempt, idempotencyKey, signal } = step;
     const id = toTryId(name, attempt);
     const request = { id, attempt, idempotencyKey, ...subject };
@@ -72,7 +82,7 @@ export class RemoteTries {
     try {
       for (;;) {
         for (const write of state.writes.splice(0)) onWrite(write);
-        if (state.end !== undefined) return state.end;
+        if (state.end !== undefined || this.#isGivenUp) return state.end;
         state.changed = deferred();
         await state.changed.promise;
       }

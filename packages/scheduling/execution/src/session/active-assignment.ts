@@ -118,7 +118,7 @@ interface Delivery extends Receiver {
 }
 
 function toAttemptSpec(
-  { taskId, spec, batch, checkpoint, progress, hasStreams, hasJournal }: AssignedTask,
+  { taskId, spec, batch, checkpoint, progress, resumed, hasStreams, hasJournal }: AssignedTask,
   delivery: Delivery,
 ): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
@@ -147,6 +147,7 @@ function toAttemptSpec(
     pinnedTo: spec.value.pinnedTo,
     retriesLeft: retriesLeft(assignment, retry),
     deferrals: progress?.deferrals || undefined,
+    resumptions: resumed?.resumptions,
     redriven: runNumber(spec.version, spec.value),
     restarts: spec.value.restarted?.count,
     checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob, payload: checkpoint?.payload },

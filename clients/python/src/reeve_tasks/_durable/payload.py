@@ -114,7 +114,7 @@ def _find_member_type(annotation: Any, key: Any) -> Any:
     return (typing.get_args(container) or (Any,))[-1]
 
 
-def _is_a(value: object, cls: object) -> bool:
+def _is_a(value: object, cls: type[object]) -> bool:
     """Unlike `isinstance`, it leaves the static type of JSON data at `Any`."""
     return type(value) is cls
 
@@ -137,7 +137,7 @@ def _read_fields(cls: Any) -> dict[str, Any]:
 def _list_members(value: Any) -> dict[Any, Any] | None:
     cls = cast(Any, type(value))
     if _is_a(value, list):
-        return dict[Any, Any](enumerate(value))
+        return dict(enumerate(cast("list[Any]", value)))
     if _is_a(value, dict):
         return value if all(type(key) is str for key in value) else None
     names = cls.model_fields if is_model(cls) else None

@@ -1,4 +1,5 @@
 import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
+import { PostgresError } from '@reeve/postgres/error';
 import { HistoryError } from '../history-error.ts';
 import type { Driver } from './driver.ts';
 import { migrateSchema } from './schema.ts';
@@ -48,7 +49,7 @@ export async function openDatabase(options: DatabaseOptions, logger: Logger = si
     return { id: await migrateSchema(driver), driver };
   } catch (cause) {
     await driver.close();
-    if (cause instanceof HistoryError) throw cause;
+    if (cause instanceof HistoryError || cause instanceof PostgresError) throw cause;
     const advice =
       options.kind === 'postgres' ? adviseOnPostgres(cause) : 'Check the disk and the permissions of --data-dir.';
     const message = `Cannot open the history database: ${describeFailure(cause)}`;

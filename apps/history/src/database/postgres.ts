@@ -1,9 +1,8 @@
 import { codeOf, type Logger } from '@reeve/base';
+import { PostgresPool, parsePostgresUrl } from '@reeve/postgres';
 import pg from 'pg';
 import type { Driver, Sql, SqlValue } from './driver.ts';
 import { adaptToEncoding } from './postgres-encoding.ts';
-import { PostgresPool } from './postgres-pool.ts';
-import { parsePostgresUrl } from './postgres-url.ts';
 
 const STATEMENT_MS_MAX = 30_000;
 /** Longer than the server's limit, because a statement that only the client abandons keeps its server process. */

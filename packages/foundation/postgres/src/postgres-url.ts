@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { messageOf } from '@reeve/base';
 import type pg from 'pg';
-import { HistoryError } from '../history-error.ts';
+import { PostgresError } from './postgres-error.ts';
 
 /** libpq's grammar. `URL` rejects lists of hosts, ends a password at `#`, and reads `+` as a space. */
 const URL_PARTS = /^postgres(?:ql)?:\/\/(?:([^:/?]*)(?::([^/]*))?@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/;
@@ -37,7 +37,7 @@ export interface PostgresTargets {
   readonly ignored: readonly string[];
 }
 
-/** Reads a URL as `psql` does. No error quotes it, because it may hold a password. @throws HistoryError */
+/** Reads a URL as `psql` does. No error quotes it, because it may hold a password. @throws PostgresError */
 export function parsePostgresUrl(url: string, env: NodeJS.ProcessEnv): PostgresTargets {
   const given = splitUrl(url);
   if (given.has('service'))
@@ -126,6 +126,6 @@ function listSystemAuthorities(): string[] | undefined {
   return list && [...list('default'), ...list('system')];
 }
 
-function invalidUrl(reason: string, advice: string): HistoryError {
-  return new HistoryError({ code: 'database_unavailable', advice }, `Cannot use the PostgreSQL URL: ${reason}`);
+function invalidUrl(reason: string, advice: string): PostgresError {
+  return new PostgresError({ code: 'database_unavailable', advice }, `Cannot use the PostgreSQL URL: ${reason}`);
 }

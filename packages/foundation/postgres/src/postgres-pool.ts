@@ -1,6 +1,6 @@
 import { codeOf, messageOf } from '@reeve/base';
 import pg from 'pg';
-import { HistoryError } from '../history-error.ts';
+import { PostgresError } from './postgres-error.ts';
 import type { PostgresTargets } from './postgres-url.ts';
 
 const CONNECTIONS_MAX = 6;
@@ -59,7 +59,7 @@ async function requirePrimary(client: pg.ClientBase): Promise<void> {
   const { rows } = await client.query<{ transaction_read_only: string }>('SHOW transaction_read_only');
   if (rows[0]?.transaction_read_only === 'off') return;
   const advice = 'Add the primary to the hosts of the URL.';
-  throw new HistoryError({ code: 'database_unavailable', advice }, 'The PostgreSQL server is read-only');
+  throw new PostgresError({ code: 'database_unavailable', advice }, 'The PostgreSQL server is read-only');
 }
 
 /** Whether the server refuses connections with TLS, or those without. 28000 is a refusal by `pg_hba.conf`. */

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parsePostgresUrl } from '../src/database/postgres-url.ts';
+import { parsePostgresUrl } from '../src/postgres-url.ts';
 
 test.each([
   [

@@ -1,0 +1,2 @@
+export { PostgresPool } from './postgres-pool.ts';
+export { parsePostgresUrl } from './postgres-url.ts';

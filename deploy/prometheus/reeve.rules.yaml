@@ -133,6 +133,30 @@ groups:
           summary: The scheduled backup of a server keeps failing
           description: It is retried by itself. "reeve status" shows the server and the cause.
 
+      - alert: ReeveOutboxRelayDown
+        expr: max by (reeve_namespace, outbox) (reeve_outbox_relay_up) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Outbox {{ $labels.outbox }} in namespace {{ $labels.reeve_namespace }} has no working relay
+          description: Its rows wait in the table. "reeve outbox status" shows the cause, and "reeve outbox forget" removes an unused outbox.
+
+      - alert: ReeveOutboxLate
+        expr: max by (reeve_namespace, outbox) (reeve_outbox_late) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Rows of outbox {{ $labels.outbox }} in namespace {{ $labels.reeve_namespace }} wait for too long
+          description: A queue may be full. "reeve outbox status" shows the reason.
+
+      - alert: ReeveOutboxInvalidRows
+        expr: max by (reeve_namespace, outbox) (reeve_outbox_invalid_rows) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Outbox {{ $labels.outbox }} in namespace {{ $labels.reeve_namespace }} has {{ $value }} invalid rows
+          description: Their tasks and signals were not submitted. "reeve outbox list" shows the reasons.
+
       - alert: ReeveCoordinatorNearlyFull
         expr: 75 <= reeve_coordinator_memory_usage_percent < 95 or 75 <= reeve_coordinator_disk_pressure_percent < 95
         for: 2m

@@ -93,6 +93,9 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   blob_store_corrupt: 'Run `reeve history verify`, and restore the blobs that it lists from a backup.',
   blob_store_failing: 'Fix the disk, database or bucket problem in `reason`.',
   blob_store_wrong: 'Give the process the store in `reason`. If that is gone, run `reeve history accept-loss`.',
+  outbox_failed: 'Fix the cause in `reason`. The relay retries by itself, and the rows wait.',
+  outbox_rows_invalid: 'Run `reeve outbox list`, and then retry or discard the rows.',
+  outbox_parameters_ignored: 'Remove them from the database URL, or check their spelling.',
   backup_failed: 'Fix the cause in `reason`, as `advice` says. The backup is retried.',
   backup_in_data_directory: 'Set `backup.to` to another disk, or to S3.',
   backup_waiting:

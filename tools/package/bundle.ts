@@ -115,6 +115,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
     ...common,
     entryPoints: PORTABLE,
     platform: 'neutral',
+    mainFields: ['module'],
     target: 'es2022',
     minify: true,
     plugins: [PURE_INDEXES],

@@ -10,6 +10,7 @@ export const LIBRARY: Readonly<Record<string, string>> = {
   handlers: 'packages/scheduling/sdk/src/handlers.ts',
   testing: 'apps/library/src/testing.ts',
   nestjs: 'apps/library/src/nestjs.ts',
+  relay: 'apps/library/src/relay.ts',
   client: 'packages/coordination/client/src/index.ts',
   recipes: 'packages/coordination/recipes/src/index.ts',
   configuration: 'packages/coordination/configuration/src/index.ts',
@@ -19,6 +20,7 @@ export const LIBRARY: Readonly<Record<string, string>> = {
 /** The entry points that run without Node. Each is one file, and its types need no `@types/node`. */
 export const PORTABLE: Readonly<Record<string, string>> = {
   http: 'packages/scheduling/sdk/src/http.ts',
+  outbox: 'packages/scheduling/sdk/src/outbox.ts',
   react: 'apps/library/src/react.ts',
   ai: 'apps/library/src/ai.ts',
 };

@@ -33,6 +33,7 @@ export const groups: readonly Group[] = [
       { names: ['rotate'], load: async () => (await import('./commands/coordinator/rotate-command.ts')).addRotate },
       { names: ['console'], load: async () => (await import('./commands/cluster/console-command.ts')).addConsole },
       { names: ['history'], load: async () => (await import('./commands/cluster/history-command.ts')).addHistory },
+      { names: ['outbox'], load: async () => (await import('./commands/outbox/command.ts')).addOutbox },
       { names: ['backup'], load: async () => (await import('./commands/backup/backup-command.ts')).addBackup },
       { names: ['restore'], load: async () => (await import('./commands/backup/restore-command.ts')).addRestore },
       { names: ['migrate'], load: async () => (await import('./commands/coordinator/migrate-command.ts')).addMigrate },

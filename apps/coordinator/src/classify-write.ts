@@ -25,7 +25,8 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ],
   ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
-  'task-token-key',
+  // A receipt is written with its tasks, which decide.
+  ...['outboxes', 'task-token-key'],
 ]);
 
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */

@@ -1,3 +1,4 @@
+import { withoutPasswords } from '@reeve/base';
 import { isNamespaceName, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks/queue-name';
 import { quote, usageError } from '../cli-error.ts';
@@ -29,6 +30,12 @@ export const namespaceName = optionValue((text) => {
   if (isNamespaceName(text)) return text;
   throw usageError(`Invalid namespace name ${quote(text)}`, `Use ${NAMESPACE_NAME_RULE}.`);
 });
+
+/** The error hides a password, because a database URL is easily given in place of the name. */
+export function outboxName(text: string): string {
+  if (isNamespaceName(text)) return text;
+  throw usageError(`Invalid outbox name ${quote(withoutPasswords(text))}`, `Use ${NAMESPACE_NAME_RULE}.`);
+}
 
 /** Parser for the name of a process or an author. */
 export const plainName = optionValue((text) => {

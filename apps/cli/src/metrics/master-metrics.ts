@@ -4,6 +4,7 @@ import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
 import { Counter, collectDefaultMetrics, Gauge } from 'prom-client';
 import type { Health } from '../processes/parent.ts';
 import { watchBackups } from './master-backup-metrics.ts';
+import { watchOutboxes } from './master-outbox-metrics.ts';
 import type { ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
 
@@ -39,6 +40,7 @@ export class MasterMetrics implements ProcessMetrics {
   watch(master: RunningMaster): void {
     this.#master = master;
     watchBackups(this.registry, master);
+    watchOutboxes(this.registry, master);
     new Gauge({
       name: 'reeve_master_primary',
       help: '1 if this master is the primary, otherwise 0',

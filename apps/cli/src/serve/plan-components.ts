@@ -47,12 +47,14 @@ const SMALL_FOOTPRINT = { MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_ARENA_MAX: '2'
 
 /** Lists the components that connect to a coordinator. */
 export function planClients(config: ServeConfig, gateway: Gateway): readonly ComponentPlan[] {
-  const { master = {}, history = {}, console: web = {}, backup = false, agent = false, handlers = false } = config;
+  const { master = {}, history = {}, console: web = {}, backup = false } = config;
+  const { outbox = false, agent = false, handlers = false } = config;
   return [
     master && planMaster(master),
     history && planHistory(history, config),
     web && planConsole(web, config, gateway),
     backup && planBackup(backup, config),
+    outbox && planOutbox(outbox, config),
     agent && planAgent(agent, config),
     handlers && planHandlers(handlers),
   ].filter((plan) => plan !== false);
@@ -125,6 +127,21 @@ function planBackup({ auth, env, history, ...flags }: Section<'backup'>, config:
     priority: 'low',
     stage: 'clients',
     graceMs: 11_000,
+  };
+}
+
+function planOutbox(
+  { auth, namespace, name = '', database, ...flags }: Section<'outbox'>,
+  config: ServeConfig,
+): ComponentPlan {
+  return {
+    name: 'outbox',
+    args: ['outbox', 'run', ...toFlags(flags), ...NO_START_TIMEOUT, name],
+    auth: auth ?? (config.console || undefined)?.auth,
+    namespace,
+    env: { ...SMALL_FOOTPRINT, REEVE_OUTBOX_DATABASE: database },
+    stage: 'clients',
+    graceMs: 21_000,
   };
 }
 

@@ -10,9 +10,9 @@ import {
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
-import { type HistoryState, HistoryStore, PermitStore, readBackupRecord } from '@reeve/task-store';
+import { type HistoryState, HistoryStore, PermitStore, readBackupRecord, readOutboxes } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
-import type { BackupRecord, FailingHandler, TaskId } from '@reeve/tasks';
+import type { BackupRecord, FailingHandler, OutboxState, TaskId } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
@@ -31,6 +31,7 @@ export interface ClusterMembership extends PausesAndLimits {
   /** The state of the rate limits of queues and handlers. */
   readonly throttles: Throttles;
   readonly backups?: BackupRecord;
+  readonly outboxes?: readonly OutboxState[];
   /** Absent if the namespace has no history. */
   readonly history?: HistoryState | undefined;
   readonly failingHandlers?: readonly FailingHandler[];
@@ -71,7 +72,7 @@ export class ClusterCaches {
       read: () =>
         connection.run(async (client, request) => {
           const membership = new MembershipReader(client, layout, request);
-          const [workers, masters, primary, pausesAndLimits, lateness, history, backups] = await Promise.all([
+          const [workers, masters, primary, pausesAndLimits, lateness, history, backups, outboxes] = await Promise.all([
             membership.workers(),
             membership.masters(),
             membership.primary(),
@@ -79,6 +80,7 @@ export class ClusterCaches {
             readQueueLateness(client, layout, request),
             new HistoryStore(client, layout.root).read(request),
             readBackupRecord(client, layout.root, request),
+            readOutboxes(client, layout, request),
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
@@ -96,6 +98,7 @@ export class ClusterCaches {
             throttles,
             history,
             backups,
+            outboxes,
             failingHandlers,
             certificates,
           };

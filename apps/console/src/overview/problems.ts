@@ -1,5 +1,5 @@
 import { type FailureGroup, failuresSince, type OpenTasks, type TaskIndex } from '@reeve/task-index';
-import { listBackupProblems } from '@reeve/tasks';
+import { listBackupProblems, listOutboxProblems } from '@reeve/tasks';
 import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
@@ -65,6 +65,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...expiringCertificates(sources),
     ...findHistoryProblems(cluster.value.history, sources.now),
     ...backupProblems(sources),
+    ...outboxProblems(sources),
     ...scheduleProblems(sources),
     ...longPauses(sources),
   ];
@@ -72,6 +73,11 @@ export function findProblems(sources: Sources): Problem[] {
 
 function backupProblems({ cluster, now }: Sources): readonly Problem[] {
   return listBackupProblems(cluster.value.backups ?? {}, now).map((problem) => ({ ...problem, severity: 'warning' }));
+}
+
+function outboxProblems({ cluster, now }: Sources): readonly Problem[] {
+  const problems = (cluster.value.outboxes ?? []).flatMap((outbox) => listOutboxProblems(outbox, now));
+  return problems.map((problem) => ({ ...problem, severity: 'warning' }));
 }
 
 function missingPrimary({ cluster }: Sources): readonly Problem[] {

@@ -2,8 +2,15 @@ import { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, createClient } from '@reeve/client';
-import { readBackupRecord } from '@reeve/task-store';
-import { type BackupRecord, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { readBackupRecord, readOutboxes } from '@reeve/task-store';
+import {
+  type BackupRecord,
+  Layout,
+  NAMESPACE_DEFAULT,
+  namespaceAt,
+  namespaceRoot,
+  type OutboxState,
+} from '@reeve/tasks';
 import { completeOptions, type MasterOptions, type MasterSettings } from '../master-options.ts';
 import type { TermSurvey } from '../scheduling/scheduler.ts';
 import type { MasterReport, MasterRole, MasterSession } from './master-session.ts';
@@ -26,6 +33,8 @@ export interface RunningMaster {
   surveys(): ReadonlyMap<string, TermSurvey>;
   /** Reads what the cluster knows about its backups. Resolves to undefined if no coordinator answers within a second. */
   readBackups(): Promise<BackupRecord | undefined>;
+  /** Reads the outboxes of the namespaces in which it is primary. Omits a namespace that takes over a second. */
+  readOutboxes(): Promise<readonly (OutboxState & { readonly namespace: string })[]>;
   /** The name of the root namespace. */
   readonly namespace: string;
   /** Calls `listener` on every role change. Returns a function that unsubscribes. */
@@ -99,6 +108,21 @@ class Master implements RunningMaster {
   async readBackups(): Promise<BackupRecord | undefined> {
     if (this.#client?.state !== 'connected') return undefined;
     return readBackupRecord(this.#client, this.#settings.root, { timeoutMs: 1_000 }).catch(() => undefined);
+  }
+
+  async readOutboxes(): ReturnType<RunningMaster['readOutboxes']> {
+    const client = this.#client;
+    if (client?.state !== 'connected') return [];
+    const root = namespaceAt(this.#settings.root)?.root ?? this.#settings.root;
+    const read = async (namespace: string) => {
+      const layout = new Layout(namespaceRoot({ root, namespace }));
+      const states = await readOutboxes(client, layout, { timeoutMs: 1_000 }).catch(() => []);
+      return states.map((state) => ({ namespace, ...state }));
+    };
+    const led = [[this.namespace, this.report()] as const, ...this.namespaces()].filter(
+      ([, { role }]) => role === 'primary',
+    );
+    return (await Promise.all(led.map(([namespace]) => read(namespace)))).flat();
   }
 
   onRole(listener: (role: MasterRole) => void): () => void {

@@ -132,6 +132,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'history-erased': { master: 'cd' },
     // A child is the permit to upload blobs.
     blobs: { master: 'w', worker: 'c', submitter: 'c' },
+    // A relay does nothing but submit.
+    'outboxes/**': { submitter: 'cdw' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [

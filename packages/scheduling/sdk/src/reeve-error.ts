@@ -75,13 +75,18 @@ export type ReeveErrorCode =
 export interface ReeveFacts {
   readonly code: ReeveErrorCode;
   readonly taskId?: TaskId;
+  /** For `task_unknown`: the id is that of an outbox row, which has joined this task. */
+  readonly joinedTaskId?: TaskId;
   /** The final status of the task, if relevant. */
   readonly status?: TaskStatus;
   /** For `invalid_task` in a bulk submit, the position of the request, from 0. */
   readonly index?: number;
   /** The connect string, for `unreachable`. */
   readonly connect?: string;
-  /** The underlying error code, for `refused`; `retry_in_doubt` for a `task_unknown` whose retry may have run. */
+  /**
+   * The underlying error code, for `refused`. For `task_unknown`: `retry_in_doubt` if its retry may have run, and `outbox_pending`
+   * if a relay may yet submit it.
+   */
   readonly reason?: string;
   /** Present if the same request can succeed later: the suggested wait in milliseconds. */
   readonly retryAfterMs?: number;

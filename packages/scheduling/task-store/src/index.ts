@@ -37,6 +37,7 @@ export * from './namespace-store.ts';
 export { OldProcesses } from './old-processes.ts';
 export { OnceStore } from './once-store.ts';
 export { readOpenWaits } from './open-waits.ts';
+export * from './outbox-states.ts';
 export { PermitStore, type StoredPermit } from './permit-store.ts';
 export * from './primary-store.ts';
 export { readJournal, readJournalZnodes } from './read-journal.ts';

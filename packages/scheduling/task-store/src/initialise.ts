@@ -8,7 +8,7 @@ export async function initialise(client: Coordination, layout: Layout, options?:
   // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
     await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices, layout.holds, layout.throttles]);
-    return addPlainFolders(client, [layout.progress, layout.batches, ...listFamilyFolders(layout)]);
+    return addPlainFolders(client, [layout.progress, layout.batches, layout.outboxes, ...listFamilyFolders(layout)]);
   }
   await refuseLostNamespace(client, layout, options);
   await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
@@ -18,8 +18,8 @@ export async function initialise(client: Coordination, layout: Layout, options?:
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
   // A submitter may not create these, and can send a signal as soon as it can submit.
-  const ofSignals = [layout.signals, ...layout.signalAuditFolders];
-  const plain = [layout.masters, ...ofWorkers, ...ofSignals, ...listFamilyFolders(layout)];
+  const ofSubmitters = [layout.signals, ...layout.signalAuditFolders, layout.outboxes];
+  const plain = [layout.masters, ...ofWorkers, ...ofSubmitters, ...listFamilyFolders(layout)];
   const filled = [
     ...BUCKET_FOLDERS.map((name) => layout[name]),
     layout.uniques,

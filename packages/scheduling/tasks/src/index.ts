@@ -60,6 +60,7 @@ export * from './records/features.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';
+export * from './records/outboxes.ts';
 export { completeFirstLine } from './records/record-lines.ts';
 export * from './records/record-result.ts';
 export * from './records/task.ts';

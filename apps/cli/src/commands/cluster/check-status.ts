@@ -14,6 +14,7 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { count } from '../../output/format.ts';
+import type { OutboxStatus } from '../outbox/status.ts';
 import type { BackupStatus } from './read-backups.ts';
 
 /** The lowest severity at which `reeve status --check` exits with a non-zero code. */
@@ -72,6 +73,7 @@ interface NamespaceState {
   /** The certificates of the consoles and of this command. */
   readonly certificates?: readonly HeldCertificate[];
   readonly backups?: Pick<BackupStatus, 'problems'> | undefined;
+  readonly outboxes?: readonly Pick<OutboxStatus, 'problems'>[];
   /** Whether roles are in effect with the ACLs of an earlier release. */
   readonly hasOutdatedRights?: boolean;
 }
@@ -85,6 +87,7 @@ async function overviewOrFailure(
   const { readOutdatedRights } = await import('./read-outdated-rights.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readCertificates } = await import('./read-certificates.ts');
+  const { readOutboxStatuses } = await import('../outbox/status.ts');
   const read = (reeve: Reeve) =>
     withinCheckTime(
       Promise.all([
@@ -93,11 +96,12 @@ async function overviewOrFailure(
         readOutdatedRights(reeve, ask),
         readCertificates(reeve, context.settings.tls, ask),
         readBackups(reeve, ask),
+        readOutboxStatuses(reeve, ask),
       ]),
       deadline - performance.now(),
     );
   try {
-    const [overview, history, hasOutdatedRights, certificates, backups] = await withReeve(context, read, {
+    const [overview, history, hasOutdatedRights, certificates, backups, outboxes] = await withReeve(context, read, {
       connectTimeoutMs: CONNECT_MS_MAX,
     });
     const missingStandby = describeMissingStandby(history);
@@ -108,6 +112,7 @@ async function overviewOrFailure(
       missingStandby,
       certificates,
       backups,
+      outboxes,
       hasOutdatedRights,
     };
   } catch (failure) {
@@ -144,12 +149,21 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
  * unhealthy, a worker is lost, a handler fails, history or its standby is down, the blob store has a problem, a certificate
- * expires soon, backups fail or are stale, roles have to be applied again, or some tasks have no suitable worker.
+ * expires soon, backups fail or are stale, an outbox has a problem, roles have to be applied again, or some tasks have no
+ * suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [], failingHandlers = [] }: Overview,
   ensemble?: EnsembleView,
-  { history, blobProblems = [], missingStandby, certificates, backups, hasOutdatedRights }: NamespaceState = {},
+  {
+    history,
+    blobProblems = [],
+    missingStandby,
+    certificates,
+    backups,
+    outboxes = [],
+    hasOutdatedRights,
+  }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -168,6 +182,7 @@ export function checkOverview(
     ...(missingStandby === undefined ? [] : [missingStandby]),
     ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
     ...(backups?.problems ?? []).map(({ message }) => message),
+    ...outboxes.flatMap(({ problems }) => problems.map(({ message }) => message)),
     ...(hasOutdatedRights
       ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']
       : []),

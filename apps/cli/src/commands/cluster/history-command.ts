@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import { decodeText, messageOf } from '@reeve/base';
 import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
 import type { Command } from 'commander';
@@ -8,7 +7,7 @@ import { ensureChroot } from '../../chroot.ts';
 import { quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
-import { contentsSync } from '../../input/contents.ts';
+import { readUrlFile } from '../../input/database-file.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 import { isLoopback, isWildcard } from '../../input/listen-host.ts';
 import { archiveSize, memoryWithin } from '../../input/memory.ts';
@@ -247,14 +246,6 @@ function chooseExpectedProcesses({ expectProcesses }: RawHistory, { kind }: Data
   if (expected > 1 && kind === 'sqlite')
     throw usageError(`Cannot expect ${expected} history processes with SQLite`, 'A standby requires --database.');
   return expected;
-}
-
-function readUrlFile(file: string): string {
-  try {
-    return decodeText(contentsSync(file), { source: file });
-  } catch (error) {
-    throw usageError(`Cannot read --database-file ${file}: ${messageOf(error)}`);
-  }
 }
 
 function readCertificate({ certFile, keyFile, host, plain }: RawHistory) {

@@ -10,6 +10,7 @@ import type { Output } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
+import type { OutboxStatus } from '../outbox/status.ts';
 import { CHECK_LEVELS, type CheckLevel, checkStatus, formatPrimaryFailure } from './check-status.ts';
 import type { BackupStatus } from './read-backups.ts';
 
@@ -24,6 +25,7 @@ interface RawStatus {
 
 interface Status extends Overview {
   readonly backups?: BackupStatus;
+  readonly outboxes?: readonly OutboxStatus[];
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string;
 }
@@ -59,10 +61,12 @@ export function addStatus(program: Command, act: Act): void {
 async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readBackups } = await import('./read-backups.ts');
-  const [overview, history, backups] = await Promise.all([
+  const { readOutboxStatuses } = await import('../outbox/status.ts');
+  const [overview, history, backups, outboxes] = await Promise.all([
     reeve.status({ signal }),
     readHistoryState(reeve, { signal }),
     readBackups(reeve, { signal }),
+    readOutboxStatuses(reeve, { signal }),
   ]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
@@ -71,6 +75,7 @@ async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
     ...(blobProblems.length > 0 && { blobProblems }),
     ...(missingStandby && { missingStandby }),
     ...(backups && { backups }),
+    ...(outboxes.length > 0 && { outboxes }),
   };
 }
 
@@ -114,6 +119,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],
       ['backup', backupLines(overview, now)],
+      ['outbox', outboxLines(overview)],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
@@ -138,6 +144,15 @@ function backupLines({ backups }: Status, now: number): string | undefined {
   const { lastSuccess: last, problems = [] } = backups ?? {};
   const success = last === undefined ? [] : [`${ago(last.at, now)} ago, by ${last.host} to ${last.destination}`];
   return [...success, ...problems.flatMap(({ message, advice }) => [message, advice])].join('\n') || undefined;
+}
+
+function outboxLines({ outboxes = [] }: Status): string | undefined {
+  const lines = outboxes.flatMap(({ name, relay, report, problems }) =>
+    problems.length === 0
+      ? `${name}: ${count(report?.waiting ?? 0, 'row')} waiting, relay ${relay}`
+      : problems.map(({ message, advice }) => `${message}\n${advice}`),
+  );
+  return truncateLines(lines, 'outbox lines');
 }
 
 function lostLines({ lostWorkers = [] }: Overview): string | undefined {

@@ -26,6 +26,7 @@ export function findConflicts(config: ServeConfig): readonly Problem[] {
     checkAccess,
     checkServers,
     checkBackup,
+    checkOutbox,
     checkTaskRunners,
   ];
   return groups
@@ -226,6 +227,35 @@ function checkBackup({ backup, console: web, auth, roles, coordinator, tls }: Se
       needsLogin && !(backup.auth ?? (web || undefined)?.auth ?? auth),
       'backup',
       'The cluster would reject backups. Set backup.auth to credentials with the operator role.',
+    ],
+  ];
+}
+
+function checkOutbox({ outbox, console: web, auth, roles, coordinator, tls }: ServeConfig): readonly Rule[] {
+  if (!outbox) return [];
+  const needsLogin = (coordinator || undefined)?.jaas ?? (roles && !tls?.clientCertificates);
+  return [
+    [
+      outbox.name === undefined,
+      'outbox',
+      'Set outbox.name, such as "shop". All relays of one table use the same name.',
+    ],
+    [
+      outbox.database === undefined,
+      'outbox',
+      'Set outbox.database or REEVE_OUTBOX_DATABASE to a PostgreSQL or MySQL URL.',
+    ],
+    ...(['poll', 'lateAfter'] as const).map(
+      (key): Rule => [
+        outbox[key] && parseDuration(outbox[key]) === 0,
+        ['outbox', key],
+        `outbox.${key} must be longer than 0.`,
+      ],
+    ),
+    [
+      needsLogin && !(outbox.auth ?? (web || undefined)?.auth ?? auth),
+      'outbox',
+      'The cluster would reject the relay. Set outbox.auth to credentials with the submitter role.',
     ],
   ];
 }

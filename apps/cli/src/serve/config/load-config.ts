@@ -48,7 +48,10 @@ export async function loadConfig(raw: RawServe, settings: Settings, env: NodeJS.
 
 function applyOptions(config: ServeConfig, raw: RawServe, settings: Settings): ServeConfig {
   if (raw.namespace !== undefined) {
-    throw usageError('A server serves all namespaces', 'Set "namespace" under console, agent or handlers in the file.');
+    throw usageError(
+      'A server serves all namespaces',
+      'Set "namespace" under console, outbox, agent or handlers in the file.',
+    );
   }
   if (raw.dataDir?.trim() === '') throw usageError('--data-dir is empty', 'Example: --data-dir /var/lib/reeve.');
   const files = raw.handlers && [...readableFiles(raw.handlers)];
@@ -88,6 +91,7 @@ function applyEnvironment(config: ServeConfig, settings: Settings, env: NodeJS.P
     tls,
     http: { host: env.REEVE_HTTP_HOST || undefined, ...(isPlain && { plain: true }), ...http },
     history: history && { ...inherited, ...history },
+    ...(config.outbox && { outbox: { database: env.REEVE_OUTBOX_DATABASE?.trim() || undefined, ...config.outbox } }),
   };
 }
 

@@ -1,8 +1,9 @@
 import { ROLES } from '@reeve/access/roles';
+import { parseTableName } from '@reeve/relay/schema';
 import { z } from 'zod';
 import { usageError } from '../../cli-error.ts';
 import { archiveSize } from '../../input/memory.ts';
-import { namespaceName, plainName, queueName } from '../../input/names.ts';
+import { namespaceName, outboxName, plainName, queueName } from '../../input/names.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
 import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
@@ -48,6 +49,9 @@ export function createSchema(surroundings: Surroundings) {
     ),
     backup: backup(f).describe(
       'Takes and prunes [backups](../operations/backup.md). Off unless the section is present.',
+    ),
+    outbox: outbox(f).describe(
+      'Runs the relay of an [outbox](../guides/outbox.md). Off unless the section is present.',
     ),
     agent: agent(f).describe('Runs the workers of fleets. Off unless the section is present.'),
     handlers: handlers(f).describe('Runs one worker. Off unless the section is present.'),
@@ -204,6 +208,25 @@ function backup(f: Fields) {
   });
 }
 
+function outbox(f: Fields) {
+  return component({
+    auth: f.credentials.describe('Credentials with the submitter role. Default: those of `console`.'),
+    namespace: f.checked('text', namespaceName).describe('Namespace to submit to. Default: `default`.'),
+    name: f.checked('text', outboxName).describe('Name of the outbox. Required.'),
+    database: f.secret
+      .transform(attempt(requireOutboxUrl))
+      .meta({ title: 'secret' })
+      .describe('PostgreSQL or MySQL URL. Default: `$REEVE_OUTBOX_DATABASE`.'),
+    table: f.checked('text', parseTableName).describe('Name of the table. Default: `reeve_outbox`.'),
+    commands: f.boolean.describe(
+      'Let rows run commands and workflows. Every writer of the table can then run any program.',
+    ),
+    poll: f.duration.describe('Time between two reads of an empty table. Default: `100ms`.'),
+    lateAfter: f.duration.describe('Age at which a waiting row is a problem. Default: `1m`.'),
+    sessionTimeout: f.sessionTimeout.describe('Heartbeat timeout before a standby takes over. Default: `6s`.'),
+  });
+}
+
 /** The keys of the components that run tasks. */
 function taskRunner(f: Fields) {
   return {
@@ -259,4 +282,12 @@ function handlers(f: Fields) {
 function requirePostgresUrl(url: string): string {
   if (/^postgres(ql)?:\/\/[^\r\n]*$/.test(url)) return url;
   throw usageError('The value is not a PostgreSQL URL', 'Example: postgres://reeve:PASSWORD@db.example.com/reeve.');
+}
+
+function requireOutboxUrl(url: string): string {
+  if (/^(postgres(ql)?|mysql|mariadb):\/\/[^\r\n]*$/.test(url)) return url;
+  throw usageError(
+    'The value is not a PostgreSQL or MySQL URL',
+    'Example: postgres://app:PASSWORD@db.example.com/shop.',
+  );
 }

@@ -20,7 +20,7 @@ import { archivedField, groupFailuresWithArchived } from '../tasks/archived-coun
 import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit, findForeignIds } from '../tasks/authorize-submit.ts';
-import { openRequestedTask, parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
+import { openRequestedTask, parseTaskId, readAwaitedTask, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
 import { OMITTED } from '../tasks/task-summary.ts';
@@ -153,11 +153,11 @@ const READ_ROUTES: readonly ApiRoute[] = [
     }),
     headers: SHARED_HEADER,
     response: responses.taskReport,
-    run: async (context) => {
-      const { caller, query, whileWaiting } = context;
+    run: async (requested) => {
+      const { caller, query, whileWaiting } = requested;
       // Read first, so that an unknown task fails without waiting.
-      const report = await readRequestedTask(context);
-      if (query.waitMs === 0) return redactTask(caller, report);
+      if (query.waitMs === 0) return redactTask(caller, await readRequestedTask(requested));
+      const { context, report } = await readAwaitedTask(requested);
       if (report.status !== undefined) return withResult(context, report);
       await whileWaiting((stopping) => waitFor(context, query.waitMs, stopping));
       return withResult(context, await readRequestedTask({ ...context, freshness: 'now' }));

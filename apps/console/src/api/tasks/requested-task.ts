@@ -1,4 +1,4 @@
-import { type DurableTaskHandle, type TaskId, type TaskReport, type TaskSteps, taskIdOf } from '@reeve/sdk';
+import { type DurableTaskHandle, ReeveError, type TaskId, type TaskReport, type TaskSteps, taskIdOf } from '@reeve/sdk';
 import { requireQueueOfTask } from '../../auth/caller.ts';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
@@ -14,6 +14,20 @@ export async function readRequestedTask(context: RequestContext<unknown, unknown
   const report = await readShared(context, task.taskId, (options) => task.describe(options));
   requireQueueOfTask(context.caller, report.spec);
   return report;
+}
+
+/** Like `readRequestedTask`, but follows an outbox row to the task that it has joined. The returned context names that task. */
+export async function readAwaitedTask<Context extends RequestContext<unknown, unknown>>(
+  requested: Context,
+): Promise<{ readonly context: Context; readonly report: TaskReport }> {
+  try {
+    return { context: requested, report: await readRequestedTask(requested) };
+  } catch (error) {
+    const id = error instanceof ReeveError ? error.facts.joinedTaskId : undefined;
+    if (id === undefined) throw error;
+    const context = { ...requested, params: { ...requested.params, id } };
+    return { context, report: await readRequestedTask(context) };
+  }
 }
 
 /** Returns the task named in the path, after checking the caller's queue restriction. */

@@ -65,7 +65,7 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   async finished(options: CallOptions = {}): Promise<TaskStatus> {
     const { transport, path } = this.#routes;
     const deadline = new Deadline(options);
-    const graceEnd = Date.now() + this.#graceMs;
+    let graceEnd = Date.now() + this.#graceMs;
     const request = { path: `${path}?waitMs=${WAIT_MS}`, waitMs: WAIT_MS };
     try {
       for (;;) {
@@ -73,6 +73,7 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
           .repeat<TaskReport & { readonly omitted?: unknown }>(request, deadline)
           .catch((error: unknown) => {
             const code = codeOf(error);
+            if ((error as ReeveError).facts?.reason === 'outbox_pending') graceEnd = Date.now() + GRACE_MS;
             if (code !== 'history_unavailable' && (code !== 'task_unknown' || Date.now() >= graceEnd)) throw error;
             deadline.obstacle = error as ReeveError;
           });

@@ -98,13 +98,13 @@ function toBatches(texts: readonly string[], countMax: number): readonly Batch[]
 }
 
 /** Gives a task the id that makes its submit safe to repeat, and drops unknown options, with a warning as in the SDK. */
-function toFields(request: TaskRequest): { readonly id: TaskId } {
+export function toFields(request: TaskRequest): { readonly id: TaskId } {
   if ('handler' in request) warnIfEmptied(request.payload, { what: 'payload', of: 'handler', name: request.handler });
   const known = Object.entries(resolveOptions(request)).filter(([name]) => FIELDS.includes(name));
   return { ...Object.fromEntries(known), id: request.id === undefined ? newTaskId() : taskIdOf(request.id) };
 }
 
-function toSignalFields(sent: SubmitSignal): object {
+export function toSignalFields(sent: SubmitSignal): object {
   const { name, payload, id, by } = sent;
   warnUnknownOptions(sent, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   requireSignalName(name);

@@ -54,6 +54,7 @@ import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts
 import { LargeValues } from '../values/large-values.ts';
 import { type Uploads, withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
+import { explainUnknownRow } from './outbox-rows.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
   CancelOptions,
@@ -143,12 +144,14 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const endWait = waitForTask();
     try {
       call.check();
-      const status = await this.#context.finalStatuses.wait({
-        taskId: this.taskId,
-        call,
-        origin: this.#origin,
-        waiter,
-      });
+      const { finalStatuses } = this.#context;
+      const status = await finalStatuses
+        .wait({ taskId: this.taskId, call, origin: this.#origin, waiter })
+        .catch((error: unknown) => {
+          const taskId = error instanceof ReeveError ? error.facts.joinedTaskId : undefined;
+          if (taskId === undefined) throw error;
+          return finalStatuses.wait({ taskId, call, origin: 'joined', waiter });
+        });
       if (status.outcome === 'lost') return await this.#nameSkippedUndos(status, { signal });
       if (status.resultBlob === undefined || result === 'reference') return status;
       return await LargeValues.of(this.#context).loadResult(status, {
@@ -376,8 +379,14 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     if (codeOf(error) !== 'task_unknown') throw error;
     const runs = await this.#context.archive?.history.get([this.taskId], { signal, timeoutMs });
     const run = runs?.get(this.taskId);
-    if (run === undefined || !this.#isOwn(run)) throw error;
-    return run;
+    if (run !== undefined && this.#isOwn(run)) return run;
+    if (this.#origin !== 'by_id') throw error;
+    const { connection, layout } = this.#context;
+    const explained = await connection.run(
+      (client, request) => explainUnknownRow({ client, layout }, this.taskId, request),
+      { signal, timeoutMs },
+    );
+    throw explained ?? error;
   }
 
   async #readWaits(

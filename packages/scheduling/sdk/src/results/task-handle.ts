@@ -120,7 +120,7 @@ export interface TaskHandle<Result = unknown> {
   /**
    * Waits for the final status, whatever the outcome, through reconnects and lost sessions. Rejects with `task_unknown` when
    * the task has been deleted and is not archived. An id that is yet to be submitted is awaited for at least five
-   * seconds. Inside a handler it rejects with `task_deadlock` when the task cannot finish before the caller does.
+   * seconds, and that of an outbox row until the relay has submitted or refused the row. Inside a handler it rejects with `task_deadlock` when the task cannot finish before the caller does.
    */
   finished(options?: CallOptions): Promise<TaskStatus>;
 

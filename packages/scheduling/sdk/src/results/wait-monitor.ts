@@ -1,11 +1,12 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { existAll } from '@reeve/task-store';
+import { existAll, readOutboxes, readOutboxJoins } from '@reeve/task-store';
 import { bucketOf, type Layout, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { DeadlockFinder } from './deadlocks.ts';
+import { joinedRowError, mayBeRelayed, missingRowError } from './outbox-rows.ts';
 import type { PendingWaits, Wait } from './pending-waits.ts';
 import { unknownTaskError } from './task-result.ts';
 
@@ -25,6 +26,7 @@ interface Progress {
   ticks: number;
   checkAt: number;
   hasExisted: boolean;
+  readonly since: number;
   /** The final status, if the task was found in history. */
   archived?: TaskStatus;
 }
@@ -63,7 +65,7 @@ export class WaitMonitor {
     const due = new Map<Wait, Progress>();
     for (const wait of this.#waits.list()) {
       const hasExisted = wait.origin !== 'by_id';
-      const progress = this.#progress.get(wait) ?? { ticks: 0, checkAt: 1, hasExisted };
+      const progress = this.#progress.get(wait) ?? { ticks: 0, checkAt: 1, hasExisted, since: Date.now() };
       this.#progress.set(wait, progress);
       progress.ticks += 1;
       if (progress.ticks < progress.checkAt) continue;
@@ -85,20 +87,30 @@ export class WaitMonitor {
     const waits = [...due];
     // A lagging server would not show a task that was just submitted.
     await client.sync(layout.root, request);
+    // Read before the tasks: a row that a report no longer counts has its task or its join by then.
+    const unseen = waits.flatMap(([{ taskId }, { hasExisted }]) => (hasExisted ? [] : taskId));
+    const outboxes = unseen.length === 0 ? [] : await readOutboxes(client, layout, request);
+    const joins = outboxes.length === 0 ? [] : await readOutboxJoins({ client, layout }, unseen, request);
+    const joined = new Map(joins.map((holder, at) => [unseen[at], holder]));
     const paths = waits.map(([{ taskId }]) => layout.task(taskId));
     const exists = await existAll(client, paths, request);
     const outage = await this.#searchHistory(waits.filter((_, at) => exists[at] !== true));
     const fail = (wait: Wait) => this.#reject(wait, outage ?? unknownTaskError(wait.taskId));
     const existing: Wait[] = [];
     for (const [at, [wait, progress]] of waits.entries()) {
+      const holder = joined.get(wait.taskId);
       if (exists[at] === true) {
         progress.hasExisted = true;
         existing.push(wait);
       } else if (progress.archived !== undefined) {
         if (this.#waits.remove(wait)) wait.resolve(progress.archived);
       } else if (progress.hasExisted) fail(wait);
+      else if (holder !== undefined) this.#reject(wait, joinedRowError(wait.taskId, holder));
       else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
-      else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
+      else if (outboxes.length > 0) {
+        if (!mayBeRelayed(outboxes, wait.taskId, progress.since))
+          this.#reject(wait, outage ?? missingRowError(wait.taskId));
+      } else if (await this.#mayBeDeleted(client, wait.taskId, request)) fail(wait);
     }
     for (const [wait, error] of await this.#deadlocks.find(client, { layout, request }, existing))
       this.#reject(wait, error);

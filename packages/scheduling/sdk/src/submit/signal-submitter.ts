@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, measureJson } from '@reeve/base';
 import { OldProcesses, type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
-import { isWorkflow, type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
+import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, toRefusal } from '../durable/signals.ts';
@@ -8,6 +8,7 @@ import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { shortText } from './argument-checks.ts';
 import { invalid } from './invalid-task.ts';
+import { requireSignallable } from './signallable.ts';
 import { encodeTask } from './task-writer.ts';
 import type { UniqueThen } from './unique-options.ts';
 import { type Placed, toSubscription } from './unique-submitter.ts';
@@ -39,18 +40,7 @@ const FORWARD_WAIT_MS = 5_000;
 export function parseSubmitSignal(given: SubmitSignal, task: OwnTask): ParsedSignal {
   warnUnknownOptions(given, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   const { taskId, spec, ifTaken } = task;
-  if (spec.work.kind !== 'handler' || isWorkflow(spec))
-    throw invalid(
-      '`signal` applies only to the task of a durable handler.',
-      'Submit the task, and then call sendSignal().',
-    );
-  if (spec.unique === undefined)
-    throw invalid('`signal` requires `unique`.', "Add the key of the task to signal, such as unique: 'chat-42'.");
-  if (ifTaken !== 'join' || spec.unique.ifTaken !== undefined || spec.unique.forMs !== undefined)
-    throw invalid(
-      '`signal` cannot be combined with `debounce`, `unique.forMs`, or a `unique.then` other than "join".',
-      'The signal has to reach the holder of the key, or start a task.',
-    );
+  requireSignallable(spec, ifTaken);
   const author = shortText(given.by, 'by');
   const signal = { ...parseSignal(given.name, given.payload, given.id ?? taskId), ...author };
   requireSmall('payload of the signal', measureJson(signal.payload ?? null));

@@ -119,11 +119,13 @@ export class Submitter {
 
   /** Signals the holder of the request's key, or submits the task with the signal pending. */
   async submitWithSignal(request: TaskRequest, signal: SubmitSignal): Promise<Placed> {
-    const task = newTask(request);
-    const sent = parseSubmitSignal(signal, task);
-    const { by } = sent.signal;
-    const [placed] = await this.#send([{ ...task, spec: { ...(by !== undefined && { by }), ...task.spec }, sent }], {});
+    const [placed] = await this.#send([withSignal(newTask(request), signal)], {});
     return placed as Placed;
+  }
+
+  /** Submits the results of `prepareTask` as one batch. A task with a signal has to be alone. */
+  submitPrepared(tasks: readonly PreparedTask[], options: CallOptions): Promise<readonly Placed[]> {
+    return this.#submitNow(tasks, options, undefined);
   }
 
   /** Submits a stored spec as a new task. @throws ReeveError `task_duplicate` if its deduplication key is taken */
@@ -395,6 +397,29 @@ function buildTask(request: TaskRequest): OwnTask {
   if (request.id === undefined) return { taskId: newTaskId(), spec, id: 'made', ifTaken, spans };
   // A submit that is refused has joined nothing.
   return { taskId: taskIdOf(request.id), spec, id: 'given', ifTaken, spans, needsReceipt: ifTaken !== 'refuse' };
+}
+
+/** A valid task that has not been written. */
+export type PreparedTask = OwnTask;
+
+/** What the process that has made a request knew besides it. */
+interface RequestOrigin {
+  readonly by: string | undefined;
+  readonly trace: TraceContext | undefined;
+  readonly signal: SubmitSignal | undefined;
+}
+
+/** Builds the task for a request of another process. @throws ReeveError `invalid_task`, `invalid_argument` */
+export function prepareTask(request: TaskRequest, { by, trace, signal }: RequestOrigin): PreparedTask {
+  const traced = withTrace(trace, newTask(request));
+  const task = by === undefined ? traced : { ...traced, spec: { by, ...traced.spec } };
+  return signal === undefined ? task : withSignal(task, signal);
+}
+
+function withSignal(task: OwnTask, signal: SubmitSignal): OwnTask {
+  const sent = parseSubmitSignal(signal, task);
+  const { by } = sent.signal;
+  return { ...task, spec: { ...(by !== undefined && { by }), ...task.spec }, sent };
 }
 
 function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {

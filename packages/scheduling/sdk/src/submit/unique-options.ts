@@ -1,4 +1,5 @@
-import { createHash } from 'node:crypto';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
@@ -88,10 +89,8 @@ function normalize(given: UniqueOptions | string): UniqueOptions {
 
 /** Normalizes Unicode, so that every process maps a key to the same znode. */
 export function hashUniqueKey(key: string, among: readonly string[]): string {
-  return createHash('sha256')
-    .update(JSON.stringify([...among, key.normalize()]))
-    .digest('hex')
-    .slice(0, HASH_DIGITS);
+  // Not `node:crypto`, because `reeve/outbox` validates tasks on any runtime.
+  return bytesToHex(sha256(utf8ToBytes(JSON.stringify([...among, key.normalize()])))).slice(0, HASH_DIGITS);
 }
 
 function requireOneOf<T extends string>(

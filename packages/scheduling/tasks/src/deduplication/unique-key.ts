@@ -86,7 +86,17 @@ export interface KeyHolder extends UniqueRecord {
 }
 
 export function isUniqueKey(text: unknown): text is string {
-  return typeof text === 'string' && TEXT.test(text) && Buffer.byteLength(text) <= UNIQUE_KEY_BYTES_MAX;
+  return typeof text === 'string' && TEXT.test(text) && countUtf8Bytes(text) <= UNIQUE_KEY_BYTES_MAX;
+}
+
+/** Without `Buffer`, because `reeve/outbox` validates tasks on any runtime. */
+function countUtf8Bytes(text: string): number {
+  let bytes = 0;
+  for (const character of text) {
+    const point = character.codePointAt(0) as number;
+    bytes += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+  }
+  return bytes;
 }
 
 /** Whether a task with this status ends its throttle. A lost task may have done its work, so it does not. */

@@ -93,6 +93,8 @@ export class Layout {
   readonly restored: string;
   /** Holds a `BlobStoreRecord`. Its ephemeral children are the permits to upload. */
   readonly blobs: string;
+  /** Each child holds an `OutboxRecord`. */
+  readonly outboxes: string;
 
   constructor(root = '/reeve') {
     this.root = root;
@@ -124,6 +126,7 @@ export class Layout {
     this.counts = `${root}/counts`;
     this.restored = `${root}/restored`;
     this.blobs = `${root}/blobs`;
+    this.outboxes = `${root}/outboxes`;
   }
 
   task(taskId: TaskId): string {
@@ -222,6 +225,11 @@ export class Layout {
   /** The holder of a deduplication key, by its hash. */
   unique(hash: string): string {
     return `${this.uniques}/${hash.slice(-2)}/${hash}`;
+  }
+
+  /** Names the task that the outbox row with this id has joined. Like a key, it is deleted after that task. */
+  outboxJoin(rowId: TaskId): string {
+    return this.unique(`id-outbox-${rowId}`);
   }
 
   /** The marker of a pending completion notification. */

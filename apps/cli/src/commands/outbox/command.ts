@@ -1,0 +1,107 @@
+import { formatSchema, SCHEMA_KINDS, type SchemaKind } from '@reeve/relay/schema';
+import { type Command, Option } from 'commander';
+import { duration, sessionDuration } from '../../input/duration.ts';
+import { wholeNumber } from '../../input/numbers.ts';
+import { withStartTimeout } from '../../processes/start-service.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+import { type RawForget, type RawList, type RawRun, type RawSelection, type RawTable, ROW_STATES } from './options.ts';
+
+const TABLE = 'Name of the table, optionally with its schema (default: reeve_outbox)';
+
+const load = () => import('./actions.ts');
+
+/** `reeve outbox`: the relay, and the commands that manage its table. */
+export function addOutbox(program: Command, act: Act): void {
+  const outbox = program
+    .command('outbox')
+    .summary('Submit tasks from a table in PostgreSQL or MySQL')
+    .description('Relay the tasks and signals that an application inserts into a table within its own transactions.')
+    .addHelpText(
+      'after',
+      examples(
+        'reeve outbox schema --for postgres',
+        'reeve outbox run shop --database postgres://db/shop',
+        'reeve outbox status',
+      ),
+    );
+  withSettings(
+    outbox
+      .command('schema')
+      .description("Print the tables for the application's migrations")
+      .addOption(new Option('--for <kind>', 'Database, or ORM on PostgreSQL').choices(SCHEMA_KINDS).default('postgres'))
+      .option('--table <name>', TABLE),
+  ).action((raw: RawTable & { readonly for: SchemaKind }, self: Command) =>
+    act(self, async ({ output }) => {
+      const schema = formatSchema(raw.for, raw.table);
+      await output.show({ schema }, () => schema);
+      return undefined;
+    }),
+  );
+  addRun(outbox, act);
+  withSettings(
+    outbox
+      .command('status')
+      .description('Show the relay, rows and problems of each outbox')
+      .argument('[name]', 'Only this outbox'),
+  ).action((name: string | undefined, _: unknown, self: Command) =>
+    act(self, async (context) => (await import('./status.ts')).showOutboxes(context, name)),
+  );
+  addRowCommands(outbox, act);
+  withSettings(
+    withTable(outbox.command('forget'))
+      .summary('Remove an outbox that is no longer used')
+      .description(
+        'Remove an outbox that has no relay from the cluster. With a database, also release its table. The rows stay.',
+      )
+      .argument('<name>', 'Name of the outbox')
+      .option('--force', 'Proceed although the table may still have rows that were submitted'),
+  ).action((name: string, raw: RawForget, self: Command) =>
+    act(self, async (context) => (await load()).forget(context, name, raw)),
+  );
+}
+
+function addRun(outbox: Command, act: Act): void {
+  const run = withTable(outbox.command('run'))
+    .summary('Run a relay')
+    .description('Submit each committed row exactly once. Of several relays with one name, one is elected.')
+    .argument('<name>', 'Name of the outbox')
+    .option('--commands', 'Let rows run commands and workflows. Every writer of the table can then run any program.')
+    .option('--poll <duration>', 'Time between two reads of an empty table (default: 100ms)', duration)
+    .option('--late-after <duration>', 'Age at which a waiting row is a problem (default: 1m)', duration)
+    .option(
+      '--session-timeout <duration>',
+      'Heartbeat timeout before a standby takes over (default: 6s)',
+      sessionDuration,
+    );
+  withSettings(withStartTimeout(run)).action((name: string, raw: RawRun, self: Command) =>
+    act(self, async (context) => (await load()).run(context, name, raw)),
+  );
+}
+
+function addRowCommands(outbox: Command, act: Act): void {
+  withSettings(
+    withTable(outbox.command('list'))
+      .description('List the invalid rows of a table, or those in another state')
+      .addOption(new Option('--state <state>', 'State of the rows').choices(ROW_STATES).default('invalid'))
+      .option('--limit <number>', 'Maximum number of rows', wholeNumber({ min: 1, max: 100_000 }), 100),
+  ).action((raw: RawList, self: Command) => act(self, async (context) => (await load()).list(context, raw)));
+  const actions = { retry: 'Let the relay try invalid rows again', discard: 'Delete invalid rows' } as const;
+  for (const action of ['retry', 'discard'] as const) {
+    withSettings(
+      withTable(outbox.command(action))
+        .description(actions[action])
+        .argument('[ids...]', 'Ids of the rows')
+        .option('--all', 'All invalid rows'),
+    ).action((ids: readonly string[], raw: RawSelection, self: Command) =>
+      act(self, async (context) => (await load()).changeRows(context, { action, ids }, raw)),
+    );
+  }
+}
+
+function withTable(command: Command): Command {
+  return command
+    .option('--database <url>', 'PostgreSQL or MySQL URL (env: REEVE_OUTBOX_DATABASE)')
+    .addOption(new Option('--database-file <file>', 'File that holds the URL').conflicts('database'))
+    .option('--table <name>', TABLE);
+}

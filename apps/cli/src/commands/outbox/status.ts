@@ -1,0 +1,62 @@
+import { withoutPasswords } from '@reeve/base';
+import type { CallOptions, Reeve } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { readOutboxes } from '@reeve/task-store';
+import { listOutboxProblems, type OutboxProblem, type OutboxState } from '@reeve/tasks';
+import { CliError, quote } from '../../cli-error.ts';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES } from '../../exit-codes.ts';
+import { ago, withThousands } from '../../output/format.ts';
+import { renderTable } from '../../output/table.ts';
+
+export interface OutboxStatus extends OutboxState {
+  readonly problems: readonly OutboxProblem[];
+}
+
+export async function readOutboxStatuses(reeve: Reeve, options: CallOptions): Promise<readonly OutboxStatus[]> {
+  const { connection, layout } = getSession(reeve);
+  const states = await connection.run((client, request) => readOutboxes(client, layout, request), options);
+  return states.map((state) => ({ ...state, problems: listOutboxProblems(state, Date.now()) }));
+}
+
+export async function showOutboxes(context: Context, name: string | undefined): Promise<undefined> {
+  const { output, signal } = context;
+  const all = await withReeve(context, (reeve) => readOutboxStatuses(reeve, { signal }));
+  const outboxes = all.filter((outbox) => outbox.name === (name ?? outbox.name));
+  if (name !== undefined && outboxes.length === 0) {
+    const facts = {
+      code: 'not_found',
+      exitCode: EXIT_CODES.notFound,
+      advice: 'Its first relay creates an outbox.',
+    } as const;
+    throw new CliError(facts, `Outbox ${quote(withoutPasswords(name))} does not exist`);
+  }
+  const problems = outboxes.flatMap((outbox) => outbox.problems).map(({ message, advice }) => `${message}\n${advice}`);
+  if (output.format === 'json') for (const outbox of outboxes) await output.json(outbox);
+  else
+    await output.line(
+      outboxes.length === 0 ? 'No outboxes.' : [renderTable(COLUMNS, outboxes, output), ...problems].join('\n\n'),
+    );
+  return undefined;
+}
+
+const toCountColumn = (field: 'waiting' | 'held' | 'invalid') =>
+  ({
+    head: field.toUpperCase(),
+    text: ({ report }: OutboxStatus) => (report === undefined ? '-' : withThousands(report[field])),
+    align: 'right',
+  }) as const;
+
+const COLUMNS = [
+  { head: 'OUTBOX', text: ({ name }: OutboxStatus) => name },
+  { head: 'RELAY', text: ({ relay }: OutboxStatus) => relay ?? 'none' },
+  ...(['waiting', 'held', 'invalid'] as const).map(toCountColumn),
+  {
+    head: 'OLDEST',
+    text: ({ report }: OutboxStatus) => (report?.oldestAt === undefined ? '-' : ago(report.oldestAt, report.at)),
+  },
+  {
+    head: 'COUNTED',
+    text: ({ report }: OutboxStatus) => (report === undefined ? 'never' : `${ago(report.at, Date.now())} ago`),
+  },
+];

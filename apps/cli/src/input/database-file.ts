@@ -1,0 +1,12 @@
+import { decodeText, messageOf } from '@reeve/base';
+import { usageError } from '../cli-error.ts';
+import { contentsSync } from './contents.ts';
+
+/** Reads the file of `--database-file`. */
+export function readUrlFile(file: string): string {
+  try {
+    return decodeText(contentsSync(file), { source: file });
+  } catch (error) {
+    throw usageError(`Cannot read --database-file ${file}: ${messageOf(error)}`);
+  }
+}

@@ -13,6 +13,7 @@ import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { benchHistory } from './history.ts';
 import { benchLargeValues } from './large-values.ts';
 import { compareCelery } from './python/compare.ts';
+import { benchOutbox } from './outbox.ts';
 import { benchRates } from './rates.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchSchedules } from './schedules.ts';
@@ -51,6 +52,7 @@ npm run bench -- streams [--rounds 9]
 npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,lookups,outage] [--reps 3] [--database DIR|postgres://HOST/NAME]
 npm run bench -- large-values [--large 2000] [--tasks 50000]
 npm run bench -- serve [--only start,idle,load] [--reps 3] [--rounds 9]
+npm run bench -- outbox [--tasks 50000] [--reps 3] [--peers DIR]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -103,6 +105,8 @@ large-values compares tasks of 1 MB with plain files, and a backlog of 10 KB pay
 
 serve measures the start-up time of that command, and its memory when idle and during rounds of the steady workload.
 
+outbox compares the drain rate of a PostgreSQL table with submitAll(), and the time from commit to start with pg-boss's.
+
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
 fairness measures the latency of a task in one namespace while another namespace is under load.
@@ -150,6 +154,7 @@ else if (what === 'workloads') await runWithCleanUp(() => compareWorkloads(optio
 else if (what === 'growth') await runWithCleanUp(() => benchGrowth(options, say));
 else if (what === 'durable-peers') await runWithCleanUp(() => compareDurablePeers(options, say));
 else if (what === 'python') await runWithCleanUp(() => compareCelery(options, say));
+else if (what === 'outbox') await runWithCleanUp(() => benchOutbox(options, say));
 else if (what === 'worker') await measureWorker();
 else if (what === 'failover') {
   await compareFailover(

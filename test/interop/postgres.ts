@@ -59,13 +59,13 @@ export async function startPostgres(): Promise<number> {
   return port;
 }
 
-/** Starts a pooler in transaction mode, whose clients all share one session of that server. Returns its port. */
-export async function startPgBouncer(serverPort: number): Promise<number> {
+/** Starts a pooler in transaction mode, whose clients share `sessions` of that server. Returns its port. */
+export async function startPgBouncer(serverPort: number, sessions = 1): Promise<number> {
   const [cwd, port] = [serverDirectory(), await freePort()];
   const lines = [
     ...['[databases]', `* = host=127.0.0.1 port=${serverPort} user=postgres`],
     ...['[pgbouncer]', 'listen_addr = 127.0.0.1', `listen_port = ${port}`, 'unix_socket_dir ='],
-    ...['auth_type = any', 'pool_mode = transaction', 'default_pool_size = 1'],
+    ...['auth_type = any', 'pool_mode = transaction', `default_pool_size = ${sessions}`],
   ];
   writeFileSync(join(cwd, 'pgbouncer.ini'), `${lines.join('\n')}\n`);
   const pooler = await startProcess(asServerUser(PGBOUNCER, 'pgbouncer.ini'), { cwd });

@@ -12,6 +12,8 @@ const entries = [
   'reeve',
   'reeve/handlers',
   'reeve/http',
+  'reeve/outbox',
+  'reeve/relay',
   'reeve/testing',
   'reeve/client',
   'reeve/recipes',

@@ -12,6 +12,8 @@ export const PUBLIC_MODULES = [
   '@reeve/sdk',
   '@reeve/sdk/handlers',
   '@reeve/sdk/http',
+  '@reeve/sdk/outbox',
+  '@reeve/library/relay',
   '@reeve/client',
   '@reeve/recipes',
   '@reeve/configuration',

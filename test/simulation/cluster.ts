@@ -6,11 +6,13 @@ import { type Coordination, connect as openSession } from '@reeve/client';
 import { ConfigPublisher } from '@reeve/configuration';
 import { connect, type Reeve, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
+import { startRelay } from '@reeve/relay/relay';
 import { SeededRandom, type World } from '@reeve/simulator';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
 import { Layout, NOTICE_QUEUE } from '@reeve/tasks';
 import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
+import { OUTBOX_HANDLERS, OUTBOX_SETTINGS } from './outbox/outbox-story.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
 import { linkFaults } from './runtime/socket.ts';
@@ -78,7 +80,7 @@ export class Cluster {
     return this.nodes.get(name === 'primary' ? (this.#recorder.ledger.sessions.primaryName ?? 'm1') : name);
   }
 
-  /** Starts the node `name`: `m1` is a master, `w1` a worker, `c1` a client. */
+  /** Starts the node `name`: `m1` is a master, `w1` a worker, `c1` a client, `r1` a relay. */
   add(name: string): void {
     const node: Node = { name, process: this.#spawn(name) };
     this.nodes.set(name, node);
@@ -117,6 +119,7 @@ export class Cluster {
         [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
         [OWN_LIMIT.setting]: OWN_LIMIT.limit,
         ...RATE_SETTINGS,
+        ...(this.#setup.relays > 0 && OUTBOX_SETTINGS),
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
         [`queues/${SHARED.queue}/limit`]: SHARED.limit,
         ...Object.fromEntries(Object.entries(SHARED.weights).map(([tenant, weight]) => [`weights/${tenant}`, weight])),
@@ -239,6 +242,7 @@ export class Cluster {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];
       const handlers = {
         ...createLoopHandlers(this.#recorder),
+        ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
         caller: createCallerHandler(this.#recorder),
         ...this.handlers.bind(process),
         ...this.#generated.bind(process, this.#setup),
@@ -256,6 +260,9 @@ export class Cluster {
         ...(this.#setup.pinned === 1 && { release: 'v1' }),
         ...(this.#setup.releases === 1 && toReleaseOptions(name, node.release ?? 1, this.#recorder)),
       });
+    } else if (name.startsWith('r')) {
+      const relay = await startRelay(this.#recorder.outbox.open(process), { ...member, name: 'shop', relayId: name });
+      node.shutdown = { drain: relay.stop, stop: relay.stop };
     } else {
       const reeve = await connect({ ...common, connectTimeoutMs: SESSION_TIMEOUT_MS, timeoutMs: CLIENT_TIMEOUT_MS });
       node.client = new Client({ reeve, process, recorder: this.#recorder, handlers: this.handlers });

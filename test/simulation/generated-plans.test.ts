@@ -26,3 +26,9 @@ test('plans whose values are all in a faulty blob store keep every guarantee', (
   expect(describeFailures(runs)).toEqual([]);
   expect(runs).toHaveLength(8);
 });
+
+test('relays that crash and freeze submit each committed row once', () => {
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'outbox', '--seed', TEST_SEED, '--runs', 3]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs).toHaveLength(3);
+});

@@ -38,7 +38,7 @@ export function isKeyOf<T extends object>(table: T, name: string): name is strin
   return Object.hasOwn(table, name);
 }
 
-export function nodeNames(setup: Setup, kind: 'masters' | 'workers' | 'clients'): string[] {
+export function nodeNames(setup: Setup, kind: 'masters' | 'workers' | 'clients' | 'relays'): string[] {
   return Array.from({ length: setup[kind] }, (_, i) => `${kind[0]}${i + 1}`);
 }
 
@@ -49,7 +49,12 @@ export function targetsFor(setup: Setup, action: ActionName): readonly string[] 
   if (isKeyOf(STORIES, action) || isKeyOf(OPERATOR_ACTIONS, action)) return nodeNames(setup, 'clients');
   if (action === 'upgrade') return nodeNames(setup, 'workers');
   if (action === 'leave') return nodeNames(setup, 'workers').slice(1);
-  const servers = ['primary', ...nodeNames(setup, 'masters'), ...nodeNames(setup, 'workers')];
+  const servers = [
+    'primary',
+    ...nodeNames(setup, 'masters'),
+    ...nodeNames(setup, 'workers'),
+    ...nodeNames(setup, 'relays'),
+  ];
   return isKeyOf(EXIT_FAULTS, action) ? servers : [...servers, ...nodeNames(setup, 'clients')];
 }
 

@@ -44,6 +44,7 @@ const ALL_STORIES = {
   loop: 0,
   conversation: 0,
   'limited-steps': 0,
+  outbox: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -264,6 +265,17 @@ const STORY_PROFILES = {
   },
 } as const satisfies Record<string, Profile>;
 
+/** It needs relays, so the default seeds do not take it. */
+const OUTBOX_PROFILE: Profile = {
+  durationMs: 5_000,
+  setup: { relays: 2, slots: 10, clockSkewMs: 0 },
+  streams: [
+    { everyMs: 150, weights: { outbox: 1 }, isPrompt: true },
+    { everyMs: 300, weights: { ...LINKS, pause: 4, kill: 2, 'kill-after': 6, stop: 1 }, on: /^r/ },
+    { everyMs: 4_000, weights: { crash: 1, 'crash-after': 2, freeze: 1 } },
+  ],
+};
+
 /** These generate their tasks. `swarm` uses patterns for two of three seeds, and a theme for half of the others. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
@@ -273,6 +285,7 @@ export const PROFILES = {
   patterns: undefined,
   blobs: undefined,
   pinned: undefined,
+  outbox: OUTBOX_PROFILE,
 };
 
 export type ProfileName = keyof typeof PROFILES;
@@ -306,7 +319,7 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
   if (name === 'pinned') return withPinnedHandlers(generatePlan(seed, 'swarm'));
   if (name === 'patterns') return generatePatternPlan(seed);
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
-  const profile: Profile = STORY_PROFILES[name];
+  const profile: Profile = PROFILES[name];
   const random = new SeededRandom(seed, 'plan');
   const setup = {
     ...DEFAULT_SETUP,

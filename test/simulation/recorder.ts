@@ -9,6 +9,7 @@ import type { Conversation, Loop } from './checkers/loops.ts';
 import type { PinRecords } from './checkers/pins.ts';
 import type { StepTry } from './checkers/step-limits.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
+import { SimulatedTable } from './outbox/simulated-table.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
 import type { Deployments, RepairEffect } from './workloads/deployment-records.ts';
@@ -40,6 +41,7 @@ export class Recorder {
   readonly loops = new Map<string, Loop>();
   readonly conversations: Conversation[] = [];
   readonly stepTries: StepTry[] = [];
+  readonly outbox = new SimulatedTable();
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

@@ -37,6 +37,20 @@ const READS_BY_COUNT: readonly Patch[] = [
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'outbox-without-receipts': {
+    bug: 'a new relay submits the rows that its predecessor had submitted, but not deleted',
+    patches: [
+      { find: 'async begin(): Promise<void> { await this.#settle();', replace: 'async begin(): Promise<void> {' },
+    ],
+    rules: ['outbox-once'],
+    profile: 'outbox',
+  },
+  'outbox-overtakes-held-rows': {
+    bug: 'a row passes an earlier row with its serial key, which waits for a full queue',
+    patches: [remove('?? this.#lanes.findPredecessor(row, this.#own)')],
+    rules: ['outbox-order', 'outbox-refused'],
+    profile: 'outbox',
+  },
   'reads-bounded-by-count': {
     bug: 'a new task waits behind the payloads that a new primary has requested',
     patches: READS_BY_COUNT,

@@ -22,7 +22,8 @@ import { type Evidence, listSubjects } from './checkers/swarm/subject.ts';
 import { Calm } from './checkers/swarm/timing.ts';
 import { Cluster, type Node } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
-import { type Call, isHanging, type Violation } from './history.ts';
+import { type Call, type Commit, isHanging, type Violation } from './history.ts';
+import { checkOutbox } from './outbox/check-outbox.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
 import { Recorder } from './recorder.ts';
 import { runUntil } from './runtime/event-loop.ts';
@@ -46,6 +47,9 @@ const RECOVERY_ROUNDS_MAX = 20;
 const DISTURBANCE_MS = { before: 2_000, after: 3_500 };
 
 const NODE_FAULTS = { ...LINK_FAULTS, ...EXIT_FAULTS };
+
+/** A relay keeps reporting while it is idle. */
+const isWork = ({ changes: [first] }: Commit) => !first?.path.endsWith('/shop/report');
 
 export interface RunResult {
   readonly violations: readonly Violation[];
@@ -91,6 +95,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
+  for (const violation of checkOutbox(recorder.outbox, history.commits)) recorder.report(violation);
   for (const violation of checkNotices(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   for (const violation of checkProbes(ledger.tasks, history)) recorder.report(violation);
@@ -162,7 +167,7 @@ class Run {
       this.#store = cluster.addStore();
       await runUntil(world, () => this.#store?.isReady === true, STARTUP_MS);
     }
-    add('workers', 'clients');
+    add('workers', 'clients', 'relays');
     if (this.#setup.releases === 1) cluster.add(TOOLS_WORKER);
     return (await runUntil(world, isUp, STARTUP_MS)) === 'done';
   }
@@ -184,7 +189,7 @@ class Run {
       this.#openSteps.size + ledger.unfinished.size + ledger.transient.size === 0 &&
       ledger.sessions.hasPrimary &&
       recorder.observations.readings.every(({ end }) => end !== undefined) &&
-      world.timeline.nowMs > Math.max(thawedMs, history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
+      world.timeline.nowMs > Math.max(thawedMs, history.commits.findLast(isWork)?.atMs ?? 0) + QUIET_MS;
     let result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
     const isRecent = ({ start }: Pick<Call, 'start'>) => start.atMs > world.timeline.nowMs - RECOVERY_MS;
     // A story that retries a slow workflow several times begins new work after its step.

@@ -6,6 +6,8 @@ export const DEFAULT_SETUP = {
   masters: 1,
   workers: 1,
   clients: 1,
+  /** The relays of one outbox. */
+  relays: 0,
   /** The concurrency of each worker. */
   slots: 10,
   /** How many finished tasks the primary keeps. */

@@ -26,9 +26,10 @@ const RULES = fileURLToPath(new URL('../../../deploy/prometheus/reeve.rules.yaml
 const DASHBOARD = fileURLToPath(new URL('../../../deploy/grafana/reeve.json', import.meta.url));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
-/** monitoring.test.ts causes the first. The others need `reeve serve`, a backup schedule, or damaged memory or frames. */
+/** monitoring.test.ts causes the first. The others need `reeve serve`, a backup schedule, a database, or damaged data. */
 const NOT_CAUSED_HERE = [
   ...['ReeveCertificateExpiring', 'ReeveComponentDown', 'ReeveBackupFailing', 'ReeveBackupStale'],
+  ...['ReeveOutboxRelayDown', 'ReeveOutboxLate', 'ReeveOutboxInvalidRows'],
   ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],
 ];
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { formatSchema } from '@reeve/relay/schema';
 import { TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { linkModules } from './modules.ts';
 import type { Example } from './page.ts';
@@ -33,6 +34,8 @@ function writeProject(all: readonly Example[]): string {
   };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(settings));
   writeFileSync(join(project, 'globals.d.ts'), "declare const reeve: import('reeve').Reeve;");
+  // The outbox guide has its reader generate this file.
+  writeFileSync(join(project, 'reeve-outbox.ts'), formatSchema('drizzle'));
   for (const [name, text] of all.flatMap(({ files }) => Object.entries(files)))
     writeFileSync(join(project, name), text);
   for (const { title, source } of all.filter(({ language }) => language === 'ts')) {

@@ -28,6 +28,9 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   'coordinator compare': 'uses four-letter words, and needs an ensemble',
   'coordinator restore': 'writes files',
   'coordinator inspect': 'reads files',
+  ...Object.fromEntries(
+    ['schema', 'list', 'retry', 'discard'].map((name) => [`outbox ${name}`, 'needs only a database']),
+  ),
   'backup list': 'reads files',
   'backup verify': 'reads files',
   'backup prune': 'deletes files',
@@ -78,6 +81,8 @@ export const PREPARATIONS: readonly string[] = [
   'config set staged=2 --share 10%',
   'config set halted=2 --share 10%',
   'znode create /reeve/consoles/known {"url":"http://127.0.0.1:1","host":"somewhere"} --parents',
+  'znode create /reeve/outboxes/old-{role} {"v":1,"outboxId":"old"}',
+  ...['report', 'failure', 'receipts'].map((child) => `znode create /reeve/outboxes/old-{role}/${child}`),
   'znode create /reeve/history',
   'znode create /reeve/backups {"v":1,"schedule":{"everyMs":3600000,"since":0}}',
   'znode create /reeve/blobs {"tree":"000000000000","bytes":0}',
@@ -111,6 +116,13 @@ const PROCESSES: readonly CommandRow[] = [
 const BACKUPS: readonly CommandRow[] = [
   ['backup', 'o', '--to {files}/backups-{role}', { refusal: /Authenticate as an operator/, needsReeve: true }],
   ['backup disable', 'o'],
+];
+
+/** Nothing listens on that port, which a relay reports and retries. */
+const OUTBOXES: readonly CommandRow[] = [
+  ['outbox run', 'so', 'run-{role} --database postgres://127.0.0.1:1/none', { until: /Relay of outbox/ }],
+  ['outbox status', ALL],
+  ['outbox forget', 'so', 'old-{role}'],
 ];
 
 const TASKS: readonly CommandRow[] = [
@@ -258,6 +270,7 @@ const ZNODES: readonly CommandRow[] = [
 export const COMMANDS: readonly CommandRow[] = [
   ...PROCESSES,
   ...BACKUPS,
+  ...OUTBOXES,
   ...TASKS,
   ...OPERATING,
   ...COORDINATING,

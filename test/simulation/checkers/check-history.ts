@@ -13,8 +13,8 @@ import { readHandler, readJob, type Task } from './task.ts';
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
   const attempts = groupBy(history.attempts, ({ taskId }) => taskId);
   const calls = groupBy(history.calls, ({ taskId }) => taskId);
-  // `checkLoops` and `checkConversations` check the tasks of their own stories.
-  const isLoop = (task: Task) => ['loop', 'inbox'].includes(readHandler(task) ?? '');
+  // `checkLoops`, `checkConversations` and `checkOutbox` check the tasks of their own stories.
+  const isLoop = (task: Task) => ['loop', 'inbox', 'relayed', 'relayed-inbox'].includes(readHandler(task) ?? '');
   // `checkSwarm` checks the generated tasks, and `checkPins` those of releases.
   const tasks = new Map(
     [...ledger.tasks].filter(

@@ -2,6 +2,7 @@ import { sleep } from '@reeve/base/timers';
 import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Payload } from '../history.ts';
+import { outboxStory } from '../outbox/outbox-story.ts';
 import { LIMITS } from '../settings.ts';
 import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
@@ -249,6 +250,8 @@ export const STORIES = {
   release: releaseStory,
 
   'limited-steps': limitedStepsStory,
+
+  outbox: outboxStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

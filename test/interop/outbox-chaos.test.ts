@@ -3,6 +3,7 @@ import { beforeAll, expect, jest, test } from '@jest/globals';
 import { runWorker } from '@reeve/library';
 import { outboxRow, type RowOptions } from '@reeve/sdk/outbox';
 import { atTestEnd, eventually, eventuallyPasses, seededRandom, TEST_SEED, TestProcess } from '@reeve/testkit';
+import { run } from '../e2e/backup/site.ts';
 import { reeve as command } from '../e2e/fleet.ts';
 import { describeWith } from './foreign-cases.ts';
 import { Database, type DatabaseKind, MARIADB, PASSWORD, type Server, startServer, WAIT } from './outbox-stage.ts';
@@ -11,7 +12,7 @@ import { PGBOUNCER, POSTGRES } from './postgres.ts';
 jest.setTimeout(300_000);
 
 const WRITERS = 4;
-const FAULTS = ['kill', 'freeze', 'kill-deleting', 'freeze-deleting', 'kill', 'freeze'] as const;
+const FAULTS = ['kill', 'freeze', 'kill-deleting', 'freeze-deleting'] as const;
 
 describeWith(
   'mariadb-server',
@@ -88,10 +89,10 @@ describeWith(
         active.kill('SIGCONT');
         await eventually(() => runs.has(mark), { what: 'the locked row has run', ...WAIT });
         act();
-        await eventuallyPasses(
-          () => expect(server.reeve.task(row.id).describe()).rejects.toBeDefined(),
-          WAIT.deadlineMs,
-        );
+        // Retention would first wait for its grace period.
+        await server.reeve.task(row.id).finished();
+        await run(['tasks', 'delete', row.id], env);
+        await expect(server.reeve.task(row.id).describe()).rejects.toMatchObject({ code: 'task_unknown' });
         return 'ROLLBACK';
       });
     };

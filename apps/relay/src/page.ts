@@ -46,17 +46,27 @@ export class Page {
     return this.#own === undefined ? undefined : this.#refused.get(this.#own);
   }
 
-  /** Returns the next rows to submit, all of one kind, or none at the end. Tasks pass signals, which keeps the runs long. */
+  /**
+   * Returns the next rows to submit together, or none at the end. Tasks pass the rows that do not fit into their run and share no
+   * key with them, which keeps the runs long.
+   */
   takeRun(): readonly Row[] {
     if (this.stopReason !== undefined) return [];
-    const [run, passed, taken]: [Row[], Row[], Set<string>] = [[], [], new Set()];
+    const [run, passed]: [Row[], Row[]] = [[], []];
+    const [taken, passedKeys] = [new Set<string>(), new Set<string>()];
     let at = 0;
-    for (; at < this.#pending.length; at += 1) {
+    for (; at < this.#pending.length && !this.#isFull(run); at += 1) {
       const row = this.#pending[at] as Row;
-      const kind = run[0]?.kind ?? row.kind;
-      if (kind === 'task' && row.kind === 'signal') passed.push(row);
-      else if (kind !== row.kind || this.#isFull(run) || listExclusive(row).some((key) => taken.has(key))) break;
-      else if (!this.#holdIfBlocked(row)) {
+      const [first = row] = run;
+      const fits =
+        toBatchKind(first) === toBatchKind(row) &&
+        !listExclusive(row).some((key) => taken.has(key)) &&
+        !row.keys.some((key) => passedKeys.has(key));
+      if (!fits && (first.kind !== 'task' || row.kind === 'signal_submit')) break;
+      if (!fits) {
+        passed.push(row);
+        for (const key of row.keys) passedKeys.add(key);
+      } else if (!this.#holdIfBlocked(row)) {
         run.push(row);
         for (const key of listExclusive(row)) taken.add(key);
       }
@@ -107,6 +117,11 @@ export class Page {
     else this.#hold(row, lane);
     return [row];
   }
+}
+
+/** Tasks with and without a deduplication key are written in separate transactions. */
+function toBatchKind(row: Row): string {
+  return row.kind === 'task' && row.task.spec.unique !== undefined ? 'unique' : row.kind;
 }
 
 /** One submit cannot hold an id twice, and would let a serial task fall behind if its deduplication key came twice. */

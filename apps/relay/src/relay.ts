@@ -146,7 +146,7 @@ class Relay implements OutboxRelay {
     const message = describeError(error);
     this.role = 'failing';
     this.#logger.warn({ event: 'outbox_failed', outbox: name, reason: message }, 'cannot relay rows; retrying');
-    if (client?.state !== 'connected' || codeOf(error) === 'deposed') return;
+    if (client?.state !== 'connected') return;
     const data = encodeOutboxZnode({ relay: this.#options.relayId, at: Date.now(), message });
     await client.setData(toOutboxPaths(this.#layout, name).failure, data, FAILURE_WRITE).catch(() => {});
   }

@@ -75,3 +75,11 @@ test('Page holds all large rows after one failure of the blob store', () => {
     states: { 1: 'held:blobs', 3: 'held:blobs' },
   });
 });
+
+test('Page submits alternating kinds of task in few runs, and keeps the order of a serial key', () => {
+  const mixed = Array.from({ length: 100 }, (_, at) => (at % 2 === 0 ? {} : { unique: `${at}` }));
+  const rows = toRows(...mixed, { unique: 'last', keys: ['serial:a'] }, { keys: ['serial:a'] });
+  const { submitted, runs } = relay(new Page(rows, { lanes: new Lanes(), own: undefined, now: 0 }), () => false);
+  expect(runs).toBe(3);
+  expect(submitted.slice(-2)).toEqual([101, 102]);
+});

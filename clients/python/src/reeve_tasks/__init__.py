@@ -16,6 +16,7 @@ from ._json import InvalidValueError
 from ._options import Debounce, HandlerOptions, TaskOptions, Unique
 from ._producer.client import AsyncReeve, Reeve
 from ._producer.events import Chunk, Finished, Published, Reset, State, TaskEvent, Waits
+from ._producer.outbox import OutboxRow, outbox_row, signal_row
 from ._producer.requests import Signal, TaskRequest
 from ._producer.schedule_calls import ScheduleOptions
 from ._producer.schedules import AsyncSchedules, Schedules
@@ -42,6 +43,7 @@ __all__ = [
     "Handler",
     "HandlerOptions",
     "InvalidValueError",
+    "OutboxRow",
     "Published",
     "ReceivedSignal",
     "Reeve",
@@ -73,4 +75,6 @@ __all__ = [
     "durable_handler",
     "handler",
     "new_task_id",
+    "outbox_row",
+    "signal_row",
 ]

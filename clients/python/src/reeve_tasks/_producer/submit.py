@@ -23,6 +23,20 @@ _SENT_ALONE = frozenset(("signal", "unique", "debounce"))
 """A batch takes no signal, and a task that joins or replaces another must not depend on its neighbours."""
 
 
+def to_submit(
+    handler: Handler[Any, Any] | str, payload: object, options: Mapping[str, object], *, signal: Signal | None
+) -> tuple[Mapping[str, Any], dict[str, Any]]:
+    """Returns the task with its id, and the body that submits it under that id."""
+    task = _with_id(to_task_fields(handler, payload, options))
+    body = {name: value for name, value in task.items() if name != "id"}
+    if signal is not None:
+        if isinstance(handler, Handler) and not handler.is_durable:
+            message = f"The handler {handler.name!r} cannot receive a signal."
+            raise ReeveError("invalid_task", message, advice="Declare it with @durable_handler.")
+        body["signal"] = _to_signal_fields(signal)
+    return task, body
+
+
 async def submit_one(
     groups: SubmitGroups,
     handler: Handler[Any, Any] | str,
@@ -31,14 +45,8 @@ async def submit_one(
     *,
     signal: Signal | None,
 ) -> TaskCalls:
-    task = _with_id(to_task_fields(handler, payload, options))
+    task, body = to_submit(handler, payload, options, signal=signal)
     result_type = find_result_type(handler, task)
-    body = {name: value for name, value in task.items() if name != "id"}
-    if signal is not None:
-        if isinstance(handler, Handler) and not handler.is_durable:
-            message = f"The handler {handler.name!r} cannot receive a signal."
-            raise ReeveError("invalid_task", message, advice="Declare it with @durable_handler.")
-        body["signal"] = _to_signal_fields(signal)
     with trace_submit([task]) as headers:
         try:
             text = dumps(body)

@@ -51,6 +51,8 @@ class TaskCalls:
                 report = await self._transport.call(request, deadline)
             except ReeveError as error:
                 error.task_id = self.task_id
+                if error.reason == "outbox_pending":
+                    grace_end = time.monotonic() + GRACE_SECONDS
                 is_early = error.code == "task_unknown" and time.monotonic() < grace_end
                 if not is_early and error.code != "history_unavailable":
                     raise

@@ -1,0 +1,76 @@
+"""The rows of an outbox table. Building one needs no connection."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, overload
+from uuid import UUID
+
+from .._definitions import Handler
+from .._errors import ReeveError
+from .._ids import new_task_id, parse_task_id
+from .._options import TaskOptions, without_none
+from .requests import Signal, check_name, to_value
+from .submit import to_submit
+from .tracing import trace_submit
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = TypeVar("P")
+
+ROW_VERSION = 1
+ROW_BYTES_MAX = 32 * 1024 * 1024
+
+
+class OutboxRow(NamedTuple):
+    """The values of the two columns that an application inserts. Pass it as the parameters of the `INSERT`."""
+
+    id: str
+    """For a task, its id."""
+    request: str
+    """JSON in ASCII, which no character set of a connection can change."""
+
+
+@overload
+def outbox_row(
+    handler: Handler[P, Any], payload: P, *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+) -> OutboxRow: ...
+@overload
+def outbox_row(
+    handler: Handler[None, Any], *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+) -> OutboxRow: ...
+@overload
+def outbox_row(
+    handler: str, payload: object = None, *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+) -> OutboxRow: ...
+def outbox_row(
+    handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
+) -> OutboxRow:
+    """Returns the row that submits a task once its transaction has committed. It takes the arguments of `submit()`."""
+    task, body = to_submit(handler, payload, options, signal=signal)
+    with trace_submit([task]) as trace:
+        return OutboxRow(task["id"], _to_request({**body, **trace}, "invalid_task"))
+
+
+def signal_row(
+    task_id: str | UUID,
+    name: str,
+    payload: object = None,
+    *,
+    id: str | None = None,
+    wait: str | None = None,
+    by: str | None = None,
+) -> OutboxRow:
+    """Returns the row that sends a signal once its transaction has committed, also to the task of an earlier row."""
+    signal = {"name": check_name(name, "signal"), "payload": payload, **without_none(id=id, wait=wait, by=by)}
+    fields = {"task": parse_task_id(task_id), "signal": to_value(signal, "signal")}
+    return OutboxRow(new_task_id(), _to_request(fields, "invalid_argument"))
+
+
+def _to_request(fields: dict[str, Any], code: str) -> str:
+    request = json.dumps({"v": ROW_VERSION, **fields}, allow_nan=False, separators=(",", ":"))
+    if len(request) <= ROW_BYTES_MAX:
+        return request
+    message = f"The row has {len(request)} bytes; the limit is {ROW_BYTES_MAX}."
+    raise ReeveError(code, message, advice="Store the data elsewhere and pass its address.")

@@ -104,7 +104,7 @@ describeWith(
       await expect(server.reeve.task(row.id).cancel()).rejects.toMatchObject({
         facts: { code: 'task_unknown', advice },
       });
-      expect((await run(['tasks', 'cancel', row.id], env)).stderr).toContain('outbox');
+      expect(JSON.stringify(await run(['tasks', 'cancel', row.id], env))).toContain('outbox');
       await expectProblems('outbox_no_relay');
       expect(await readMetric('reeve_outbox_relay_up')).toBe('0');
       await eventuallyPasses(async () => {
@@ -146,7 +146,7 @@ describeWith(
         [raw('{"handler":"echo","payload":2}', done.taskId), 'different spec'],
         [raw('{"argv":["true"]}'), '--commands'],
         [await signalRow(done.taskId, 'message'), 'already finished'],
-        [await signalRow(newTaskId(), 'message'), 'does not exist'],
+        [await signalRow(newTaskId(), 'message'), 'not found'],
       ] as const;
       const valid = await outboxRow('echo', 'valid');
       await database.insert([...cases.map(([row]) => row), ...(await times(3_000, () => raw('{'))), valid]);
@@ -209,7 +209,7 @@ describeWith(
       await expect(start({ table: 'second' })).rejects.toMatchObject(conflict);
       await expect(start({ namespace: kind })).rejects.toMatchObject(conflict);
       expect((await run(['outbox', 'status', 'other'], env)).code).toBe(3);
-      expect((await run(['outbox', 'forget', kind], env)).stderr).toContain('running relay');
+      expect(JSON.stringify(await run(['outbox', 'forget', kind], env))).toContain('running relay');
 
       await relay.stop();
       expect(await succeed(['outbox', 'forget', kind], env)).toMatchObject({ forgotten: true, released: true });

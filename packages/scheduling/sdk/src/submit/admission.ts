@@ -63,6 +63,11 @@ export class Admission {
     return this.#waiting === 0 && this.#isKnownOpen(tasks) ? undefined : this.#checkAfterRead(tasks, options);
   }
 
+  /** Makes the next check wait for a read, unless the last one is fresh. */
+  dropStale(): void {
+    if (performance.now() >= this.#freshUntil) this.#published = undefined;
+  }
+
   #isKnownOpen(tasks: readonly Applicant[]): boolean {
     const needsFeature = tasks.some(({ spec }) => usesKeepOrder(spec));
     if (this.#namespace === undefined && !needsFeature && !tasks.some(obeysBacklog)) return true;

@@ -125,6 +125,8 @@ export class Submitter {
 
   /** Submits the results of `prepareTask` as one batch. A task with a signal has to be alone. */
   submitPrepared(tasks: readonly PreparedTask[], options: CallOptions): Promise<readonly Placed[]> {
+    // A whole batch would otherwise pass a limit that was set while this process was idle.
+    this.#admission.dropStale();
     return this.#submitNow(tasks, options, undefined);
   }
 

@@ -116,6 +116,9 @@ beforeAll(async () => {
   await run('submit', '--wait', '--', 'true');
   const backups = ['--connect', ensemble.connect, '--to', temporaryDirectory(), '--every', '1h'];
   await startProcess(reeve('backup', ...backups), {});
+  // That directory has no server, so the relay reports a failure.
+  const database = `postgres:///none?host=${temporaryDirectory()}`;
+  await startProcess(reeve('outbox', 'run', 'shop', '--connect', ensemble.connect, '--database', database), {});
   await run('submit', '--queue', 'nobody', '--', 'true');
   await run('schedules', 'put', 'often', '--every', '1s', '--', 'true');
   await run('schedules', 'put', 'in-vain', '--every', '1s', '--', 'false');

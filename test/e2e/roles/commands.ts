@@ -118,9 +118,9 @@ const BACKUPS: readonly CommandRow[] = [
   ['backup disable', 'o'],
 ];
 
-/** Nothing listens on that port, which a relay reports and retries. */
+/** That directory has no server, which a relay reports and retries. */
 const OUTBOXES: readonly CommandRow[] = [
-  ['outbox run', 'so', 'run-{role} --database postgres://127.0.0.1:1/none', { until: /Relay of outbox/ }],
+  ['outbox run', 'so', 'run-{role} --database postgres:///none?host={files}', { until: /Relay of outbox/ }],
   ['outbox status', ALL],
   ['outbox forget', 'so', 'old-{role}'],
 ];

@@ -37,7 +37,7 @@ export function watchOutboxes(registry: Registry, master: Pick<RunningMaster, 'r
     'Rows that are yet to be submitted, as last counted',
     ({ report }) => report?.waiting,
   );
-  gauge('reeve_outbox_invalid_rows', 'Rows that the relay has set aside', ({ report }) => report?.invalid);
+  gauge('reeve_outbox_invalid_rows', 'Rows that the relay has set aside', ({ report }) => report?.invalid ?? 0);
   gauge(
     'reeve_outbox_oldest_row_seconds',
     'Age of the oldest waiting row when the rows were last counted',

@@ -1,5 +1,5 @@
 /** `reeve/ai`: durable model and tool calls for the AI SDK, and a transport for `useChat`. It imports nothing from Node.js. */
-export type { AiContext } from './ai/ai-pass.ts';
+export type { AiContext } from './ai/ai-context.ts';
 export type { AttachableChat } from './ai/chat-session.ts';
 export {
   type ChatLookup,

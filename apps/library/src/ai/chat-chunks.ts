@@ -1,6 +1,6 @@
 /** The values in a chat's stream: the AI SDK's UI message chunks, and three additions that the transport resolves. */
 import type { UIMessageChunk } from 'ai';
-import type { AiContext } from './ai-pass.ts';
+import type { AiContext } from './ai-context.ts';
 
 export const CHAT_STREAM = 'chat';
 

@@ -1,7 +1,8 @@
 import { CodedError } from '@reeve/base';
 import { DoNotRetry, type StepOptions } from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
-import { type AiContext, AiPass, combineSignals, createCancellationCheck, failAsChanged } from './ai-pass.ts';
+import { type AiContext, combineSignals, createCancellationCheck, failAsChanged } from './ai-context.ts';
+import { AiPass } from './ai-pass.ts';
 import { CHAT_STREAM, type ChatChunk, writeChunk } from './chat-chunks.ts';
 import { ChunkConverter } from './chunk-converter.ts';
 import { toStepError } from './model-errors.ts';

@@ -1,6 +1,7 @@
 import type { StepContext } from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
-import { type AiContext, AiPass, createCancellationCheck } from './ai-pass.ts';
+import { type AiContext, createCancellationCheck } from './ai-context.ts';
+import { AiPass } from './ai-pass.ts';
 import {
   type CallOptions,
   type DurableToolOptions,

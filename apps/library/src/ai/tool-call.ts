@@ -1,6 +1,6 @@
 import { CodedError } from '@reeve/base';
 import { type SignalWaitOptions, type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
-import { type AiContext, combineSignals, failAsChanged, NAME_LENGTH_MAX, type ToolLabel } from './ai-pass.ts';
+import { type AiContext, combineSignals, failAsChanged, NAME_LENGTH_MAX, type ToolLabel } from './ai-context.ts';
 import { type ChatChunk, writeChunk } from './chat-chunks.ts';
 
 /** The options of one tool in `durableTools()`: those of a step, without retries by default. */

@@ -1,5 +1,6 @@
 /** Puts the recorded outcomes of tool calls into a prompt, where the AI SDK has put its own answers. */
-import type { AiContext, AiPass } from './ai-pass.ts';
+import type { AiContext } from './ai-context.ts';
+import type { AiPass } from './ai-pass.ts';
 import type { ModelCall, ModelPart } from './model-parts.ts';
 import { type RequestedCall, ToolCall, type ToolResult } from './tool-call.ts';
 

@@ -617,10 +617,6 @@ importers:
       mysql2:
         specifier: 3.27.0
         version: 3.27.0(@types/node@20.19.43)
-    devDependencies:
-      '@reeve/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testing/testkit
 
   apps/worker:
     dependencies:
@@ -834,9 +830,6 @@ importers:
         specifier: 8.23.1
         version: 8.23.1
     devDependencies:
-      '@reeve/testkit':
-        specifier: workspace:*
-        version: link:../../testing/testkit
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1

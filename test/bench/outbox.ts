@@ -130,10 +130,10 @@ async function measureRelay(stage: Stage, { wakes }: { readonly wakes: boolean }
 }
 
 async function measureBoss(stage: Stage, peers: string, say: (line: string) => void): Promise<void> {
-  if (!existsSync(join(peers, 'node_modules/pg-boss')))
-    return say(`pg-boss is not installed. Run: npm install --prefix ${peers} ${PG_BOSS}`);
-  const require = createRequire(join(peers, 'package.json'));
-  const loaded = require('pg-boss');
+  const directory = resolve(peers, 'node_modules/pg-boss');
+  if (!existsSync(directory)) return say(`pg-boss is not installed. Run: npm install --prefix ${peers} ${PG_BOSS}`);
+  const require = createRequire(import.meta.url);
+  const loaded = require(directory);
   // Its default interval, and the shortest that it allows.
   for (const seconds of [2, 0.5]) {
     const [starts, queue] = [new Map<number, number>(), `sample-${1_000 * seconds}`];
@@ -148,7 +148,7 @@ async function measureBoss(stage: Stage, peers: string, say: (line: string) => v
     const figures = await measureLatency(stage, { starts, enqueue, afterCommit: () => {} });
     await boss.stop({ graceful: false });
     say(
-      `commit to start, pg-boss ${require('pg-boss/package.json').version} that polls every ${seconds} s: ${figures}`,
+      `commit to start, pg-boss ${require(join(directory, 'package.json')).version} that polls every ${seconds} s: ${figures}`,
     );
   }
 }

@@ -99,7 +99,7 @@ describe('archived tasks', () => {
   });
 
   test('get no task token', async () => {
-    for (const client of [sdk, connectHttp({ console: web.url, apiKey: web.key })])
+    for (const client of [sdk, connectHttp({ console: `http://127.0.0.1:${web.port}`, apiKey: web.key })])
       await expect(client.task(ids.loud).createToken()).rejects.toMatchObject({ code: 'stream_expired' });
   });
 

@@ -15,7 +15,7 @@ export interface Write {
   readonly value?: unknown;
 }
 
-export interface ReportedThrow {
+interface ReportedThrow {
   readonly name?: string | undefined;
   readonly code?: string | number | undefined;
   readonly message: string;

@@ -134,7 +134,10 @@ def test_a_durable_task_streams_and_takes_a_signal(reeve: Reeve) -> None:
     last = None
     for last in task.events(waits=True):
         if isinstance(last, Waits) and last.waits:
-            assert task.send_signal("approve", {"by": "ann"}, wait=last.waits[0]["name"])
+            with pytest.raises(ReeveError) as raised:
+                task.send_signal("approve", wait={**last.waits[0], "startedAt": 1})
+            assert raised.value.code == "wait_closed"
+            assert task.send_signal("approve", {"by": "ann"}, wait=last.waits[0])
     assert isinstance(last, Finished)
     assert last.result == {"by": "ann"}
     first, second = (event for event in task.stream("answer", str) if isinstance(event, Chunk))
@@ -143,6 +146,18 @@ def test_a_durable_task_streams_and_takes_a_signal(reeve: Reeve) -> None:
     events = [json.loads(line[5:]) for line in body.splitlines() if line.startswith(b"data:")]
     assert [event["type"] for event in events] == ["chunk", "chunk", "finished"]
     assert reeve.submit("review", [], queue=QUEUE, unique="a", signal=Signal("approve", 7)).result() == 7
+
+
+def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
+    task = reeve.submit("review", [], queue=QUEUE)
+    with pytest.raises(ReeveError) as raised:
+        task.retry()
+    assert raised.value.code == "task_not_finished"
+    task.cancel()
+    task.finished()
+    assert task.retry(fresh=True) == {"taskId": task.task_id, "cleanUps": []}
+    task.send_signal("approve", 3)
+    assert task.result() == 3
 
 
 def test_the_life_of_a_schedule(reeve: Reeve) -> None:

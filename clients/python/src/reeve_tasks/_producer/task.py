@@ -52,13 +52,24 @@ class Task(_Handle, Generic[R]):
         """Requests cancellation. Raises `task_finished` if it is too late."""
         run_blocking(self._calls.cancel(reason, by=by, force=force, cascade=cascade))
 
+    def retry(
+        self,
+        *,
+        fresh: bool = False,
+        from_step: str | None = None,
+        from_release: str | None = None,
+        by: str | None = None,
+    ) -> dict[str, Any]:
+        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
+        return run_blocking(self._calls.retry(fresh=fresh, from_step=from_step, from_release=from_release, by=by))
+
     def send_signal(
         self,
         name: str,
         payload: object = None,
         *,
         id: str | None = None,
-        wait: str | None = None,
+        wait: str | dict[str, Any] | None = None,
         by: str | None = None,
     ) -> bool:
         """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
@@ -150,13 +161,24 @@ class AsyncTask(_Handle, Generic[R]):
         """Requests cancellation. Raises `task_finished` if it is too late."""
         await self._calls.cancel(reason, by=by, force=force, cascade=cascade)
 
+    async def retry(
+        self,
+        *,
+        fresh: bool = False,
+        from_step: str | None = None,
+        from_release: str | None = None,
+        by: str | None = None,
+    ) -> dict[str, Any]:
+        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
+        return await self._calls.retry(fresh=fresh, from_step=from_step, from_release=from_release, by=by)
+
     async def send_signal(
         self,
         name: str,
         payload: object = None,
         *,
         id: str | None = None,
-        wait: str | None = None,
+        wait: str | dict[str, Any] | None = None,
         by: str | None = None,
     ) -> bool:
         """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""

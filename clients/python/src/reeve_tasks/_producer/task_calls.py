@@ -89,8 +89,18 @@ class TaskCalls:
             )
         )
 
+    async def retry(
+        self, *, fresh: bool, from_step: str | None, from_release: str | None, by: str | None
+    ) -> dict[str, Any]:
+        fields = without_none(fresh=fresh, fromRelease=from_release, by=by, **{"from": from_step})
+        body, headers = dumps(to_value(fields, "option")), {"Idempotency-Key": new_task_id()}
+        result = await self._write(Request("POST", f"{self._path}/retry", body, is_write=True, headers=headers))
+        del result["done"]
+        task_id = result.pop("newTaskId", self.task_id)
+        return {"cleanUps": [], **result, "taskId": task_id}
+
     async def send_signal(
-        self, name: str, payload: object, *, id: str | None, wait: str | None, by: str | None
+        self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None
     ) -> bool:
         fields = {"payload": payload, **without_none(id=new_task_id() if id is None else id, wait=wait, by=by)}
         path = f"{self._path}/signals/{check_name(name, 'signal')}"

@@ -138,6 +138,8 @@ export class PendingTask {
   priority = 0;
   /** Relative to `time`, because V8 stores a 32-bit integer in the field itself and allocates any larger number. */
   #dueAfterMs: number | undefined = undefined;
+  /** Relative to `time` too, in whole seconds. */
+  #submittedAfterS = 0;
   #details = NO_DETAILS;
 
   constructor(taskId: TaskId) {
@@ -158,6 +160,7 @@ export class PendingTask {
   learnSpec({ value: spec, czxid, isDue, bytes = 0 }: StoredSpec, requirements: TaskRequirements): void {
     this.requirements = requirements;
     this.priority = spec.priority;
+    this.#submittedAfterS = Math.max(0, (spec.submittedAt - this.time) / 1_000) | 0;
     if (isDue !== true) this.notBefore = Math.max(this.notBefore, spec.notBefore);
     if (bytes > SMALL_TASK_BYTES_MAX) PendingTask.#edit(this).largeBytes = bytes;
     this.unstarted = spec.unique?.hash;
@@ -196,6 +199,11 @@ export class PendingTask {
   /** Marks the unread retry record of a preloaded task. */
   inheritRetry(): void {
     PendingTask.#edit(this).isRetryInherited = true;
+  }
+
+  /** When it began to wait for a worker. Its id may be much older, for example that of a child or an outbox row. */
+  get readySince(): number {
+    return Math.max(this.time + 1_000 * this.#submittedAfterS, this.notBefore);
   }
 
   /** When it is due, in milliseconds since the epoch; 0 without a delay. */

@@ -62,7 +62,7 @@ export class ReadyQueue {
   /** When the longest-waiting task became ready. Scans all tasks. */
   get readySince(): number {
     let since = Number.POSITIVE_INFINITY;
-    for (const { time, notBefore } of this.tasks()) since = Math.min(since, Math.max(time, notBefore));
+    for (const { readySince } of this.tasks()) since = Math.min(since, readySince);
     return since;
   }
 

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { countSlots, describeMissingChange, type Layout, type TaskId, taskIdTime, UNKNOWN_QUEUE } from '@reeve/tasks';
+import { countSlots, describeMissingChange, type Layout, type TaskId, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -39,7 +39,7 @@ export class OverviewReader {
       readBucketSizes(this.#client, this.#scan),
     ]);
     const sample = sampleBuckets(sizes, UNFINISHED);
-    const [counted, { oldest, waiting }] = await Promise.all([
+    const [counted, { since, waiting }] = await Promise.all([
       countQueues(this.#client, this.#scan, primary),
       this.#readWaiting(sample, running),
     ]);
@@ -57,7 +57,7 @@ export class OverviewReader {
       tasks: toTaskCounts(counted, sizes),
       counts: counted.counts,
       queues: toQueueSummaries(counted),
-      ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest) }),
+      ...(since === undefined ? {} : { oldestWaitingSince: since }),
       reasons: withExactStranded(reasons, counted, workers),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
@@ -83,16 +83,23 @@ export class OverviewReader {
   async #readWaiting(
     { names, factor }: BucketSample,
     running: Running,
-  ): Promise<{ readonly oldest: TaskId | undefined; readonly waiting: readonly SampledWaiting[] }> {
+  ): Promise<{ readonly since: number | undefined; readonly waiting: readonly SampledWaiting[] }> {
     const taskIds: TaskId[] = [];
     for (const { asked, finished } of await listBuckets(this.#client, this.#scan, [...names])) {
       for (const taskId of asked) if (!finished.has(taskId) && !running.has(taskId)) taskIds.push(taskId);
     }
     // One read for all buckets: a read per bucket would take hundreds of round trips.
-    const waiting = (await sampleSpecs(this.#client, this.#scan, taskIds)).flatMap(
-      ({ taskId, record: spec, weight }) => (spec === undefined ? [] : [{ taskId, spec, weight: weight * factor }]),
+    const [sampled, first] = await Promise.all([
+      sampleSpecs(this.#client, this.#scan, taskIds),
+      sampleSpecs(this.#client, this.#scan, taskIds.toSorted().slice(0, 1)),
+    ]);
+    // An id may be much older than its task, for example that of a child or an outbox row.
+    const times = [...first, ...sampled].flatMap(({ record }) => record?.submittedAt ?? []);
+    const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
+    const waiting = sampled.flatMap(({ taskId, record: spec, weight }) =>
+      spec === undefined ? [] : [{ taskId, spec, weight: weight * factor }],
     );
-    return { oldest: taskIds.toSorted()[0], waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
+    return { since, waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
   }
 }
 

@@ -1,8 +1,12 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { durableHandler, newTaskId, runWorker } from '@reeve/library';
 import { type OutboxOptions, runOutbox } from '@reeve/library/relay';
+import { openTable } from '@reeve/relay';
 import { connect as connectHttp } from '@reeve/sdk/http';
 import { outboxRow, signalRow } from '@reeve/sdk/outbox';
+import { newTaskId as makeTaskId } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import { largePayload, run, succeed } from '../e2e/backup/site.ts';
 import { describeWith } from './foreign-cases.ts';
@@ -92,6 +96,81 @@ describeWith(
         await expectStates({});
         return 'ROLLBACK';
       });
+    });
+
+    test.each([1, 3, 200, 3_000])('changes and deletes %i rows between those of an open transaction', async (size) => {
+      const table = await openTable(size === 200 ? { pool: database.pool } : { database: database.url });
+      atTestEnd(() => table.close());
+      await database.transact(async (query) => {
+        const insertOpen = async () => database.insert([await outboxRow('note', 'rolled back')], { query });
+        await insertOpen();
+        await database.insert(await times(size, () => ({ id: newTaskId(), request: '{"\\u00e9\\ud83d\\ude00":1}' })));
+        await insertOpen();
+        await expectStates({ invalid: size });
+        expect((await table.list('invalid', 1))[0]?.error).toContain('"é😀"');
+        expect(await table.retry('all')).toHaveLength(size);
+        await expectStates({ invalid: size });
+        expect(await table.discard('all')).toHaveLength(size);
+        await database.insert(await times(size, (at) => outboxRow('echo', at)));
+        await insertOpen();
+        await expectStates({});
+        return 'ROLLBACK';
+      });
+    });
+
+    test('counts the rows while it cannot delete them, and says why', async () => {
+      await database.transact(async (query) => {
+        await relay.stop();
+        const row = await outboxRow('echo', 'locked');
+        await database.insert([row]);
+        await query('SELECT seq FROM reeve_outbox WHERE id = ? FOR UPDATE', [row.id]);
+        await eventuallyPasses(async () => expect(await readMetric('reeve_outbox_waiting_rows')).toBeUndefined());
+        relay = await start();
+        await eventuallyPasses(async () => {
+          const { report, failure } = await succeed(['outbox', 'status', kind], env);
+          expect([report.waiting, failure?.message]).toEqual([1, expect.stringContaining('locks the outbox table')]);
+        }, WAIT.deadlineMs);
+        expect(await readMetric('reeve_outbox_waiting_rows')).toBe('1');
+        return 'ROLLBACK';
+      });
+      await expectStates({});
+      await expectProblems();
+    });
+
+    test('counts the wait of a task from its submit, however old its id is', async () => {
+      const [before, queue] = [Date.now(), `unserved-${kind}`];
+      const id = makeTaskId(before - 3_600_000, randomBytes(32));
+      await database.insert([{ id, request: JSON.stringify({ handler: 'echo', queue }) }]);
+      await expectStates({});
+      expect((await server.reeve.status()).oldestWaitingSince).toBeGreaterThanOrEqual(before);
+      await eventuallyPasses(async () => {
+        const metrics = await (await fetch(`${server.origin}/metrics`)).text();
+        const age = new RegExp(`^reeve_queue_oldest_ready_seconds\\{.*"${queue}".*\\} (.+)$`, 'm').exec(metrics)?.[1];
+        expect(Number(age)).toBeLessThan(600);
+      }, WAIT.deadlineMs);
+      await server.reeve.task(id).cancel();
+    });
+
+    test('holds a large row until the blob store is back, and then submits it', async () => {
+      await relay.stop();
+      const children = execFileSync('pgrep', ['-P', `${server.process.pid}`, '-f', ' history'], { encoding: 'utf8' });
+      const store = Number(children);
+      const [large, small] = [await outboxRow('echo', largePayload()), await outboxRow('echo', 'small')];
+      await database.insert([large]);
+      // A new relay tries a held row at once.
+      await database.query("UPDATE reeve_outbox SET state = 'held:blobs'");
+      process.kill(store, 'SIGSTOP');
+      try {
+        await database.insert([small]);
+        relay = await start();
+        // A try of the large row would take longer.
+        expect(await server.reeve.task(small.id).result({ timeoutMs: 9_000 })).toBe('small');
+        await expectStates({ 'held:blobs': 1 });
+      } finally {
+        process.kill(store, 'SIGCONT');
+      }
+      expect(await resultOf(large)).toEqual(JSON.parse(large.request).payload);
+      await expectStates({});
     });
 
     test('reports a missing relay, and result() waits for the next one', async () => {

@@ -11,7 +11,7 @@ export const toQueueLane = (queue: string): string => `queue:${queue}`;
 export const toSignalsLane = (taskId: TaskId): string => `signals:${taskId}`;
 
 const RETRY_MS = 1_000;
-/** A try waits for the blob store until its deadline, during which no other row moves. */
+/** A try may wait for the blob store until its deadline, during which no other row moves. */
 const BLOBS_RETRY_MS = 30_000;
 /** A lane starts with few rows, because its cause has probably not ended. */
 const FIRST_PAGE_ROWS = 16;

@@ -1,22 +1,25 @@
 import { openAt } from '@reeve/access';
 import { type Backoff, backoffMs, codeOf, deferred, type Logger, silent } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
-import { type Client, connect as openSession } from '@reeve/client';
+import { type Client, connect as openSession, type TransactionPart } from '@reeve/client';
 import { resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import { NamespaceStore, TaskStoreError } from '@reeve/task-store';
-import { encodeOutboxZnode, Layout, namespaceAt, toOutboxPaths } from '@reeve/tasks';
+import { encodeOutboxZnode, Layout, namespaceAt, type OutboxReport, toOutboxPaths } from '@reeve/tasks';
 import { awaitElection, createOutbox, readEpoch, takeTable } from './election.ts';
 import type { OutboxTable } from './outbox-table.ts';
 import { describeError } from './page.ts';
 import { requirePair } from './pairing.ts';
 import type { OutboxPlace } from './receipts.ts';
 import type { OutboxOptions, OutboxRelay } from './relay-options.ts';
+import { buildReport } from './report.ts';
 import { Term } from './term.ts';
 
 const DEFAULTS = { pollMs: 100, lateAfterMs: 60_000, sessionTimeoutMs: 6_000 };
 const BACKOFF: Backoff = { baseMs: 100, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
 /** A term that has lasted this long resets the backoff. */
 const STEADY_MS = 10_000;
+/** A standby waits for this count. */
+const FAILURE_COUNT_MS = 1_000;
 const FAILURE_WRITE = { timeoutMs: 2_000 };
 
 interface RelayOptions extends Omit<OutboxOptions, 'database' | 'pool' | 'table'> {
@@ -147,8 +150,27 @@ class Relay implements OutboxRelay {
     this.role = 'failing';
     this.#logger.warn({ event: 'outbox_failed', outbox: name, reason: message }, 'cannot relay rows; retrying');
     if (client?.state !== 'connected') return;
-    const data = encodeOutboxZnode({ relay: this.#options.relayId, at: Date.now(), message });
-    await client.setData(toOutboxPaths(this.#layout, name).failure, data, FAILURE_WRITE).catch(() => {});
+    const [at, paths] = [Date.now(), toOutboxPaths(this.#layout, name)];
+    const report = await this.#countBriefly(client, at);
+    const failure = { relay: this.#options.relayId, at, message };
+    const parts: TransactionPart[] = [{ op: 'setData', path: paths.failure, data: encodeOutboxZnode(failure) }];
+    if (report !== undefined) parts.push({ op: 'setData', path: paths.report, data: encodeOutboxZnode(report) });
+    await client.multi(parts, FAILURE_WRITE).catch(() => {});
+  }
+
+  /** Returns undefined unless the table belongs to this outbox, and can be read in time. */
+  async #countBriefly(client: Client, at: number): Promise<OutboxReport | undefined> {
+    const [table, { lateAfterMs = DEFAULTS.lateAfterMs }] = [this.#table, this.#options];
+    const count = async () => {
+      const [found, owner] = await Promise.all([readEpoch(this.#toPlace(client)), table.readOwner()]);
+      if (owner === undefined || owner.outboxId !== found?.record.outboxId) return undefined;
+      return buildReport(await table.count(), { table, at, lateAfterMs });
+    };
+    const expired = deferred();
+    const timer = setTimeout(() => expired.resolve(), FAILURE_COUNT_MS);
+    const report = await Promise.race([count().catch(() => undefined), expired.promise.then(() => undefined)]);
+    clearTimeout(timer);
+    return report;
   }
 
   #connect(): Promise<Client> {

@@ -1,5 +1,6 @@
 import { codeOf } from '@reeve/base';
-import { FinalStatuses, ReconnectingClient, SubmittedTask, Submitter } from '@reeve/sdk/relaying';
+import { newTaskId } from '@reeve/sdk';
+import { FinalStatuses, LargeValues, ReconnectingClient, SubmittedTask, Submitter } from '@reeve/sdk/relaying';
 import { existAll, readOutboxJoins } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { FencedWriter } from './fenced-writer.ts';
@@ -57,6 +58,17 @@ export class RowSubmitter {
     const outage = refusals.find(({ error }) => OUTAGES.has(codeOf(error)) || OUTAGES.has(readFacts(error).reason));
     if (outage !== undefined) throw outage.error;
     return refusals;
+  }
+
+  /** Stores one byte, which is collected like the blob of any failed submit. Other errors are left for a real submit to judge. */
+  async isBlobStoreDown(signal: AbortSignal): Promise<boolean> {
+    const values = LargeValues.of({ connection: this.#connection, layout: this.#layout });
+    try {
+      await values.store(0, { taskId: newTaskId(), what: 'payload', inlineMax: 0 }, { ...REQUEST, signal });
+      return false;
+    } catch (error) {
+      return codeOf(error) === 'blob_store_unavailable';
+    }
   }
 
   close(): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Logger } from '@reeve/base';
-import { encodeOutboxZnode, OUTBOX_REPORT_MS, type OutboxReport, toOutboxPaths } from '@reeve/tasks';
+import { encodeOutboxZnode, OUTBOX_REPORT_MS, toOutboxPaths } from '@reeve/tasks';
 import { FencedWriter } from './fenced-writer.ts';
-import { Lanes } from './lanes.ts';
+import { BLOBS_LANE, Lanes } from './lanes.ts';
 import { OutboxError } from './outbox-error.ts';
 import {
   HELD,
@@ -15,6 +15,7 @@ import {
 import { Page, toInvalid } from './page.ts';
 import { parseRow, type Row } from './parse-row.ts';
 import { type OutboxPlace, settleReceipts } from './receipts.ts';
+import { buildReport } from './report.ts';
 import { REQUEST, RowSubmitter, type SubmitTarget } from './row-submitter.ts';
 
 /** Four transactions, which are in flight together. */
@@ -41,6 +42,8 @@ export class Term {
   readonly #writer: FencedWriter;
   readonly #submitter: RowSubmitter;
   readonly #lanes = new Lanes();
+  readonly #closing = new AbortController();
+  #blobStore: 'unknown' | 'probing' | 'up' = 'unknown';
   #reportDueAt = 0;
 
   constructor(options: TermOptions) {
@@ -58,8 +61,12 @@ export class Term {
   /** Relays the lanes that are due, and one page of new rows. Returns whether more rows may be ready. */
   async relay(): Promise<boolean> {
     let hasMore = false;
-    for (const { name, pageRows } of this.#lanes.listDue(performance.now(), LANES_PER_ROUND))
-      hasMore = (await this.#relayLane(name, Math.min(pageRows, PAGE_ROWS))) || hasMore;
+    for (const { name, pageRows } of this.#lanes.listDue(performance.now(), LANES_PER_ROUND)) {
+      if (name === BLOBS_LANE && !this.#probeBlobStore()) continue;
+      const hasMoved = await this.#relayLane(name, Math.min(pageRows, PAGE_ROWS));
+      if (name === BLOBS_LANE && !(hasMoved && this.#lanes.has(name))) this.#blobStore = 'unknown';
+      hasMore ||= hasMoved;
+    }
     const stored = this.#lanes.keyCount < HELD_KEYS_MAX ? await this.#read(READY, PAGE_ROWS) : [];
     if (stored.length > 0) await this.#relayPage(stored, undefined);
     if (performance.now() >= this.#reportDueAt) await this.#report();
@@ -67,7 +74,18 @@ export class Term {
   }
 
   close(): Promise<void> {
+    this.#closing.abort();
     return this.#submitter.close();
+  }
+
+  /** Returns whether the store is known to work. It asks in the background, because no row moves while a submit waits. */
+  #probeBlobStore(): boolean {
+    if (this.#blobStore !== 'unknown') return this.#blobStore === 'up';
+    this.#blobStore = 'probing';
+    void this.#submitter.isBlobStoreDown(this.#closing.signal).then((isDown) => {
+      this.#blobStore = isDown ? 'unknown' : 'up';
+    });
+    return false;
   }
 
   #read(state: string, limit: number, afterSeq?: number): Promise<readonly StoredRow[]> {
@@ -177,23 +195,4 @@ export class Term {
     const isQuiet = counts.length === 0 || Date.now() - at > REPORT_SOON_MS / 10;
     this.#reportDueAt = performance.now() + (isQuiet ? OUTBOX_REPORT_MS : 2 * REPORT_SOON_MS);
   }
-}
-
-async function buildReport(
-  counts: readonly StateCount[],
-  { table, at, lateAfterMs }: Pick<TermOptions, 'table' | 'lateAfterMs'> & { readonly at: number },
-): Promise<OutboxReport> {
-  const ordered = counts.toSorted((a, b) => a.firstSeq - b.firstSeq);
-  const held = ordered.filter(({ state }) => state.startsWith(HELD));
-  const waiting = [...ordered.filter(({ state }) => state === READY), ...held];
-  const invalid = ordered.filter(({ state }) => state !== READY && !state.startsWith(HELD));
-  const sum = (some: readonly StateCount[]) => some.reduce((total, { rows }) => total + rows, 0);
-  const readError = async ([first]: readonly StateCount[]) => first && table.readError(first.firstSeq);
-  const ageMs = waiting.reduce((oldest, { oldestAgeMs }) => Math.max(oldest, oldestAgeMs), 0);
-  return {
-    ...{ at, lateAfterMs, waiting: sum(waiting), held: sum(held), invalid: sum(invalid) },
-    oldestAt: waiting.length === 0 ? undefined : Math.max(0, Math.round(at - ageMs)),
-    heldError: await readError(held),
-    invalidError: await readError(invalid),
-  };
 }

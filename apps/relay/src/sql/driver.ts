@@ -3,6 +3,13 @@ export const STATEMENT_MS = 15_000;
 
 export type SqlRow = Readonly<Record<string, unknown>>;
 
+/** Those of the listed rows that meet a condition. */
+export interface RowTarget {
+  readonly table: string;
+  readonly seqs: readonly number[];
+  readonly condition: string;
+}
+
 /** What differs between PostgreSQL and MySQL. A statement has no parameters, so it passes through any pooler. */
 export interface Driver {
   /** Runs one statement in a transaction of its own. `signal` is aborted at the deadline. */
@@ -15,9 +22,14 @@ export interface Driver {
   selectText(column: string): string;
   /** The milliseconds since a time. */
   toAgeMs(time: string): string;
-  /** The start of an `UPDATE` or `DELETE` that locks only the rows whose `seq` it lists. */
-  updateBySeq(table: string): string;
-  deleteBySeq(table: string): string;
+  /** An `UPDATE` that visits only the rows with these `seq`s, under any plan. It would wait for any other that is uncommitted. */
+  toUpdate(target: RowTarget, assignments: string): string;
+  /** Like `toUpdate`. */
+  toDelete(target: RowTarget): string;
+  /** The most rows of one `RowTarget`. */
+  readonly targetRowsMax: number;
+  /** Ends the subquery that checks the term of an `UPDATE`. */
+  readonly termLock: string;
   /** Ends an `INSERT` that does nothing if its key exists. */
   readonly unlessExists: string;
 }

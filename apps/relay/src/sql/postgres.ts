@@ -47,8 +47,11 @@ function createDriver(query: (sql: string, signal: AbortSignal) => Promise<unkno
     fromHex: (hex) => `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
     selectText: (column) => column,
     toAgeMs: (time) => `1000 * date_part('epoch', clock_timestamp() - ${time})`,
-    updateBySeq: (table) => `UPDATE ${table}`,
-    deleteBySeq: (table) => `DELETE FROM ${table}`,
+    toUpdate: ({ table, seqs, condition }, assignments) =>
+      `UPDATE ${table} SET ${assignments} WHERE seq IN (${seqs.join()}) AND ${condition}`,
+    toDelete: ({ table, seqs, condition }) => `DELETE FROM ${table} WHERE seq IN (${seqs.join()}) AND ${condition}`,
+    targetRowsMax: 2_000,
+    termLock: '',
     unlessExists: 'ON CONFLICT DO NOTHING',
   };
 }

@@ -1,4 +1,4 @@
-import { chunk, codeOf, messageOf, withoutPasswords } from '@reeve/base';
+import { CodedError, chunk, codeOf, messageOf, withoutPasswords } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { escapeToAscii } from '@reeve/sdk/relaying';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
@@ -14,17 +14,15 @@ import {
   type StateCount,
   type StoredRow,
 } from '../outbox-table.ts';
-import { type Driver, type SqlRow, STATEMENT_MS, untilAborted } from './driver.ts';
+import { adviseOn } from './advice.ts';
+import { type Driver, type RowTarget, type SqlRow, STATEMENT_MS, untilAborted } from './driver.ts';
 import { OWNER_SUFFIX } from './schema.ts';
 
 /** Larger requests are read separately, so that a page stays within its bytes. */
 const SMALL_BYTES_MAX = 4 * 1024;
 const PAGE_BYTES_MAX = 8 * 1024 * 1024;
-/** MySQL scans the table instead if a list of ranges takes too much memory. */
-const DELETES_MAX = 2_000;
 const MARKS_MAX = 200;
 const PREVIEW_LENGTH = 200;
-const MISSING_CODES = ['42P01', '42703', 'ER_NO_SUCH_TABLE', 'ER_BAD_FIELD_ERROR'];
 
 const IS_HELD = `state LIKE '${HELD}%'`;
 const IS_INVALID = `state <> '${READY}' AND NOT ${IS_HELD}`;
@@ -115,17 +113,15 @@ export class SqlTable implements OutboxTable {
     for (const some of chunk(changes, MARKS_MAX)) {
       const choose = (field: 'state' | 'error') =>
         `CASE seq ${some.map((change) => `WHEN ${change.seq} THEN ${this.#quote(escapeToAscii(change[field]))}`).join(' ')} END`;
-      await this.#run(
-        `${this.#driver.updateBySeq(this.#rows)} SET state = ${choose('state')}, error = ${choose('error')}
-        WHERE ${listSeqs(some)} AND ${this.#isTerm(term)}`,
-      );
+      const target = this.#toTarget(some, this.#isTerm(term, this.#driver.termLock));
+      await this.#run(this.#driver.toUpdate(target, `state = ${choose('state')}, error = ${choose('error')}`));
     }
   }
 
   async remove(rows: readonly RowKey[]): Promise<void> {
-    for (const some of chunk(rows, DELETES_MAX)) {
+    for (const some of chunk(rows, this.#driver.targetRowsMax)) {
       const ids = some.map(({ id }) => this.#quote(id)).join();
-      await this.#run(`${this.#driver.deleteBySeq(this.#rows)} WHERE ${listSeqs(some)} AND id IN (${ids})`);
+      await this.#run(this.#driver.toDelete(this.#toTarget(some, `id IN (${ids})`)));
     }
   }
 
@@ -144,7 +140,7 @@ export class SqlTable implements OutboxTable {
 
   async readError(seq: number): Promise<string | undefined> {
     const [row] = await this.#select(`left(error, 1000) AS error FROM ${this.#rows} WHERE seq = ${seq}`);
-    return toText(row?.error);
+    return toErrorText(row?.error);
   }
 
   /** Lists the first rows of a kind. */
@@ -157,21 +153,20 @@ export class SqlTable implements OutboxTable {
     );
     return found.map(({ seq, id, state, error, age, request }) => ({
       ...{ seq: Number(seq), id: `${id}`, state: `${state}`, ageMs: Math.round(Number(age)) },
-      ...{ error: toText(error), request: `${request}` },
+      ...{ error: toErrorText(error), request: `${request}` },
     }));
   }
 
   /** Makes invalid rows ready again, and returns their ids. */
   retry(selection: RowSelection): Promise<readonly string[]> {
-    return this.#changeInvalid(
-      selection,
-      `${this.#driver.updateBySeq(this.#rows)} SET state = '${READY}', error = NULL`,
+    return this.#changeInvalid(selection, (target) =>
+      this.#driver.toUpdate(target, `state = '${READY}', error = NULL`),
     );
   }
 
   /** Deletes invalid rows, and returns their ids. */
   discard(selection: RowSelection): Promise<readonly string[]> {
-    return this.#changeInvalid(selection, this.#driver.deleteBySeq(this.#rows));
+    return this.#changeInvalid(selection, this.#driver.toDelete);
   }
 
   close(): Promise<void> {
@@ -179,23 +174,30 @@ export class SqlTable implements OutboxTable {
   }
 
   /** Works in the order of `seq`, so a row that the relay refuses again is not taken twice. */
-  async #changeInvalid(selection: RowSelection, statement: string): Promise<readonly string[]> {
+  async #changeInvalid(
+    selection: RowSelection,
+    toStatement: (target: RowTarget) => string,
+  ): Promise<readonly string[]> {
     const chosen = selection === 'all' ? '' : `AND id IN (${selection.map(this.#quote).join()})`;
     const ids: string[] = [];
     for (let after = ''; ; ) {
       const found = await this.#select(
-        `seq, id FROM ${this.#rows} WHERE ${IS_INVALID} ${chosen} ${after} ORDER BY seq LIMIT ${DELETES_MAX}`,
+        `seq, id FROM ${this.#rows} WHERE ${IS_INVALID} ${chosen} ${after} ORDER BY seq LIMIT ${this.#driver.targetRowsMax}`,
       );
       if (found.length === 0) return ids;
       const rows = found.map(({ seq }) => ({ seq: Number(seq) }));
-      await this.#run(`${statement} WHERE ${listSeqs(rows)} AND ${IS_INVALID}`);
+      await this.#run(toStatement(this.#toTarget(rows, IS_INVALID)));
       ids.push(...found.map(({ id }) => `${id}`));
       after = `AND seq > ${rows.at(-1)?.seq}`;
     }
   }
 
-  #isTerm(term: string): string {
-    return `EXISTS (SELECT 1 FROM ${this.#owner} WHERE term = ${this.#quote(term)})`;
+  #toTarget(rows: readonly { readonly seq: number }[], condition: string): RowTarget {
+    return { table: this.#rows, seqs: rows.map(({ seq }) => Number(seq)), condition };
+  }
+
+  #isTerm(term: string, lock = ''): string {
+    return `EXISTS (SELECT 1 FROM ${this.#owner} WHERE term = ${this.#quote(term)} ${lock})`;
   }
 
   /** Any other text is sent in hexadecimal, which means the same under every setting of the server. */
@@ -209,13 +211,13 @@ export class SqlTable implements OutboxTable {
   /** @throws OutboxError `database_unavailable`, without the driver's error, which may hold the configuration */
   async #run(sql: string): Promise<readonly SqlRow[]> {
     const deadline = new AbortController();
-    const timer = setTimeout(() => deadline.abort(`no response within ${STATEMENT_MS / 1_000} s`), STATEMENT_MS);
+    const expire = () =>
+      deadline.abort(new CodedError({ code: 'no_response' }, `no response within ${STATEMENT_MS / 1_000} s`));
+    const timer = setTimeout(expire, STATEMENT_MS);
     try {
       return await untilAborted(() => this.#driver.run(sql, deadline.signal), deadline.signal);
     } catch (error) {
-      const advice = MISSING_CODES.includes(codeOf(error) ?? '')
-        ? 'Create the tables that "reeve outbox schema" prints.'
-        : 'Check the database URL, and that it names the primary server.';
+      const advice = adviseOn(error);
       const reason = withoutPasswords(messageOf(error) || (codeOf(error) ?? 'unknown error'));
       throw new OutboxError({ code: 'database_unavailable', advice }, `Cannot use the outbox table: ${reason}`);
     } finally {
@@ -230,4 +232,12 @@ function listSeqs(rows: readonly { readonly seq: number }[]): string {
 
 function toText(value: unknown): string | undefined {
   return value === null || value === undefined ? undefined : `${value}`;
+}
+
+/** Errors are stored in ASCII, which fits any character set. Control and format characters stay escaped. */
+function toErrorText(value: unknown): string | undefined {
+  return toText(value)?.replace(/\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u[\da-f]{4}/g, (escaped) => {
+    const character: string = JSON.parse(`"${escaped}"`);
+    return /[\p{C}\p{Zl}\p{Zp}]/u.test(character) ? escaped : character;
+  });
 }

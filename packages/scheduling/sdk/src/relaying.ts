@@ -11,3 +11,4 @@ export { quoteValue, shortText } from './submit/argument-checks.ts';
 export { invalid } from './submit/invalid-task.ts';
 export { type PreparedTask, prepareTask, Submitter } from './submit/submitter.ts';
 export { taskIdOf } from './submit/task-id.ts';
+export { LargeValues } from './values/large-values.ts';

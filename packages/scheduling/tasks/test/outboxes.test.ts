@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { listOutboxProblems, mayHoldRowFrom, type OutboxState } from '../src/records/outboxes.ts';
+import { findCurrentReport, listOutboxProblems, mayHoldRowFrom, type OutboxState } from '../src/records/outboxes.ts';
 
 const NOW = 1_000_000;
 const report = { at: NOW, waiting: 0, held: 0, invalid: 0, lateAfterMs: 60_000 };
@@ -17,6 +17,12 @@ test.each<[string, Omit<OutboxState, 'name'>, string[]]>([
   ],
 ])('listOutboxProblems() judges %s', (_, state, codes) => {
   expect(listOutboxProblems({ name: 'shop', ...state }, NOW).map(({ code }) => code)).toEqual(codes);
+});
+
+test('findCurrentReport() drops a report that no relay keeps up to date', () => {
+  const states = [{ relay: 'a' }, { failure: failure(NOW) }, { relay: 'a', failure: failure(NOW + 1) }, {}];
+  const found = states.map((state) => findCurrentReport({ name: 'shop', report, ...state }, NOW + 2));
+  expect(found).toEqual([report, report, undefined, undefined]);
 });
 
 test('mayHoldRowFrom() is false only after a later report without an older row', () => {

@@ -2,7 +2,13 @@ import { withoutPasswords } from '@reeve/base';
 import type { CallOptions, Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { readOutboxes } from '@reeve/task-store';
-import { listOutboxProblems, type OutboxProblem, type OutboxState } from '@reeve/tasks';
+import {
+  findCurrentReport,
+  listOutboxProblems,
+  type OutboxProblem,
+  type OutboxReport,
+  type OutboxState,
+} from '@reeve/tasks';
 import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
@@ -40,10 +46,15 @@ export async function showOutboxes(context: Context, name: string | undefined): 
   return undefined;
 }
 
+const ifCurrent = (format: (report: OutboxReport) => string) => (outbox: OutboxStatus) => {
+  const report = findCurrentReport(outbox, Date.now());
+  return report === undefined ? 'unknown' : format(report);
+};
+
 const toCountColumn = (field: 'waiting' | 'held' | 'invalid') =>
   ({
     head: field.toUpperCase(),
-    text: ({ report }: OutboxStatus) => (report === undefined ? '-' : withThousands(report[field])),
+    text: ifCurrent((report) => withThousands(report[field])),
     align: 'right',
   }) as const;
 
@@ -53,7 +64,7 @@ const COLUMNS = [
   ...(['waiting', 'held', 'invalid'] as const).map(toCountColumn),
   {
     head: 'OLDEST',
-    text: ({ report }: OutboxStatus) => (report?.oldestAt === undefined ? '-' : ago(report.oldestAt, report.at)),
+    text: ifCurrent(({ oldestAt, at }) => (oldestAt === undefined ? '-' : ago(oldestAt, at))),
   },
   {
     head: 'COUNTED',

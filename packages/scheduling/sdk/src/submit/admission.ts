@@ -157,7 +157,7 @@ export class Admission {
     if (queues === undefined || queues.size === 0) return undefined;
     const queue = tasks.find((task) => obeysBacklog(task) && queues.has(task.spec.queue))?.spec.queue;
     if (queue === undefined) return undefined;
-    const advice = `Retry later, add workers, or raise the limit with "reeve queues set ${queue} --max-backlog …".`;
+    const advice = `Retry later, add workers, or raise the limit with "reeve queues set ${queue} --max-backlog N".`;
     const message = `Queue "${queue}" has reached its maximum backlog of ${queues.get(queue)} waiting tasks.`;
     return new ReeveError({ code: 'queue_full', retryAfterMs: QUEUE_RETRY_AFTER_MS, advice }, message);
   }

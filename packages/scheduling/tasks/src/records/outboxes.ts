@@ -105,6 +105,13 @@ export function mayHoldRowFrom({ report }: OutboxState, time: number): boolean {
   return report === undefined || (report.oldestAt ?? report.at) <= time;
 }
 
+/** Returns the report, unless no relay keeps it up to date. A failing relay that can count gives it the time of its failure. */
+export function findCurrentReport(state: OutboxState, now: number): OutboxReport | undefined {
+  const { report, failure } = state;
+  const problem = findRelayProblem(state, now)?.code;
+  return problem === undefined || (problem === 'outbox_failing' && failure?.at === report?.at) ? report : undefined;
+}
+
 export function listOutboxProblems(state: OutboxState, now: number): readonly OutboxProblem[] {
   return [findRelayProblem(state, now) ?? [], findLateProblem(state) ?? [], findInvalidProblem(state) ?? []].flat();
 }

@@ -1,0 +1,32 @@
+import { codeOf } from '@reeve/base';
+
+/** By the error codes of PostgreSQL and MySQL. */
+const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
+  [/^(42P01|42703|ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR)$/, 'Create the tables that "reeve outbox schema" prints.'],
+  [
+    /^(42501|ER_(TABLE|COLUMN|DB)ACCESS_DENIED_ERROR)$/,
+    'Grant the database user SELECT, INSERT, UPDATE and DELETE on the outbox table and its owner table.',
+  ],
+  [
+    /^(55P03|40P01|57014|ER_LOCK_(WAIT_TIMEOUT|DEADLOCK)|ER_(STATEMENT|QUERY)_TIMEOUT)$/,
+    'Look for a transaction or a migration that locks the outbox table or its rows, and check the load of the database.',
+  ],
+  [/^(28...|ER_ACCESS_DENIED\w*)$/, 'Check the user and the password in the database URL.'],
+  [
+    /^(53300|ER_CON_COUNT_ERROR|ER_TOO_MANY_USER_CONNECTIONS|ER_USER_LIMIT_REACHED)$/,
+    'Raise the connection limit of the database, or close other connections.',
+  ],
+  [/^(53100|ER_DISK_FULL|ER_RECORD_FILE_FULL)$/, 'Free disk space on the database server.'],
+  [
+    /^PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED$/,
+    'Of these, the relay supports TLS: add ssl-mode=VERIFY_IDENTITY and ssl-ca to the URL, or connect through a socket.',
+  ],
+  [/^no_response$/, 'Check that the database is reachable, and that nothing locks the outbox table.'],
+];
+
+/** Says how to fix the error of a statement. */
+export function adviseOn(error: unknown): string {
+  const code = codeOf(error) ?? '';
+  const [, advice] = ADVICE.find(([codes]) => codes.test(code)) ?? [];
+  return advice ?? 'Check that the database is running, and that its URL names the primary server.';
+}

@@ -79,6 +79,8 @@ describeInBrowser('examples/agent and the guides, in Chromium behind nginx,', ()
   beforeAll(async () => {
     await project.install();
     project.edit('instrumentation.ts', (text) => text.replace('{ report },', `{ report, ${SLOW_HANDLER} },`));
+    const failure = "if (JSON.stringify(prompt.at(-1)).includes('Fail')) throw new Error('down');";
+    project.edit('agent/model.ts', (text) => text.replace('const { text, order }', `${failure} $&`));
     await project.build();
     const cluster = await startReeve({ history: true });
     atTestEnd(cluster.stop);
@@ -145,6 +147,25 @@ describeInBrowser('examples/agent and the guides, in Chromium behind nginx,', ()
     await expectAnswer(page, ['I can refund order 1, if you approve.', 'Refund of order 1: rejected']);
     await reeve.rates.remove({ key: 'tokens' });
     await Promise.all([worker.stop(30_000), page.context().close(), other.context().close()]);
+  });
+
+  test('retry a failed answer that a later one has superseded neither by filter nor from a stale tab', async () => {
+    const worker = await startWorker('1');
+    const stale = await ask('umbrella', 'Fail');
+    await stale.getByRole('button', { name: 'Try again' }).waitFor();
+    const page = await stale.context().newPage();
+    await page.goto(stale.url());
+    await page.getByRole('button', { name: 'Try again' }).waitFor();
+    await page.getByLabel('Question').fill('Hello');
+    await click(page, 'Ask');
+    await page.getByText(ADVICE).waitFor();
+
+    expect(await reeve.tasks.retry({ handler: 'chat' })).toMatchObject({ done: 0, leftOut: { superseded: 1 } });
+    await click(stale, 'Try again');
+    await stale.getByText('This answer is no longer the latest one. Reload the page.').waitFor();
+    await stale.reload();
+    await expectTexts(stale, '.user', ['Fail', 'Hello']);
+    await Promise.all([worker.stop(30_000), page.context().close()]);
   });
 
   test('follow one task after another with useTask()', async () => {

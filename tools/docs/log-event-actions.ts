@@ -41,7 +41,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   audit_lines_lost: 'Check the disk and the permissions of `file`.',
   auth_rejected: 'Fix the user name or password, and restart the process.',
   child_not_retried:
-    'See `reason`. With `key_taken`, retry the parent again once the key is free. With `no_auth`, run `reeve access apply`.',
+    'See `reason`. With `key_taken`, retry the parent again once the key is free. With `task_superseded`, a later task has replaced the child. With `no_auth`, run `reeve access apply`.',
   client_accept_failed: RAISE_FILE_LIMIT,
   client_auth_failed: "Check that client's credentials.",
   client_message_invalid: 'Fix the client. For large requests, raise `jute.maxbuffer` on servers and clients.',

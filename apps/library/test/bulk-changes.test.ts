@@ -93,6 +93,47 @@ test("a retry that is refused for one child's key reruns no other child", async 
   expect(await plain.finished()).toEqual(before);
 });
 
+test('a retry by filter leaves out a superseded task with its child, and retries the latest one', async () => {
+  const refund = () => Promise.reject(new Error('down'));
+  const turn = durableHandler({
+    run: async (_, { submit }) => (await submit('refund', null, { childKey: 'refund' })).result(),
+  });
+  const { reeve, stop } = await startReeve({ handlers: { turn, refund } });
+  atTestEnd(stop);
+  const ask = () => reeve.submit('turn', null, { unique: { key: 'chat', latestOnly: true } });
+  await (await ask()).finished();
+  const latest = await ask();
+  await latest.finished();
+  const children = await reeve.tasks.retry({ handler: 'refund' }, { dryRun: true });
+  expect(children).toMatchObject({ tasks: 1, leftOut: { superseded: 1 } });
+  expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 1, failed: 0, leftOut: { superseded: 2 } });
+  expect(await reeve.find({ handler: 'turn', unique: 'chat' })).toMatchObject({ taskId: latest.taskId });
+});
+
+test('the retry of a parent names a child that its sibling has superseded, and runs only the sibling', async () => {
+  const ran: unknown[] = [];
+  const children: string[] = [];
+  const child = (name: unknown) => Promise.reject(new Error(`run ${ran.push(name)}`));
+  const parent = durableHandler({
+    run: async (_, { submit }) => {
+      for (const name of ['old', 'new']) {
+        const task = await submit('child', name, { childKey: name, unique: { key: 'key', latestOnly: true } });
+        children.push(task.taskId);
+        await task.finished();
+      }
+      throw new Error('incomplete');
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { parent, child } });
+  atTestEnd(stop);
+  const task = await reeve.submit('parent');
+  await task.finished();
+  const retried = await task.retry();
+  expect(retried.warning).toContain(`superseded them: ${children[0]}.`);
+  await task.finished();
+  expect(ran).toEqual(['old', 'new', 'new']);
+});
+
 test('a task that was selected by its worker still matches after it has gone to sleep', async () => {
   const mayContinue = deferred();
   const nap = durableHandler({

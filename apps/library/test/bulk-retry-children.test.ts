@@ -9,7 +9,7 @@ type Steps = WorkflowDefinition['steps'];
 const pass = { handler: 'pass' };
 const fail = { handler: 'fail' };
 const nest = (steps: Steps) => ({ handler: 'workflow:inner', payload: { workflow: { steps } } });
-const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0 };
+const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0, superseded: 0 };
 
 const undone = {
   charge: { task: { ...pass, repeat: 'once' } },

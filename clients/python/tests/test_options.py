@@ -54,7 +54,7 @@ def test_every_task_option_of_the_typescript_sdk_exists() -> None:
 
 
 def test_the_options_of_a_submit_replace_the_defaults_that_they_conflict_with() -> None:
-    unique = Unique("a", while_="waiting", for_="1s")
+    unique = Unique("a", while_="waiting", for_="1s", latest_only=True)
     assert TaskRequest(
         resize, Resize(1), once=True, unique=unique, queue=None, delay=-5, retain={"failed": 60}
     ).fields == {
@@ -62,7 +62,7 @@ def test_the_options_of_a_submit_replace_the_defaults_that_they_conflict_with() 
         "payload": {"width": 1},
         "queue": "images",
         "repeat": "once",
-        "unique": {"key": "a", "while": "waiting", "forMs": 1000},
+        "unique": {"key": "a", "while": "waiting", "forMs": 1000, "latestOnly": True},
         "delayMs": 0,
         "retain": {"failed": 60_000},
     }

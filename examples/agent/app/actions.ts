@@ -3,7 +3,7 @@
 import { validateUIMessages } from 'ai';
 import { cookies } from 'next/headers';
 import { redirect } from 'next/navigation';
-import { connect } from 'reeve';
+import { connect, ReeveError } from 'reeve';
 import type { ChatLookup, ChatRequest } from 'reeve/ai';
 import { chat } from '../agent/handlers';
 import type { ChatMessage } from '../agent/tools';
@@ -25,16 +25,22 @@ export async function send(request: ChatRequest): Promise<string> {
     throw new RangeError('The conversation is too long. Start a new chat.');
   const reeve = await connect();
   // biome-ignore lint/suspicious/noThenProperty: it is an option of `unique`.
-  const unique = { key: toChatKey(tenant, request.chatId), then: 'refuse' } as const;
+  const unique = { key: toChatKey(tenant, request.chatId), then: 'refuse', latestOnly: true } as const;
   const task = await reeve.submit(chat, { tenant, messages }, { unique });
   return task.createToken({ ...GRANT, by: tenant });
 }
 
-/** Regenerating a failed answer continues its task, which repeats no finished refund. */
+/** Regenerating a failed answer continues its task, which repeats no finished refund. Returns nothing for an outdated answer. */
 export async function retry({ chatId, taskId }: ChatLookup): Promise<string | undefined> {
   const task = await findTurn(chatId);
   if (task === undefined || task.taskId !== taskId) return undefined;
-  if ((await task.describe()).state === 'failed') await task.retry();
+  try {
+    if ((await task.describe()).state === 'failed') await task.retry();
+  } catch (error) {
+    // Another tab has asked a question since the lookup.
+    if (error instanceof ReeveError && error.code === 'key_taken') return undefined;
+    throw error;
+  }
   return task.createToken({ ...GRANT, by: await requireTenant() });
 }
 

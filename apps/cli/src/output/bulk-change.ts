@@ -28,7 +28,7 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children, rerun, cleanedUp, handled, orphaned }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun, cleanedUp, handled, orphaned, superseded }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
@@ -50,6 +50,9 @@ export function countsText(
       : [
           `Skipped ${count(orphaned, 'child task')} of a deleted workflow or durable task, which may have used a fallback or undone its work; pass an id to retry one anyway`,
         ]),
+    ...(superseded === 0
+      ? []
+      : [`Skipped ${count(superseded, 'task')} superseded by a later task with the same deduplication key`]),
     ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
     ...(rerun === 0 ? [] : [`Skipped ${count(rerun, 'task')} replaced by a rerun; pass an id to retry one anyway`]),
   ];

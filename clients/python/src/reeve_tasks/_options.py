@@ -29,6 +29,8 @@ class Unique:
     """The minimum time to hold the key after the submit."""
     replace_within: Duration | None = None
     """With `then="replace"` and a delay: the latest start after the first task that was replaced."""
+    latest_only: bool | None = None
+    """Once a later task has taken the key, this one cannot be retried."""
 
 
 @dataclass(frozen=True)
@@ -214,6 +216,7 @@ def _convert_unique(value: object, name: str) -> Any:
         scope=value.scope,
         forMs=_convert_duration(value.for_, "unique.for_"),
         replaceWithinMs=_convert_duration(value.replace_within, "unique.replace_within"),
+        latestOnly=value.latest_only,
         **{"while": value.while_},
     )
     return _convert_plain(fields, name)

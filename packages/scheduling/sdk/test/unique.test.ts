@@ -276,6 +276,7 @@ describe('a task with a deduplication key', () => {
     [refusing('a', 'drop' as 'refuse'), '`unique.then` must be one of'],
     [{ key: 'a', forMs: -1 }, '`unique.forMs` must be an integer'],
     [{ key: 'a', while: 'running' as 'waiting' }, '`unique.while` must be one of'],
+    [{ key: 'a', latestOnly: 'yes' as never }, '`unique.latestOnly` must be true or false'],
     [{ key: 'a', replaceWithinMs: 5 }, 'applies only to tasks that replace others'],
     [42 as unknown as UniqueOptions, '`unique` must be a string or an object'],
   ])('rejects %j', async (unique, message) => {
@@ -354,6 +355,51 @@ describe('a finished task with a deduplication key', () => {
     await task.retry();
     expect(await submit({ key })).toMatchObject({ taskId: task.taskId, joined: true });
     await expect(other.retry()).rejects.toMatchObject({ code: 'key_taken' });
+  });
+});
+
+describe('a finished task with latestOnly', () => {
+  const SUPERSEDED = { code: 'key_taken', facts: { reason: 'superseded' } };
+
+  async function finish(key: string, options?: SubmitOptions) {
+    const task = await submit({ key, latestOnly: true }, options);
+    await stage.finish([task.taskId]);
+    return task;
+  }
+
+  test('can be retried only while it is the last to have taken its key', async () => {
+    const key = freshKey();
+    const [first, second] = [await finish(key), await finish(key)];
+    await expect(first.retry()).rejects.toMatchObject({ ...SUPERSEDED, facts: { taskId: second.taskId } });
+    await expect(first.retry({ fresh: true })).rejects.toMatchObject(SUPERSEDED);
+    await second.retry();
+    expect(await submit({ key })).toMatchObject({ taskId: second.taskId, joined: true });
+  });
+
+  test('stays superseded when its successor and the key are deleted', async () => {
+    const key = freshKey();
+    const [first, second] = [await finish(key), await finish(key, { tags: { turn: key } })];
+    const { client, layout } = stage;
+    const path = layout.unique(((await second.describe()).spec.unique as UniqueKey).hash);
+    expect(await reeve.tasks.delete({ tags: { turn: key } })).toMatchObject({ done: 1 });
+    await expect(first.retry()).rejects.toMatchObject(SUPERSEDED);
+    await client.multi([
+      { op: 'delete', path: `${path}/${second.taskId}` },
+      { op: 'delete', path },
+    ]);
+    await expect(first.retry()).rejects.toMatchObject(SUPERSEDED);
+  });
+
+  test('is superseded by a task that runs between the read and the write of its retry', async () => {
+    const key = freshKey();
+    const first = await finish(key);
+    const { client, layout } = stage;
+    jest.spyOn(client, 'multi').mockImplementationOnce(async (parts) => {
+      await finish(key);
+      return client.multi(parts);
+    });
+    const retried = new TaskChangesStore(client, layout).redrive(first.taskId as TaskId);
+    await expect(retried).rejects.toMatchObject({ code: 'task_superseded' });
   });
 });
 

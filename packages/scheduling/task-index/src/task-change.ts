@@ -34,6 +34,8 @@ export interface ChangeCounts {
     readonly handled: number;
     /** The steps and attached children of a deleted parent, which may have handled their failure, and their descendants. */
     readonly orphaned: number;
+    /** Tasks with `unique.latestOnly` whose key a later task has taken, and their steps and attached children. */
+    readonly superseded: number;
   };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
@@ -95,7 +97,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0, superseded: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;

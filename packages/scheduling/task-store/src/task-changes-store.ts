@@ -181,7 +181,7 @@ export class TaskChangesStore {
   /**
    * Starts a new run of a finished task.
    *
-   * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `retry_in_doubt`
+   * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `task_superseded`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
     const {

@@ -32,6 +32,8 @@ export type TaskStoreFacts =
   | { readonly code: 'notices_missing'; readonly root: string }
   /** An unfinished task holds this deduplication key, so another task with it cannot be retried. */
   | { readonly code: 'key_taken'; readonly taskId: TaskId; readonly key: string }
+  /** The task has `latestOnly`, and a later task has taken its key. `by` is absent once the key is deleted. */
+  | { readonly code: 'task_superseded'; readonly taskId: TaskId; readonly key: string; readonly by: TaskId | undefined }
   /** The task or its deduplication key changed between every read and write of a change. */
   | { readonly code: 'task_contended'; readonly taskId: TaskId }
   | { readonly code: 'stream_unreadable'; readonly taskId: TaskId; readonly reason: string }
@@ -83,6 +85,8 @@ function formatMessage(facts: TaskStoreFacts): string {
       return `"notify" needs ${facts.root}/notices, which does not exist. Start a master of this release or newer.`;
     case 'key_taken':
       return `The unique key ${JSON.stringify(facts.key)} is held by unfinished task ${facts.taskId}.`;
+    case 'task_superseded':
+      return `Task ${facts.taskId} cannot be retried, because ${facts.by === undefined ? 'a later task' : `task ${facts.by}`} has superseded it under the deduplication key ${JSON.stringify(facts.key)}.`;
     case 'stream_unreadable':
       return `Cannot read the streams of task ${facts.taskId}: ${facts.reason}`;
     case 'task_contended':

@@ -10,6 +10,7 @@ import {
   hasSerialKey,
   isHolding,
   isReplacing,
+  isSuperseded,
   type Layout,
   type LinkedTask,
   newTaskParts,
@@ -277,7 +278,7 @@ function wasSubmitted(refusal: Refusal | undefined, claim: EncodedClaim, layout:
 /**
  * Builds the operations that return a finished task's key to it for a manual retry.
  *
- * @throws TaskStoreError `key_taken` if another task holds the key
+ * @throws TaskStoreError `key_taken` if another task holds the key, or `task_superseded`
  */
 export async function reclaimParts(
   client: Coordination,
@@ -287,6 +288,9 @@ export async function reclaimParts(
   const { unique } = spec;
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
+  // The claim expects the version that was read, so a submit in between makes the retry read the key again.
+  if (isSuperseded(taskId, unique, found))
+    throw new TaskStoreError({ code: 'task_superseded', taskId, key: unique.key, by: found?.taskId });
   const storedAt = unique.forMs === undefined ? undefined : (await client.exists(layout.task(taskId), options))?.ctime;
   const [hasJournal] = await existAll(client, [layout.stepsOf(taskId)], options);
   const rerun = { taskId, spec, isRerun: true, hasJournal, storedAt };

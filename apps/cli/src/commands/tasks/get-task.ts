@@ -124,7 +124,8 @@ function formatUnique(unique: TaskReport['spec']['unique']): string | undefined 
   if (unique.debounceMs !== undefined) return `${unique.key}, debounced for ${formatDuration(unique.debounceMs)}`;
   const among = unique.scope === 'all' ? ', across all handlers' : '';
   const until = unique.while === 'waiting' ? ', while waiting' : '';
-  return `${unique.key}${among}${until}${unique.forMs === undefined ? '' : `, for at least ${formatDuration(unique.forMs)}`}`;
+  const latest = unique.latestOnly ? ', latest only' : '';
+  return `${unique.key}${among}${until}${latest}${unique.forMs === undefined ? '' : `, for at least ${formatDuration(unique.forMs)}`}`;
 }
 
 function formatPolicy({ spec }: TaskReport): string {

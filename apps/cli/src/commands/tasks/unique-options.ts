@@ -15,6 +15,7 @@ export interface RawUnique {
   readonly uniqueWithin?: number;
   readonly uniqueWhile?: (typeof UNIQUE_WHILES)[number];
   readonly uniqueFor?: number;
+  readonly uniqueLatestOnly?: boolean;
   readonly uniqueScope?: (typeof UNIQUE_SCOPES)[number];
 }
 
@@ -41,6 +42,7 @@ export function uniqueFlags(): readonly Option[] {
     new Option('--unique-scope <scope>', 'Deduplicate per handler or across all tasks (default: handler)').choices(
       UNIQUE_SCOPES,
     ),
+    new Option('--unique-latest-only', 'Refuse to retry the task once a later one has taken its key'),
   ];
 }
 
@@ -53,6 +55,7 @@ export function toUniqueOptions(raw: RawUnique): UniqueOptions | undefined {
     while: raw.uniqueWhile,
     forMs: raw.uniqueFor,
     scope: raw.uniqueScope,
+    latestOnly: raw.uniqueLatestOnly,
   });
   if (raw.unique === undefined) {
     if (Object.keys(settings).length === 0) return undefined;

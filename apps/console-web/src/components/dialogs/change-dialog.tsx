@@ -261,8 +261,9 @@ function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children, rerun, cleanedUp, handled, orphaned } = preview.leftOut;
-  if (shown.length === 0 && (rerun + cleanedUp + handled + orphaned > 0 || preview.archived !== undefined)) return null;
+  const { once, children, rerun, cleanedUp, handled, orphaned, superseded } = preview.leftOut;
+  if (shown.length === 0 && (rerun + cleanedUp + handled + orphaned + superseded > 0 || preview.archived !== undefined))
+    return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
     return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;
@@ -292,6 +293,11 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
   return (
     <>
       {leftOut.rerun > 0 && <p>Leaves out {countText(leftOut.rerun, 'task')} replaced by a rerun.</p>}
+      {leftOut.superseded > 0 && (
+        <p>
+          Leaves out {countText(leftOut.superseded, 'task')} superseded by a later task with the same deduplication key.
+        </p>
+      )}
       {leftOut.handled > 0 && (
         <p>
           Leaves out {countText(leftOut.handled, 'child task')} whose parent depends on them, or has used a fallback,

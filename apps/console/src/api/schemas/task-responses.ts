@@ -356,6 +356,9 @@ export const changePreview = z
       handled: count.describe(
         'Steps and children whose parent depends on them, or has used a fallback, continued without them or undone its work, and their descendants.',
       ),
+      superseded: count.describe(
+        'Tasks with "unique.latestOnly" whose key a later task has taken, and their steps and attached children.',
+      ),
       orphaned: count.describe(
         'Steps and attached children of a deleted workflow or durable task, which may have handled their failure, and their descendants.',
       ),

@@ -5,6 +5,7 @@ import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { parseRetryStart } from '../families/retry-start.ts';
+import { isSupersededError } from '../families/superseded.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
@@ -131,6 +132,7 @@ async function retryOne({ retrier, retryOrder, order, signal }: Step, taskId: Ta
     await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, start, finishedUntil });
     return 'done';
   } catch (error) {
+    if (isSupersededError(error)) return 'skipped';
     // Another retry has discarded the step since the selection.
     if (start !== undefined && codeOf(error) === 'invalid_argument') return 'skipped';
     const outcome = toRetryOutcome(codeOf(error));

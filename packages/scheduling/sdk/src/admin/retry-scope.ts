@@ -23,6 +23,7 @@ import { parseRetryStart, type StartOptions } from '../families/retry-start.ts';
 import type { AwaitedSignal } from '../results/task-handle.ts';
 import { invalidArgument } from '../submit/argument-checks.ts';
 import { readRecord } from '../workflows/workflow-report.ts';
+import { findSuperseded } from './find-superseded.ts';
 import { findRepairOwners, type RepairOwner } from './repair-owners.ts';
 import { describeSignalRisks, RewindSearch } from './retry-steps.ts';
 
@@ -217,7 +218,8 @@ export class RetryScope {
     const replaced: TaskId[] = [];
     if (this.#originals.size > 0) for (const taskId of selected) if (this.#isReplaced(taskId)) replaced.push(taskId);
     const cleanedUp = await this.#findCleanedUp(selected, signal, search);
-    await this.#readWithAncestors([...replaced, ...this.#onceAncestors, ...cleanedUp], signal);
+    const superseded = await this.#findSuperseded(selected, signal);
+    await this.#readWithAncestors([...replaced, ...this.#onceAncestors, ...cleanedUp, ...superseded], signal);
     if (this.#members.size === 0) return leftOut;
     const retried = new Set<TaskId>();
     for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
@@ -225,6 +227,7 @@ export class RetryScope {
       const spec = this.#members.get(taskId)?.spec;
       if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason, spec });
     };
+    for (const taskId of superseded) leaveOut(taskId, 'superseded');
     for (const taskId of replaced) {
       const isOldChild = this.#isCovered(taskId, { finishedAt: this.#children.get(taskId) ?? 0, retried: new Set() });
       leaveOut(taskId, isOldChild ? 'children' : 'rerun');
@@ -248,6 +251,18 @@ export class RetryScope {
     }
     for (const [taskId, reason] of await this.#findLeftOutChildren(retried, signal)) leaveOut(taskId, reason);
     return leftOut;
+  }
+
+  /** Returns the selected tasks that are superseded, or are a step or an attached child of such a task at any depth. */
+  async #findSuperseded(selected: Iterable<TaskId>, signal: AbortSignal): Promise<readonly TaskId[]> {
+    const found = new Set<TaskId>();
+    for (const taskIds of this.#batchWithAncestors(selected))
+      for (const taskId of await findSuperseded(this.#session, taskIds, signal)) found.add(taskId);
+    const isAffected = (taskId: TaskId): boolean => {
+      const { parent, attached } = this.#members.get(taskId)?.spec ?? {};
+      return found.has(taskId) || (attached === true && parent !== undefined && isAffected(parent));
+    };
+    return found.size === 0 ? [] : [...selected].filter(isAffected);
   }
 
   /** Of the tasks that are still to be retried, returns those that an ancestor covers or has reacted to, or may have. */

@@ -79,11 +79,11 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly tasks: number;
   /** How many of them were changed. */
   readonly done: number;
-  /** How many no longer qualified when their turn came, were not deleted because an unfinished task needs them, or were not retried because a newer task has their debounce key. */
+  /** How many no longer qualified when their turn came, were not deleted because an unfinished task needs them, or were not retried because a newer task has their debounce key or has superseded them meanwhile. */
   readonly skipped: number;
   /** How many could not be retried, because their deduplication key is held or they cannot resume. */
   readonly failed: number;
-  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, tasks whose own or whose parent's clean-up has run, children whose failure their parent has handled, and the steps and children of a deleted workflow or durable task. */
+  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, tasks whose own or whose parent's clean-up has run, children whose failure their parent has handled, the steps and children of a deleted workflow or durable task, and tasks with `unique.latestOnly` that a later task has superseded. */
   readonly leftOut: {
     readonly once: number;
     readonly children: number;
@@ -91,6 +91,7 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
     readonly cleanedUp: number;
     readonly handled: number;
     readonly orphaned: number;
+    readonly superseded: number;
   };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };

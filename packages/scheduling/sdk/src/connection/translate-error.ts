@@ -3,6 +3,7 @@ import { unreachable as never } from '@reeve/base';
 import { ClientError } from '@reeve/client';
 import { TaskStoreError } from '@reeve/task-store';
 import { RecordError } from '@reeve/tasks';
+import { supersededError } from '../families/superseded.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 /**
@@ -58,6 +59,8 @@ function fromStore(error: TaskStoreError): ReeveError {
     case 'task_not_resumable':
     case 'key_taken':
       return new ReeveError({ code: facts.code, taskId: facts.taskId }, error.message, { cause: error });
+    case 'task_superseded':
+      return supersededError(facts.by ?? facts.taskId, error.message, { cause: error });
     case 'retry_in_doubt':
       return new ReeveError({ code: 'task_unknown', taskId: facts.taskId, reason: facts.code }, error.message, {
         cause: error,

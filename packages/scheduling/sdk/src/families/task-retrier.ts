@@ -30,6 +30,7 @@ import { listStartNames, requireUnblocked, unknownStartError, workflowReleaseErr
 import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 import type { SignalsAtRisk } from './signals-at-risk.ts';
+import { isSupersededError } from './superseded.ts';
 
 const CHECKS_IN_FLIGHT = 16;
 const PATHS_PER_CALL = 1_000;
@@ -48,7 +49,13 @@ export interface RetryRequest extends CallOptions {
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
 }
 
+interface CheckedInspection extends Inspection {
+  /** The children that keep their outcomes, because later tasks have their keys. */
+  readonly superseded?: readonly TaskId[];
+}
+
 interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps'> {
+  readonly superseded: readonly TaskId[];
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
   readonly notUndone: readonly UnreversedStep[];
@@ -78,11 +85,11 @@ export class TaskRetrier {
       : {};
     const { rewind } = changes;
     const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
-    const inspection =
+    const inspection: CheckedInspection =
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const { resumed, found, cleanUps } = inspection;
+    const { resumed, found, cleanUps, superseded = [] } = inspection;
     const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
@@ -126,7 +133,7 @@ export class TaskRetrier {
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
     const notUndone = toUnreversedSteps([...undos.passed, ...undos.earlier.map((step) => ({ taskId, step }))]);
-    return { cleanUps, kept, awaitedAgain, notUndone, reusedWarning: warning };
+    return { cleanUps, kept, awaitedAgain, notUndone, superseded, reusedWarning: warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */
@@ -215,15 +222,18 @@ export class TaskRetrier {
     );
   }
 
-  async #inspect(root: FamilyTask, changes: InspectedRetry, options: CallOptions): Promise<Inspection> {
+  async #inspect(root: FamilyTask, changes: InspectedRetry, options: CallOptions): Promise<CheckedInspection> {
     const inspection = await this.#inspector.inspect(root, changes, options);
     if (inspection.refusal !== undefined) throw inspection.refusal;
     // The key of a step may be free by the time that its workflow reaches it.
     const keyed = inspection.resumed.filter(({ keyHash, by }) => keyHash !== undefined && by === 'primary');
+    const superseded: TaskId[] = [];
     await eachLimited(keyed, CHECKS_IN_FLIGHT, (child) =>
-      this.#checkRedrive(child, { ...options, isResumed: true }).catch(ignoreChanged),
+      this.#checkRedrive(child, { ...options, isResumed: true }).catch((error: unknown) =>
+        isSupersededError(error) ? void superseded.push(child.taskId) : ignoreChanged(error),
+      ),
     );
-    return inspection;
+    return { ...inspection, superseded };
   }
 
   /** Returns the pages that start steps over. @throws ReeveError `task_not_finished` */

@@ -1,5 +1,6 @@
 import type { ArchivedRun } from '@reeve/task-index';
 import { isWorkflow, pastAttempts, type TaskSpec } from '@reeve/tasks';
+import { supersededError } from '../families/superseded.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport, TaskSteps } from '../results/task-handle.ts';
 
@@ -24,6 +25,13 @@ export function refuseRecordedWork({ taskId, spec, steps }: ArchivedRun): void {
   const advice = 'To run it from the start as a new task, retry it with `fresh` (--fresh).';
   const message = `Task ${taskId} is archived, so it cannot resume with the results of its steps.`;
   throw new ReeveError({ code: 'task_not_resumable', taskId, advice }, message);
+}
+
+/** A key is deleted with its last task, so nothing shows that an archived task was the latest. @throws ReeveError `key_taken` */
+export function refuseLatestOnly({ taskId, spec }: ArchivedRun): void {
+  if (spec.unique?.latestOnly === undefined) return;
+  const message = `Task ${taskId} cannot be retried, because it is archived, and a later task may have superseded it.`;
+  throw supersededError(taskId, message);
 }
 
 /** Returns the spec of the new task that retries an archived one. It is due at once, and has no parent. */

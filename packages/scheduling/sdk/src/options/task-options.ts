@@ -144,6 +144,7 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
             scope: z.enum(['handler', 'all']).exactOptional(),
             forMs: milliseconds(z).exactOptional(),
             replaceWithinMs: milliseconds(z).exactOptional(),
+            latestOnly: z.boolean().exactOptional(),
           }),
         ],
         'must be a key, or an object with one',

@@ -26,9 +26,16 @@ import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
 import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
 import { describeNotUndone } from '../families/retry-undos.ts';
+import { describeSuperseded } from '../families/superseded.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
-import { refuseRecordedWork, toArchivedReport, toArchivedSteps, toRetrySpec } from '../history/archived-run.ts';
+import {
+  refuseLatestOnly,
+  refuseRecordedWork,
+  toArchivedReport,
+  toArchivedSteps,
+  toRetrySpec,
+} from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { explainRunning, omitAnsweredWaits } from '../query/explain-running.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
@@ -236,7 +243,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, notUndone, reusedWarning } = await retrier.retry(this.taskId, {
+      const { cleanUps, kept, awaitedAgain, notUndone, superseded, reusedWarning } = await retrier.retry(this.taskId, {
         ...options,
         retried,
         start,
@@ -248,6 +255,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
+        superseded.length > 0 && describeSuperseded(superseded),
         reusedWarning,
       ]
         .filter(Boolean)
@@ -263,6 +271,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     } catch (error) {
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);
+      refuseLatestOnly(run);
       if (options.fresh !== true) refuseRecordedWork(run);
       if (start !== undefined) throw unknownStartError(start, []);
       const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });

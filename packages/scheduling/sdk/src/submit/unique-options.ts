@@ -33,6 +33,11 @@ export interface UniqueOptions {
    * after the first one that it replaced. By default, replacements can postpone it indefinitely.
    */
   readonly replaceWithinMs?: number;
+  /**
+   * Once a later task has taken the key, this one is superseded, and cannot be retried. Use it if each task of a key builds
+   * on the one before, like the turns of a chat. Defaults to false.
+   */
+  readonly latestOnly?: boolean;
 }
 
 /** What a submit does if its deduplication key is held. */
@@ -47,12 +52,21 @@ const HASH_DIGITS = 40;
 /** Converts the `unique` option to its stored form. @throws ReeveError `invalid_task` */
 export function parseUnique(given: UniqueOptions | string | undefined, work: Work): Pick<TaskSpec, 'unique'> {
   if (given === undefined) return {};
-  const { key, scope = 'handler', while: until = 'unfinished', forMs = 0, replaceWithinMs } = normalize(given);
+  const {
+    key,
+    scope = 'handler',
+    while: until = 'unfinished',
+    forMs = 0,
+    replaceWithinMs,
+    latestOnly = false,
+  } = normalize(given);
   if (!isUniqueKey(key))
     throw invalid(`Invalid deduplication key ${quoteValue(key)}.`, `A deduplication key is ${UNIQUE_KEY_RULE}.`);
   requireOneOf(scope, { name: 'unique.scope', allowed: SCOPES });
   requireOneOf(until, { name: 'unique.while', allowed: WHILES });
   within(forMs, { name: 'unique.forMs', min: 0, max: Number.MAX_SAFE_INTEGER - Date.now() });
+  if (typeof latestOnly !== 'boolean')
+    throw invalid(`\`unique.latestOnly\` must be true or false; got ${quoteValue(latestOnly)}.`);
   const isReplacing = parseUniqueThen(given) === 'replace';
   if (replaceWithinMs !== undefined) {
     within(replaceWithinMs, { name: 'unique.replaceWithinMs', min: 0, max: Number.MAX_SAFE_INTEGER - Date.now() });
@@ -69,6 +83,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
       ...(scope === 'all' ? { scope } : {}),
       ...(until === 'waiting' ? { while: until } : {}),
       ...(forMs === 0 ? {} : { forMs }),
+      ...(latestOnly ? { latestOnly } : {}),
       ...(isReplacing ? { ifTaken: 'replace' } : {}),
       ...(replaceWithinMs === undefined ? {} : { replaceWithinMs }),
     },

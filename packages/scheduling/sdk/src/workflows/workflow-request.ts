@@ -12,7 +12,15 @@ import { resolveStepHandlers } from './step-handlers.ts';
 
 type Library = typeof import('@reeve/workflows');
 
-const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = ['key', 'scope', 'while', 'forMs', 'then', 'replaceWithinMs'];
+const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = [
+  'key',
+  'scope',
+  'while',
+  'forMs',
+  'then',
+  'replaceWithinMs',
+  'latestOnly',
+];
 
 /** The task of a step, with placeholders for the values that are known only when it starts. */
 export interface StepRequest {

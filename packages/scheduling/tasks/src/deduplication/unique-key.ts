@@ -25,6 +25,8 @@ export interface UniqueKey {
   readonly while?: 'waiting';
   /** The minimum hold time after submission in milliseconds, even if the task finishes sooner. */
   readonly forMs?: number;
+  /** Once another task has taken the key, this one is superseded, and cannot be retried. */
+  readonly latestOnly?: true;
   /** `replace`: this task replaces a holder that was never assigned (debounce). */
   readonly ifTaken?: 'replace';
   /** The maximum debounce wait in milliseconds, counted from the first of the replaced tasks. */
@@ -112,6 +114,14 @@ export function isAbandoned({ isCancelled, isOverdue }: KeyHolder): boolean {
 /** Whether the holder's task is unfinished and has not released the key. */
 export function isHolding(holder: KeyHolder): boolean {
   return holder.task === 'waiting' || (holder.task === 'started' && holder.while !== 'waiting');
+}
+
+/**
+ * Whether an existing task has lost its key for good. A key is deleted only after its holder, so a missing key has had a
+ * later one.
+ */
+export function isSuperseded(taskId: TaskId, unique: UniqueKey, holder: UniqueRecord | undefined): boolean {
+  return unique.latestOnly === true && holder?.taskId !== taskId;
 }
 
 /** Decides whether a submit at `now` may take the key, replace its holder, or neither. */

@@ -86,6 +86,7 @@ const spec = z.object({
       scope: z.literal('all').exactOptional(),
       while: z.literal('waiting').exactOptional(),
       forMs: count.exactOptional(),
+      latestOnly: z.literal(true).exactOptional(),
       ifTaken: z.literal('replace').exactOptional(),
       replaceWithinMs: count.exactOptional(),
       debounceMs: count.exactOptional(),

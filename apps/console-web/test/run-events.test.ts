@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { TaskReport } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks/task';
-import { type Journal, listEvents, toStepEvent } from '../src/data/run-events.ts';
+import { type Journal, listEvents, listTryPeriods, toStepEvent } from '../src/data/run-events.ts';
 
 const NOW = 9_000;
 
@@ -116,6 +116,17 @@ test('listEvents() shows a step for whose limits the task is suspended', () => {
   const steps = [{ step: 'ask', keys: ['llm:a'], cost: {}, since: 5_000 }];
   const task = reportOf({ retry: { ...retry, suspended: { steps } } });
   expect(rowsOf(task).at(-1)).toEqual(['ask', 'waiting', 5_000, undefined]);
+});
+
+test('listTryPeriods() includes the try that is running after a failed one', () => {
+  const failedTries = [{ attempt: 1, startedAt: 5_000, finishedAt: 5_100, error: { message: 'down' } }];
+  const ask = { name: 'ask', kind: 'step', state: 'pending', startedAt: 5_000, failures: 1, failedTries } as const;
+  const task = reportOf({ runningSteps: [{ name: 'ask', startedAt: 6_000 }] });
+  const periods = listEvents(task, { steps: [ask], signals: [] }, NOW).flatMap((event) => listTryPeriods(event) ?? []);
+  expect(periods.map(({ from, to }) => [from, to])).toEqual([
+    [5_000, 5_100],
+    [6_000, undefined],
+  ]);
 });
 
 test('listEvents() shows a running step, unless the journal has its end', () => {

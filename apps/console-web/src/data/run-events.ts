@@ -66,6 +66,8 @@ export interface RunEvent extends Period {
   readonly error?: JournalEntry['error'];
   /** Absent if the step had one try, about which nothing more is recorded. */
   readonly tries?: readonly Try[] | undefined;
+  /** The start of a step's current try, which is not among `tries` until it ends. */
+  readonly runningSince?: number;
   /** The keys whose limits the step is waiting for. */
   readonly limitKeys?: readonly string[];
 }
@@ -127,7 +129,8 @@ function withRunningSteps(recorded: readonly RunEvent[], { runningSteps = [] }: 
     const key = `step ${name}`;
     const known = events.get(key) ?? { key, kind: 'step', name: toStepLabel(name), from: startedAt, status: 'running' };
     const hasEnded = known.to !== undefined || known.tries?.some(({ from }) => from >= startedAt) === true;
-    if (!hasEnded) events.set(key, { ...known, status: 'running', word: 'running', until: undefined });
+    if (!hasEnded)
+      events.set(key, { ...known, status: 'running', word: 'running', until: undefined, runningSince: startedAt });
   }
   return [...events.values()];
 }
@@ -213,6 +216,11 @@ function listRetryWait(task: TaskReport, now: number): readonly RunEvent[] {
   const dueAt = earliestStart(task);
   const until = dueAt > now ? dueAt : undefined;
   return [{ key: 'backoff', kind: 'wait', name: 'Backoff', status: 'retrying', from: last.endedAt, until }];
+}
+
+/** Returns the periods in which a step ran, if it has recorded tries. */
+export function listTryPeriods({ tries, runningSince }: RunEvent): readonly Period[] | undefined {
+  return tries && runningSince !== undefined ? [...tries, { from: runningSince }] : tries;
 }
 
 function listTries(entry: JournalEntry): readonly Try[] | undefined {

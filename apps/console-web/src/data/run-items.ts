@@ -1,7 +1,7 @@
 import type { WorkflowStep } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import { taskName } from '../components/text/task-name.ts';
-import { listEvents, type Period, type Run, type RunEvent, userSteps } from './run-events.ts';
+import { listEvents, listTryPeriods, type Period, type Run, type RunEvent, userSteps } from './run-events.ts';
 import type { Item } from './step-folds.ts';
 import { statusOf } from './task-status.ts';
 import type { Activity } from './time-scale.ts';
@@ -104,7 +104,7 @@ export function findActivity({ journal, task }: Run, items: readonly RunItem[]):
     if (item.isWait || item.period === undefined || item.kind === 'child') return [];
     if (item.kind !== 'event') return [item.period];
     if (item.event.kind === 'attempt') return isDurable || isSuspended ? [] : [item.period];
-    return item.event.tries ?? [item.period];
+    return listTryPeriods(item.event) ?? [item.period];
   };
   const marks = items.flatMap(({ period }) => (period === undefined ? [] : [period.from, period.to ?? period.from]));
   // A step has no entry during its first try.

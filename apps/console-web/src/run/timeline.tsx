@@ -137,7 +137,7 @@ interface RowProps {
   /** Draws a hatched bar, for time in which nothing ran. */
   readonly isWait?: boolean;
   /** The parts of the period in which something ran, if not all of it. */
-  readonly work?: readonly Interval[] | undefined;
+  readonly work?: readonly Period[] | undefined;
   /** For a row whose list renders the rows below it. */
   readonly fold?: { readonly isOpen: boolean; readonly onToggle: () => void };
   /** The rows below this one. They are mounted, and so fetch their data, only while it is expanded. */
@@ -195,7 +195,14 @@ export function TimelineRow(props: RowProps) {
         <td class="number">{period && to !== undefined && formatElapsed(to - period.from, period)}</td>
         <td class="timeline-track">
           {period && to !== undefined && (
-            <Bar from={period.from} to={to} status={status} work={props.work ?? (props.isWait ? [] : undefined)} />
+            <Bar
+              from={period.from}
+              to={to}
+              status={status}
+              work={
+                props.work?.map((part) => ({ from: part.from, to: part.to ?? to })) ?? (props.isWait ? [] : undefined)
+              }
+            />
           )}
         </td>
       </tr>

@@ -1,4 +1,4 @@
-/** The values in a chat's stream: the AI SDK's UI message chunks, and three additions that the transport resolves. */
+/** The values in a chat's stream: the AI SDK's UI message chunks, and four additions that the transport resolves. */
 import type { UIMessageChunk } from 'ai';
 import type { AiContext } from './ai-context.ts';
 
@@ -21,6 +21,12 @@ export interface ApprovalDecision {
   readonly reason?: string;
 }
 
+/** From here on, the tool call may take effect. */
+export interface ToolStart {
+  readonly type: 'tool-start';
+  readonly toolCallId: string;
+}
+
 /** A part of the JSON text of a large chunk. */
 export interface Piece {
   readonly type: 'piece';
@@ -28,7 +34,21 @@ export interface Piece {
   readonly isLast: boolean;
 }
 
-export type ChatChunk = UIMessageChunk | ApprovalWait | ApprovalDecision;
+export type ChatChunk = UIMessageChunk | ApprovalWait | ApprovalDecision | ToolStart;
+
+/** The worker sets it on a stream's writer. It resolves when all chunks so far are stored. */
+const DRAIN = Symbol.for('reeve.stream.drain');
+
+/** Waits until the chunk is stored, so that no crash leaves an effect of which the chat knows nothing. */
+export async function storeToolStart(
+  context: AiContext,
+  stream: string | undefined,
+  toolCallId: string,
+): Promise<void> {
+  if (stream === undefined) return;
+  await writeChunk(context, stream, { type: 'tool-start', toolCallId });
+  await (context.stream(stream) as { [DRAIN]?: () => Promise<void> })[DRAIN]?.();
+}
 
 /** Call it inside a step. Writes nothing without a stream. */
 export async function writeChunk(context: AiContext, stream: string | undefined, chunk: ChatChunk): Promise<void> {

@@ -1,11 +1,15 @@
-import { sleep } from '@reeve/base/timers';
+import { codeOf } from '@reeve/base';
+import { setTimeout, sleep } from '@reeve/base/timers';
+import { ReeveError } from '@reeve/sdk/http';
 import type { UIMessage, UIMessageChunk } from 'ai';
+import { combineSignals } from './ai-context.ts';
+import { buildParts, ChatAnswer } from './chat-answer.ts';
 import type { ChatTurn } from './chat-turn.ts';
 import { MessageBuilder } from './message-builder.ts';
+import { closeToolCalls, keepPageOutcomes, keepToolCalls, type Part } from './tool-outcomes.ts';
 
-type Part = UIMessage['parts'][number];
-
-const INTERRUPTED = 'The tool call was interrupted. It may have taken effect.';
+/** How long a new turn waits for the end of the previous answer. */
+const SETTLE_TIMEOUT_MS = 30_000;
 
 interface ApprovalResponse {
   readonly id: string;
@@ -35,20 +39,30 @@ interface TurnSource<Message> {
   send(messages: Message[]): Promise<ChatTurn>;
   /** Returns nothing if the application does not retry the task. */
   retry(taskId: string): Promise<ChatTurn | undefined>;
+  /** Returns the chat's latest task. */
+  find(signal: AbortSignal): Promise<ChatTurn | undefined>;
 }
 
-/** Connects one chat of the AI SDK to the task of its current answer. */
+/**
+ * Connects one chat of the AI SDK to the task of its current answer. The chat's copy of an answer can be incomplete, so no
+ * turn is sent before the previous answer is settled: read from its task's stream up to the task's end.
+ */
 export class ChatSession {
   readonly #chat: AttachableChat;
-  #current: Promise<ChatTurn | undefined> | undefined;
-  /** The turn that the next `resume()` continues, because its message is being rebuilt. */
-  #rebuilt: ChatTurn | undefined;
+  #current: ChatAnswer | undefined;
+  /** Resolves when all requests so far have their task, or have failed. */
+  #opened: Promise<unknown> = Promise.resolve();
+  /** Set while a request has no response. If that is lost, the chat may have an unknown answer after this message. */
+  #unanswered: { readonly after: string | undefined } | undefined;
+  /** The answer that the next `resume()` continues, because its message is being rebuilt. */
+  #rebuilt: ChatAnswer | undefined;
   #stops = 0;
-  /** Each ends the stream that reads a turn, and leaves the turn open. */
-  readonly #detachers = new WeakMap<ChatTurn, () => void>();
+  /** The requests for a new turn that have no task yet. */
+  #starting = 0;
+  /** Until it resolves, the AI SDK's stopped request would overwrite the status and the error of a new one. */
+  #stopping: Promise<void> | undefined;
   /** The messages before a regeneration or an edit, until its request has a task. The AI SDK removes answers first. */
   #before: UIMessage[] | undefined;
-  #recoveries = 0;
 
   constructor(chat: AttachableChat) {
     this.#chat = chat;
@@ -59,29 +73,53 @@ export class ChatSession {
     source: TurnSource<Message>,
     { abortSignal }: ReadOptions,
   ): Promise<ReadableStream<UIMessageChunk>> {
-    const before = this.#before;
-    const isContinuation = messages.at(-1)?.role === 'assistant';
-    const opening = before === undefined ? source.send(messages) : this.#replace(before, messages, source);
-    return this.#read(await this.#adopt(opening, abortSignal), { abortSignal, isContinuation });
+    const last = messages.at(-1);
+    const isRewind = this.#before !== undefined;
+    const open = async (previous: Promise<unknown>) => {
+      this.#starting += 1;
+      try {
+        await withinDeadline((signal) => this.#settlePrevious(previous, source, signal), abortSignal);
+        const settled = (this.#before ?? this.#getMessages()) as Message[];
+        const count = settled.findLastIndex(({ id }) => id === last?.id) + 1;
+        if (!isRewind) return await this.#send(settled.slice(0, count), source);
+        return await this.#replace([...settled.slice(0, count - 1), ...messages.slice(-1)], source);
+      } catch (error) {
+        const before = this.#before;
+        if (isRewind && before !== undefined) this.#chat.setMessages((current) => before as typeof current);
+        throw error;
+      } finally {
+        this.#starting -= 1;
+        if (isRewind) this.#before = undefined;
+      }
+    };
+    const answer = await this.#open(open, abortSignal);
+    return this.#read(answer, { abortSignal, isContinuation: last?.role === 'assistant' });
   }
 
   async resume(
     find: () => Promise<ChatTurn | undefined>,
     options: ReadOptions,
   ): Promise<ReadableStream<UIMessageChunk> | null> {
-    const opening = this.#rebuilt === undefined ? find() : Promise.resolve(this.#rebuilt);
+    const rebuilt = this.#rebuilt;
     this.#rebuilt = undefined;
-    const turn = await this.#adopt(opening, options.abortSignal);
-    if (turn === undefined) return null;
+    const after = this.#getMessages().at(-1)?.id;
+    const answer = await this.#open(async () => rebuilt ?? this.#request(find, after), options.abortSignal);
+    if (answer === undefined) return null;
     // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
-    if (!options.abortSignal?.aborted) this.#changeParts(turn, () => []);
-    return this.#read(turn, options);
+    const clear = <Message extends UIMessage>(message: Message) =>
+      message.id === answer.turn.taskId ? { ...message, parts: [] } : message;
+    if (!options.abortSignal?.aborted) this.#chat.setMessages((messages) => messages.map(clear));
+    return this.#read(answer, options);
   }
 
-  readonly regenerate = (...request: never[]): Promise<void> => this.#rewind(() => this.#chat.regenerate(...request));
+  readonly regenerate = async (...request: never[]): Promise<void> => {
+    if (this.#stopping !== undefined) await this.#stopping;
+    return this.#rewind(() => this.#chat.regenerate(...request));
+  };
 
   /** With a `messageId`, it replaces a question and removes the later messages. */
-  readonly sendMessage = (...request: never[]): Promise<void> => {
+  readonly sendMessage = async (...request: never[]): Promise<void> => {
+    if (this.#stopping !== undefined) await this.#stopping;
     const send = () => this.#chat.sendMessage(...request);
     return Reflect.get(Object(request[0]), 'messageId') == null ? send() : this.#rewind(send);
   };
@@ -89,87 +127,160 @@ export class ChatSession {
   /** Ignores a double click, whose second request would know nothing of the removed answer. */
   async #rewind(request: () => Promise<void>): Promise<void> {
     if (this.#before !== undefined) return;
-    let before: UIMessage[] | undefined;
-    this.#chat.setMessages((messages) => {
-      before = [...messages];
-      return messages;
-    });
-    this.#before = before;
+    const opened = this.#opened;
+    this.#before = this.#getMessages();
     await request().finally(() => {
-      if (this.#before === before) this.#before = undefined;
+      // The AI SDK has refused the request before it reached `start()`.
+      if (this.#opened === opened) this.#before = undefined;
     });
+  }
+
+  async #settlePrevious(
+    previous: Promise<unknown>,
+    source: Pick<TurnSource<never>, 'find'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await previous;
+    signal.throwIfAborted();
+    if (this.#unanswered !== undefined) {
+      const { after } = this.#unanswered;
+      const found = await source.find(signal);
+      // It is read below if it is new.
+      found?.close();
+      signal.throwIfAborted();
+      this.#unanswered = undefined;
+      if (found && found.taskId !== this.#current?.turn.taskId) this.#current = new ChatAnswer(found, after);
+    }
+    const answer = this.#current;
+    if (answer === undefined || answer.isSettled) return;
+    let isEnding = answer.isStopped;
+    // A task that has ended needs no cancellation, so a failed one matters only if the task is live.
+    if (isEnding) await answer.cancel().catch(() => (isEnding = false));
+    const turn = await answer.read(({ isLive }) => isLive && !isEnding, signal);
+    if (turn.end === undefined) {
+      const message = 'The previous answer is still running. Wait for its end, or stop it.';
+      throw new ReeveError({ code: 'task_duplicate' }, message);
+    }
+    await this.#settle(answer, turn);
+    if (!turn.hasFinished && turn.end.kind === 'failed') throw turn.end.error;
+  }
+
+  /** Replaces the answer's message with the content of its stream. If that is gone, the chat's copy has to do. */
+  async #settle(answer: ChatAnswer, turn: ChatTurn): Promise<void> {
+    if (answer.isSettled || !(turn.hasFinished || turn.isGone)) return;
+    answer.detach();
+    answer.turn.close();
+    answer.turn = turn;
+    const built = turn.isGone ? undefined : await buildParts(turn);
+    this.#complete(answer, (parts) => closeToolCalls(built ? keepPageOutcomes(built, parts) : parts, turn));
+  }
+
+  #complete(answer: ChatAnswer, change: (parts: Part[]) => Part[]): void {
+    if (answer.isSettled) return;
+    answer.isSettled = true;
+    if (this.#before !== undefined) this.#before = answer.change(this.#before, change);
+    else this.#chat.setMessages((messages) => answer.change(messages, change) as typeof messages);
   }
 
   /** Continues the task of a failed answer. Otherwise the tool calls of the removed answers stay in the conversation. */
-  async #replace<Message extends UIMessage>(
-    before: UIMessage[],
-    messages: Message[],
-    source: TurnSource<Message>,
-  ): Promise<ChatTurn> {
+  async #replace<Message extends UIMessage>(messages: Message[], source: TurnSource<Message>): Promise<ChatAnswer> {
+    const before = this.#before ?? [];
     const removed = before.slice(messages.length);
     const isSameQuestion = JSON.stringify(messages.at(-1)) === JSON.stringify(before[messages.length - 1]);
-    try {
-      const last = await this.#current;
-      const isRetry = last?.hasFailed && isSameQuestion && removed.length === 1 && removed[0]?.id === last.taskId;
-      const retried = isRetry ? await source.retry(last.taskId) : undefined;
+    const last = this.#current?.turn;
+    this.#chat.setMessages((current) => messages as UIMessage[] as typeof current);
+    if (last?.hasFailed && isSameQuestion && removed.length === 1 && removed[0]?.id === last.taskId) {
+      const retried = await this.#request(() => source.retry(last.taskId), messages.at(-1)?.id);
       if (retried !== undefined) return retried;
-      const kept = removed.flatMap(keepToolCalls);
-      this.#chat.setMessages((current) => [...current, ...(kept as typeof current)]);
-      return await source.send([...messages, ...(kept as Message[])]);
-    } catch (error) {
-      this.#chat.setMessages((current) => before as typeof current);
-      throw error;
-    } finally {
-      this.#before = undefined;
     }
+    const kept = removed.flatMap(keepToolCalls);
+    this.#chat.setMessages((current) => [...current, ...(kept as typeof current)]);
+    return this.#send([...messages, ...(kept as Message[])], source);
   }
 
-  /** Makes the turn the current one. If the request yields none, the previous turn stays. */
-  async #adopt<Turn extends ChatTurn | undefined>(opening: Promise<Turn>, signal?: AbortSignal): Promise<Turn> {
-    const previous = this.#current;
-    const opened = opening.catch(() => undefined);
-    this.#current = opened.then((turn) => turn ?? previous);
-    if ((await opened) === undefined && !signal?.aborted) void this.#recover();
+  #send<Message extends UIMessage>(messages: Message[], source: TurnSource<Message>): Promise<ChatAnswer> {
+    return this.#request(() => source.send(messages), messages.at(-1)?.id) as Promise<ChatAnswer>;
+  }
+
+  /** Makes the requested task the current answer. If there is none, the previous answer stays. */
+  async #request(
+    request: () => Promise<ChatTurn | undefined>,
+    after: string | undefined,
+  ): Promise<ChatAnswer | undefined> {
+    // A failed regeneration restores the messages.
+    this.#unanswered = { after: this.#before?.at(-1)?.id ?? after };
+    const turn = await request();
+    this.#unanswered = undefined;
+    if (turn === undefined) return undefined;
+    this.#current = new ChatAnswer(turn, after);
+    return this.#current;
+  }
+
+  async #open<Answer extends ChatAnswer | undefined>(
+    open: (previous: Promise<unknown>) => Promise<Answer>,
+    signal: AbortSignal | undefined,
+  ): Promise<Answer> {
+    const previous = this.#opened;
+    const opening = open(previous);
+    this.#opened = Promise.allSettled([previous, opening]).then(() => {});
+    // Resuming would clear the error, although the task cannot be reached.
+    const isOrphaned = await opening.then(
+      (answer) => answer === undefined,
+      (error) => codeOf(error) !== 'deadline_exceeded',
+    );
+    if (isOrphaned && !signal?.aborted) void this.#recover();
     return opening;
   }
 
   /** The AI SDK keeps only its latest request, so after a failed one it neither shows nor stops the running answer. */
   async #recover(): Promise<void> {
-    const [recovery, stops, current] = [++this.#recoveries, this.#stops, this.#current];
-    const turn = await current;
+    const [stops, opened] = [this.#stops, this.#opened];
+    await opened;
     // The AI SDK first reports the failure.
     await sleep(0);
-    if (turn === undefined || turn.end !== undefined || recovery !== this.#recoveries) return;
-    if (stops === this.#stops && current === this.#current) await this.#rebuild(turn);
+    const answer = this.#current;
+    if (answer === undefined || answer.isSettled || answer.isStopped || answer.turn.end !== undefined) return;
+    if (stops === this.#stops && opened === this.#opened) await this.#rebuild(answer);
   }
 
   /** `useChat()` also stops its chat when it unmounts, so an abort alone must not cancel the task. */
   readonly stop = async (): Promise<void> => {
-    const current = this.#current;
     this.#stops += 1;
-    const [turn] = await Promise.all([current, this.#chat.stop()]);
-    if (turn === undefined || turn.end?.kind === 'succeeded') return;
-    this.#closeApprovals(turn);
-    this.#detachers.get(turn)?.();
-    turn.close();
-    await turn.task.cancel().catch((error: { code?: string }) => {
-      if (error.code !== 'task_finished') throw error;
+    const stopping = Promise.all([this.#opened, this.#chat.stop()]).then(() => {
+      if (this.#stopping === stopping) this.#stopping = undefined;
+      if (this.#current !== undefined) this.#stopReading(this.#current);
     });
-    turn.end ??= { kind: 'cancelled' };
+    this.#stopping = stopping;
+    await stopping;
+    const answer = this.#current;
+    if (answer?.isStopped && !answer.turn.hasFinished) await answer.cancel();
   };
+
+  /** The text stands still, and the rest of the answer appears when its task has ended. */
+  #stopReading(answer: ChatAnswer): void {
+    if (answer.isSettled || answer.isStopped) return;
+    answer.isStopped = true;
+    answer.detach();
+    answer.turn.close();
+    const settling = answer.read(() => answer.isSettled).then((turn) => this.#settle(answer, turn));
+    // The next turn tries again, and reports the error.
+    settling.catch(() => {});
+  }
 
   readonly addToolApprovalResponse = async (response: ApprovalResponse): Promise<void> => {
     const { id, approved, reason } = response;
-    const turn = await this.#current;
+    await this.#opened;
+    const turn = this.#current?.turn;
     // The provider's own approvals are answered by the next turn.
     if (!turn?.hasApproval(id)) return this.#chat.addToolApprovalResponse(response);
     const wait = turn.waits.shown.find(({ name }) => name === id);
-    if (wait === undefined) return;
+    if (wait === undefined || this.#current?.isStopped) return;
     const send = () => turn.task.sendSignal(approved ? 'approve' : 'reject', { reason }, { wait });
     if (await turn.waits.answer(wait, send)) await this.#chat.addToolApprovalResponse(response);
   };
 
-  #read(turn: ChatTurn, { abortSignal, isContinuation = false }: ReadOptions): ReadableStream<UIMessageChunk> {
+  #read(answer: ChatAnswer, { abortSignal, isContinuation = false }: ReadOptions): ReadableStream<UIMessageChunk> {
+    const { turn } = answer;
     const builder = new MessageBuilder(turn);
     let hasStarted = false;
     let isOver = false;
@@ -180,7 +291,13 @@ export class ChatSession {
     if (abortSignal?.aborted) leave();
     abortSignal?.addEventListener('abort', leave, { once: true });
     const pull = async (controller: ReadableStreamDefaultController<UIMessageChunk>) => {
-      while (!isOver && !isContinuation && !builder.isVoid) {
+      while (!isOver) {
+        // A chunk, an error or a rebuild of this answer would disturb the AI SDK's newer request.
+        if (this.#starting > 0) {
+          await this.#opened;
+          continue;
+        }
+        if (isContinuation || builder.isVoid) break;
         const next = hasStarted ? builder.takeNext() : ({ type: 'start', messageId: turn.taskId } as const);
         hasStarted = true;
         if (next?.type === 'approval-decision') {
@@ -188,61 +305,65 @@ export class ChatSession {
           await this.#chat.addToolApprovalResponse({ id, ...decision });
         } else if (next !== undefined) return controller.enqueue(next);
         else if (turn.end === undefined) await turn.changed;
-        else return this.#finish(turn, controller);
+        else return this.#finish(answer, controller);
       }
-      if (!isOver) void this.#rebuild(turn);
+      if (!isOver) void this.#rebuild(answer);
     };
-    const start = (controller: ReadableStreamDefaultController<UIMessageChunk>) =>
-      void this.#detachers.set(turn, () => {
+    const start = (controller: ReadableStreamDefaultController<UIMessageChunk>) => {
+      answer.detach = () => {
         isOver = true;
         controller.error(new DOMException('Another stream reads the answer', 'AbortError'));
-      });
+      };
+    };
     // Without a queue, the AI SDK has applied each chunk before the next `pull`, which may change the message directly.
     return new ReadableStream({ start, pull, cancel: leave }, { highWaterMark: 0 });
   }
 
-  #finish(turn: ChatTurn, controller: ReadableStreamDefaultController<UIMessageChunk>): void {
-    this.#closeApprovals(turn);
+  #finish(answer: ChatAnswer, controller: ReadableStreamDefaultController<UIMessageChunk>): void {
+    const { turn } = answer;
+    if (turn.hasFinished || turn.isGone) this.#complete(answer, (parts) => closeToolCalls(parts, turn));
     if (turn.end?.kind === 'failed') return controller.error(turn.end.error);
     controller.enqueue({ type: turn.end?.kind === 'cancelled' ? 'abort' : 'finish' });
     controller.close();
   }
 
   /** No chunk removes parts from a message in AI SDK 6, but a resumed stream replaces the message. It needs no request. */
-  async #rebuild(turn: ChatTurn): Promise<void> {
+  async #rebuild(answer: ChatAnswer): Promise<void> {
     const stops = this.#stops;
-    this.#detachers.get(turn)?.();
+    answer.detach();
     await this.#chat.stop();
-    if (stops !== this.#stops) return turn.close();
-    this.#rebuilt = turn.reopen();
+    if (stops !== this.#stops) return answer.turn.close();
+    answer.turn = answer.turn.reopen();
+    this.#rebuilt = answer;
     await this.#chat.resumeStream();
   }
 
-  /** No outcome will follow. The page would keep their buttons, and a provider refuses a tool call without a result. */
-  #closeApprovals(turn: ChatTurn): void {
-    const close = (part: Part): Part => {
-      if (!('approval' in part) || (part.state !== 'approval-requested' && part.state !== 'approval-responded'))
-        return part;
-      const { approval } = part;
-      if (!turn.hasApproval(approval.id)) return part;
-      return approval.approved === true
-        ? { ...part, state: 'output-error', errorText: INTERRUPTED, approval: { ...approval, approved: true } }
-        : { ...part, state: 'output-denied', approval: { ...approval, approved: false } };
-    };
-    this.#changeParts(turn, (parts) => parts.map(close));
-  }
-
-  #changeParts(turn: ChatTurn, change: (parts: Part[]) => Part[]): void {
-    this.#chat.setMessages((messages) =>
-      messages.map((message) => (message.id === turn.taskId ? { ...message, parts: change(message.parts) } : message)),
-    );
+  #getMessages(): UIMessage[] {
+    let current: UIMessage[] = [];
+    this.#chat.setMessages((messages) => {
+      current = [...messages];
+      return messages;
+    });
+    return current;
   }
 }
 
-/** Reduces an answer to the tool calls that have run, or may have. */
-function keepToolCalls(message: UIMessage): UIMessage[] {
-  const hasRun = (part: Part) =>
-    'toolCallId' in part && !part.providerExecuted && ['output-available', 'output-error'].includes(part.state);
-  const parts = message.parts.filter(hasRun);
-  return parts.length === 0 ? [] : [{ ...message, parts }];
+/** Rejects at the deadline or at an abort, even if `settle` is in a call of the application that takes no signal. */
+async function withinDeadline(settle: (signal: AbortSignal) => Promise<void>, abort?: AbortSignal): Promise<void> {
+  const deadline = new AbortController();
+  const message = `The previous answer has not ended within ${SETTLE_TIMEOUT_MS / 1000} seconds, or cannot be reached, so nothing was sent. Try again.`;
+  const timer = setTimeout(
+    () => deadline.abort(new ReeveError({ code: 'deadline_exceeded' }, message)),
+    SETTLE_TIMEOUT_MS,
+  );
+  const signal = combineSignals(deadline.signal, abort);
+  try {
+    signal.throwIfAborted();
+    await new Promise<void>((resolve, reject) => {
+      signal.addEventListener('abort', () => reject(signal.reason), { once: true });
+      settle(signal).then(resolve, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -62,7 +62,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
 
   /**
    * Lets the transport remove the text of an interrupted call from the chat. In the returned chat, `stop()` cancels the
-   * task, `addToolApprovalResponse()` answers its wait, and `regenerate()` keeps the tool calls that have run.
+   * task, `addToolApprovalResponse()` answers its wait, and `regenerate()` keeps the tool calls that may have run.
    */
   attach<Chat extends AttachableChat>(chat: Chat): Chat {
     const session = sessions.get(chat.stop) ?? new ChatSession(chat);
@@ -87,7 +87,8 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
       const token = await this.#options.retry?.({ chatId, taskId });
       return token ? this.#openTurn(chatId, token) : undefined;
     };
-    return session.start(request.messages, { send, retry }, { abortSignal });
+    const find = (signal: AbortSignal) => this.#findTurn(chatId, signal);
+    return session.start(request.messages, { send, retry, find }, { abortSignal });
   }
 
   /** Called by `useChat()`. */

@@ -26,6 +26,8 @@ export class ChatTurn {
   readonly waits = new TaskWaits(() => this.#notify());
   entries: TurnEntry[] = [];
   end: TurnEnd | undefined;
+  /** Whether the console has sent the backlog, and found the task unfinished. */
+  isLive = false;
   readonly #stream: string;
   readonly #closed = new AbortController();
   /** The start of a large chunk, by step. */
@@ -50,13 +52,27 @@ export class ChatTurn {
 
   /** Returns a turn that follows the task, which is this one unless it is closed. */
   reopen(): ChatTurn {
-    const { task, taskId } = this;
-    return this.#closed.signal.aborted ? new ChatTurn({ task, taskId, stream: this.#stream }) : this;
+    return this.#closed.signal.aborted ? this.copy() : this;
+  }
+
+  /** Follows the task from its start, on another connection. */
+  copy(): ChatTurn {
+    return new ChatTurn({ task: this.task, taskId: this.taskId, stream: this.#stream });
   }
 
   /** Whether the task has failed, and not only the connection to it. */
   get hasFailed(): boolean {
     return this.end?.kind === 'failed' && codeOf(this.end.error) === 'task_failed';
+  }
+
+  /** Whether `entries` has the whole stream. */
+  get hasFinished(): boolean {
+    return this.end !== undefined && (this.end.kind !== 'failed' || this.hasFailed);
+  }
+
+  /** Whether the stream can never be read again. */
+  get isGone(): boolean {
+    return this.end?.kind === 'failed' && ['task_unknown', 'stream_expired'].includes(codeOf(this.end.error) ?? '');
   }
 
   /** Stops following. The task continues. */
@@ -78,6 +94,7 @@ export class ChatTurn {
 
   #apply(event: FollowedEvent): void {
     if (event.type === 'waits') this.waits.update(event.waits);
+    else if (event.type === 'state') this.isLive = true;
     else if (event.type === 'finished') this.end = this.#toEnd(event);
     else if (event.type === 'chunk' && event.stream === this.#stream) this.#add(event.step, event.value as ChatChunk);
     else if (event.type === 'reset' && event.stream === undefined) {

@@ -151,6 +151,10 @@ class ModelSteps {
     }
     if (!isComplete(recorder.parts))
       throw new CodedError({ code: 'response_incomplete' }, "The model's response ended before its last part");
+    // No step of the adapter sees these calls start.
+    const unwrapped = this.#listUnwrapped(call, recorder.parts);
+    for (const { toolName, toolCallId } of listToolCalls(recorder.parts))
+      if (unwrapped.includes(toolName)) await write({ type: 'tool-start', toolCallId });
     return toJson(recorder.parts);
   }
 

@@ -29,6 +29,7 @@ export class MessageBuilder {
       const request = chunk.type === 'approval-decision' ? this.#release(chunk.approvalId) : undefined;
       if (request !== undefined) return request;
       this.#advance();
+      if (chunk.type === 'tool-start') continue;
       if (chunk.type === 'approval-wait') this.#withheld.set(chunk.approvalId, chunk);
       else if (!/^(text|reasoning)-/.test(chunk.type) || !('id' in chunk)) return chunk;
       // Each step numbers its own blocks, and steps may run in parallel.

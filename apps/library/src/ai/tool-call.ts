@@ -1,7 +1,7 @@
 import { CodedError } from '@reeve/base';
 import { type SignalWaitOptions, type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
 import { type AiContext, combineSignals, failAsChanged, NAME_LENGTH_MAX, type ToolLabel } from './ai-context.ts';
-import { type ChatChunk, writeChunk } from './chat-chunks.ts';
+import { type ChatChunk, storeToolStart, writeChunk } from './chat-chunks.ts';
 
 /** The options of one tool in `durableTools()`: those of a step, without retries by default. */
 export interface DurableToolOptions extends StepOptions {
@@ -169,7 +169,12 @@ export class ToolCall {
     const denial = approval && (await this.#awaitApproval(approval.id));
     if (denial !== undefined) return { error: denial };
     checkCancellation();
-    const execute = (step: StepContext) => this.#execute(this.#toApproved(invocation, approval), step);
+    const execute = async (step: StepContext) => {
+      // It comes first, because this try has voided the chunks of any earlier one.
+      await storeToolStart(context, requested.stream, requested.toolCallId);
+      step.signal.throwIfAborted();
+      return this.#execute(this.#toApproved(invocation, approval), step);
+    };
     try {
       return { output: await context.step(requested.step, execute, { ...options, retries }) };
     } catch (error) {

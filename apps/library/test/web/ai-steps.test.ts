@@ -52,8 +52,8 @@ describe('durableModel()', () => {
     const execute = jest.fn(async () => 'done');
     const agent = defineAgent(model, { a: tool({ inputSchema, execute }), b: tool({ inputSchema, execute }) });
     const verify = (run: Parameters<typeof listChunks>[0]) =>
-      expect(listTypes(run).join(' ')).toBe(
-        'start-step tool-input-available tool-input-available tool-output-available tool-output-available start-step text-start text-delta text-end',
+      expect(listTypes(run).join(' ')).toMatch(
+        /^start-step (tool-input-available ){2}tool-start (tool-start tool-output-available|tool-output-available tool-start) tool-output-available start-step text-start text-delta text-end$/,
       );
     const run = await runHandler(agent, null, { crashTest: { verify } });
     expect(run.steps.map(({ name }) => name)).toEqual([
@@ -203,6 +203,8 @@ describe('durableTools()', () => {
       value: expect.stringMatching(/^(RangeError: )?No such order$/),
     });
     expect(execute).toHaveBeenCalledTimes(2);
+    const starts = listChunks(run).filter(({ type }) => type === 'tool-start');
+    expect(starts.map((chunk) => Reflect.get(chunk, 'toolCallId')).sort()).toEqual(['broken', 'own', 'shown']);
     const outcomes = listChunks(run).filter(({ type }) => type.startsWith('tool-output'));
     expect(outcomes).toHaveLength(4);
     expect(outcomes).toEqual(
@@ -216,8 +218,8 @@ describe('durableTools()', () => {
   });
 
   test.each([
-    ['approve', 1, 'tool-output-available', 'refunded'],
-    ['reject', 0, 'tool-output-denied', 'The tool call was not approved. Too much'],
+    ['approve', 1, ['tool-start', 'tool-output-available'], 'refunded'],
+    ['reject', 0, ['tool-output-denied', 'start-step'], 'The tool call was not approved. Too much'],
   ])('suspends the task for an approval, and continues after "%s"', async (name, calls, outcome, told) => {
     const execute = jest.fn(async () => 'refunded');
     const model = createToolUser(callTool('refund'));
@@ -229,8 +231,8 @@ describe('durableTools()', () => {
     const signals = [{ name, wait, payload: { reason: 'Too much' }, after: '3d' as const }];
     const run = await runHandler(agent, null, { steps: waiting.steps, signals });
     expect([execute.mock.calls.length, model.doStreamCalls.length]).toEqual([calls, 2]);
-    expect([listTypes(run).slice(0, 2), JSON.parse(run.result ?? '')[0].value]).toEqual([
-      ['approval-decision', outcome],
+    expect([listTypes(run).slice(0, 3), JSON.parse(run.result ?? '')[0].value]).toEqual([
+      ['approval-decision', ...outcome],
       expect.stringContaining(told),
     ]);
   });

@@ -8,8 +8,10 @@ import { durableModel, durableTools, ReeveChatTransport, type ReeveChatTransport
 import { runHandler } from '../../src/testing.ts';
 import { CONSOLE, FakeConsole, toTaskId, toToken, toWaits, until } from './fake-console.ts';
 import { callTool, createModel, finish, type Part, say } from './mock-model.ts';
+import { openChat } from './open-chat.ts';
 
 const SUCCEEDED = { type: 'finished', outcome: 'succeeded' };
+const CANCELLED = { type: 'finished', outcome: 'cancelled' };
 const chunks = (step: string, ...values: readonly unknown[]) =>
   values.map((value) => ({ type: 'chunk', stream: 'chat', step, value }));
 const text = (step: string, ...deltas: readonly string[]) => chunks(step, { type: 'start-step' }, ...say(...deltas));
@@ -19,41 +21,6 @@ const askApproval = (id: string) =>
     { type: 'tool-input-available', toolCallId: id, toolName: 'refund', input: {} },
     { type: 'approval-wait', toolCallId: id, approvalId: id },
   );
-
-/** Stands in for `useChat()`, which has the same members. */
-function openChat(server: FakeConsole, options: Partial<ReeveChatTransportOptions> = {}, messages: UIMessage[] = []) {
-  const token = async () => toToken(1);
-  const transport = new ReeveChatTransport({
-    console: CONSOLE,
-    fetch: server.fetch,
-    send: token,
-    resume: token,
-    ...options,
-  });
-  const errors: Error[] = [];
-  const chat = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
-  const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate } = chat;
-  const setMessages = (update: (messages: UIMessage[]) => UIMessage[]) => {
-    chat.messages = update(chat.messages);
-  };
-  const attached = transport.attach({
-    id,
-    stop,
-    resumeStream,
-    addToolApprovalResponse,
-    sendMessage,
-    regenerate,
-    setMessages,
-  });
-  const describe = (part: UIMessage['parts'][number]) =>
-    'toolCallId' in part ? part.state : 'text' in part ? part.text : [];
-  return {
-    chat,
-    attached,
-    errors,
-    show: () => chat.messages.map(({ parts }) => parts.flatMap(describe).join('|')).join(' / '),
-  };
-}
 
 test("the chat builds the same message from a durable agent's stream as from the AI SDK's own", async () => {
   const first: Part[] = [
@@ -146,9 +113,10 @@ test('stop() cancels the task, even one that is still being submitted, and an un
   const server = new FakeConsole();
   const token = deferred<string>();
   const { chat, attached } = openChat(server, { send: () => token.promise });
-  void chat.resumeStream();
+  const unmounted = openChat(server).chat;
+  void unmounted.resumeStream();
   await until(() => server.readers === 1);
-  await chat.stop();
+  await unmounted.stop();
   expect([server.readers, server.writes]).toEqual([0, []]);
 
   void chat.sendMessage({ text: 'Hi' });
@@ -156,7 +124,9 @@ test('stop() cancels the task, even one that is still being submitted, and an un
   const stopped = attached.stop();
   token.resolve(toToken(2));
   await stopped;
-  expect([chat.status, server.readers, server.writes]).toEqual(['ready', 0, [['/cancel', {}]]]);
+  expect([chat.status, server.writes]).toEqual(['ready', [['/cancel', {}]]]);
+  server.send(CANCELLED);
+  await until(() => server.readers === 0);
 });
 
 test('stop() ends an approved tool call that has no outcome yet, so that the next turn can send it', async () => {
@@ -167,7 +137,9 @@ test('stop() ends an approved tool call that has no outcome yet, so that the nex
   await until(() => show() === 'approval-requested');
   await attached.addToolApprovalResponse({ id: 'a', approved: true });
   await attached.stop();
-  expect(show()).toBe('output-error');
+  const decision = { type: 'approval-decision', approvalId: 'a', approved: true };
+  server.send(...chunks('a', decision, { type: 'tool-start', toolCallId: 'a' }), CANCELLED);
+  await until(() => show() === 'output-error');
   await validateUIMessages({ messages: chat.messages });
 });
 
@@ -205,7 +177,7 @@ test.each(['at once', 'during the approval', 'after a reload'])(
   'a second question that is refused %s leaves the answer attached',
   async (when) => {
     const server = new FakeConsole();
-    server.send(...askApproval('a'), toWaits('a'));
+    server.send(...askApproval('a'), toWaits('a'), { type: 'state', state: 'waiting' });
     const send = jest.fn<ReeveChatTransportOptions['send']>().mockRejectedValue(new Error('task_duplicate'));
     if (when !== 'after a reload') send.mockResolvedValueOnce(toToken(1));
     const { chat, attached, errors, show } = openChat(server, { send });
@@ -218,7 +190,10 @@ test.each(['at once', 'during the approval', 'after a reload'])(
     await until(() => show().includes('approval-responded|More'));
     expect([errors.length, chat.messages.filter(({ role }) => role === 'assistant').length]).toEqual([1, 1]);
     await attached.stop();
-    expect([server.writes.map(([path]) => path), server.readers]).toEqual([['/signals/approve', '/cancel'], 0]);
+    expect(server.writes.map(([path]) => path)).toEqual(['/signals/approve', '/cancel']);
+    expect(errors[0]).toMatchObject({ code: 'task_duplicate' });
+    server.send(CANCELLED);
+    await until(() => server.readers === 0);
   },
 );
 

@@ -15,7 +15,6 @@ const REFUND_STATES: Readonly<Record<string, string>> = {
   'approval-requested': 'needs your approval',
   'output-available': 'done',
   'output-denied': 'rejected',
-  'output-error': 'failed',
 };
 
 /** A new task would replace the later answers. This throws in the browser, because Next.js hides the errors of server actions. */
@@ -37,7 +36,7 @@ export function Chat({ id, initialMessages, consoleUrl }: ChatProps) {
     return (
       <p key={index} className="tool">
         <span>
-          Refund of order {part.input?.order}: {REFUND_STATES[part.state] ?? 'pending'}
+          Refund of order {part.input?.order}: {part.errorText ?? REFUND_STATES[part.state] ?? 'pending'}
         </span>
         {approval &&
           [true, false].map((approved) => (

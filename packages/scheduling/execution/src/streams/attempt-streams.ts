@@ -106,7 +106,9 @@ export class AttemptStreams {
     if (invalid !== undefined) throw toError(invalid);
     // A callback of an event emitter may have lost the async context of its step.
     const opener = this.#durable?.findStep();
-    return { write: (value) => this.#write(stream, value, this.#durable?.findStep() ?? opener) };
+    const writer: StreamWriter = { write: (value) => this.#write(stream, value, this.#durable?.findStep() ?? opener) };
+    // `reeve/ai` stores the start of a tool call before the tool can take effect.
+    return Object.defineProperty(writer, Symbol.for('reeve.stream.drain'), { value: () => this.#drain() });
   }
 
   publish(value: unknown): void {

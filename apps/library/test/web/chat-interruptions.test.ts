@@ -1,0 +1,197 @@
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { convertToModelMessages, type UIMessage, validateUIMessages } from 'ai';
+import fc from 'fast-check';
+import type { ChatLookup, ChatRequest } from '../../src/ai.ts';
+import { FakeConsole, toRefusal, toTaskId, toToken, toWaits } from './fake-console.ts';
+import { openChat } from './open-chat.ts';
+
+const INTERRUPTED = 'The tool call was interrupted. It may have taken effect.';
+const NOT_STARTED = 'The tool call did not run, because the answer ended first.';
+const INTERRUPTIONS = ['stop', 'offline stop', 'offline', 'unmount', 'expiry', 'refusal', 'reload', 'lost'] as const;
+const ACTIONS = ['send', 'regenerate', 'edit'] as const;
+const KINDS = ['text', 'plain', 'preliminary', 'failing', 'retried', 'approved', 'denied'] as const;
+
+/** An event of the stream, and what the model has to hear about its part if the task ends after it. */
+type Moment = readonly [event: object, fact?: readonly [id: string, told: string]];
+
+function toMoments(kind: (typeof KINDS)[number], at: number): Moment[] {
+  const id = `${kind}${at}`;
+  const write = (step: string, value: object, told?: string): Moment => {
+    const event = { type: 'chunk', stream: 'chat', step: `${id} ${step}`, value };
+    return told === undefined ? [event] : [event, [id, told]];
+  };
+  if (kind === 'text') {
+    const deltas = ['a', 'ab'].map((told) => write('', { type: 'text-delta', id, delta: told.at(-1) }, told));
+    return [write('', { type: 'text-start', id }, ''), ...deltas, write('', { type: 'text-end', id })];
+  }
+  const call = { toolCallId: id, toolName: 'refund' };
+  const start = write('run', { type: 'tool-start', toolCallId: id }, INTERRUPTED);
+  const output = { type: 'tool-output-available', toolCallId: id, output: 'done' };
+  const done = write('run', output, 'done');
+  const wait = write('request', { type: 'approval-wait', toolCallId: id, approvalId: id }, 'denied');
+  const decide = (told: string) =>
+    write('decision', { type: 'approval-decision', approvalId: id, approved: told !== 'denied' }, told);
+  const rest: Record<typeof kind, Moment[]> = {
+    plain: [start, done],
+    preliminary: [start, write('run', { ...output, output: 'half', preliminary: true }), done],
+    failing: [start, write('error', { type: 'tool-output-error', toolCallId: id, errorText: 'broken' }, 'broken')],
+    retried: [start, [{ type: 'reset', stream: 'chat', step: `${id} run` }, [id, NOT_STARTED]], start, done],
+    approved: [wait, [toWaits(id)], [toWaits()], decide(NOT_STARTED), start, done],
+    denied: [wait, [toWaits(id)], decide('denied'), write('decision', { type: 'tool-output-denied', toolCallId: id })],
+  };
+  return [
+    write('model', { type: 'tool-input-start', ...call }),
+    write('model', { type: 'tool-input-available', ...call, input: {} }, NOT_STARTED),
+    ...rest[kind],
+  ];
+}
+
+function describeAnswers(messages: readonly UIMessage[]): unknown[] {
+  return messages
+    .flatMap(({ role, parts }) => (role === 'assistant' ? parts : []))
+    .map((part) => {
+      if (!('toolCallId' in part)) return 'text' in part && part.text;
+      return part.state === 'output-denied' ? 'denied' : (part.errorText ?? part.output ?? part.state);
+    });
+}
+
+/** An application whose first task is on `server`. Later tasks succeed at once. */
+function createApp() {
+  const [server, later] = [new FakeConsole(), new FakeConsole()];
+  later.send({ type: 'finished', outcome: 'succeeded' });
+  const requests: UIMessage[][] = [];
+  const network = { isOffline: false, losesResponse: false, serial: 0 };
+  const options = {
+    fetch: (async (input, init) => {
+      if (network.isOffline) throw new TypeError('fetch failed');
+      const isFirst = new Headers(init?.headers).get('authorization')?.includes(toTaskId(1));
+      return (isFirst ? server : later).fetch(input, init);
+    }) as typeof fetch,
+    async send({ messages }: ChatRequest) {
+      requests.push(messages);
+      if (network.losesResponse && requests.length === 1) throw new TypeError('502');
+      return toToken(requests.length);
+    },
+    resume: async (_: ChatLookup) => toToken(requests.length, network.serial),
+  };
+  return { server, requests, network, open: (messages?: UIMessage[]) => openChat(server, options, messages) };
+}
+
+const pass = (ms = 1) => jest.advanceTimersByTimeAsync(ms);
+
+beforeEach(async () => {
+  await import('ai');
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
+});
+afterEach(() => void jest.useRealTimers());
+
+interface Scenario {
+  readonly moments: readonly Moment[];
+  /** The number of events that the page sees, and that the task writes. */
+  readonly seen: number;
+  readonly written: number;
+  readonly interruption: (typeof INTERRUPTIONS)[number];
+  readonly action: (typeof ACTIONS)[number];
+  readonly outcome: string;
+}
+
+async function check({ moments, seen, written, interruption, action, outcome }: Scenario): Promise<void> {
+  const { server, requests, network, open } = createApp();
+  const events = moments.map(([event]) => event);
+  let page = open();
+  network.losesResponse = interruption === 'lost';
+  void page.attached.sendMessage({ text: 'One' });
+  server.send(...events.slice(0, seen));
+  await pass();
+  network.isOffline = interruption.startsWith('offline');
+  if (interruption === 'expiry') {
+    network.serial = 1;
+    server.refuse = ({ token }) => (token === toToken(1) ? toRefusal(401, 'no_key') : undefined);
+  }
+  if (interruption === 'refusal') server.refuse = () => toRefusal(403, 'not_allowed');
+  if (network.isOffline || interruption === 'expiry' || interruption === 'refusal') server.disconnect();
+  if (interruption === 'refusal') {
+    await pass(6_000);
+    server.refuse = () => undefined;
+  }
+  if (interruption === 'unmount' || interruption === 'reload') await page.chat.stop();
+  if (interruption === 'reload') {
+    page = open(requests[0]);
+    void page.chat.resumeStream();
+  }
+  const { chat, attached } = page;
+  if (interruption.endsWith('stop')) void attached.stop();
+  const messageId = chat.messages[0]?.id as string;
+  if (action === 'regenerate') void attached.regenerate();
+  else void attached.sendMessage({ text: 'Two', ...(action === 'edit' && { messageId }) });
+  await pass();
+  expect(requests).toHaveLength(1);
+
+  server.send(...events.slice(seen, written), { type: 'finished', outcome });
+  network.isOffline = false;
+  await pass(20_000);
+  const facts = [...new Map(moments.slice(0, written).flatMap(([, fact]) => (fact ? [fact] : [])))];
+  const kept = facts.filter(([id, told]) => action === 'send' || !(id.startsWith('text') || told === 'denied'));
+  const messages = requests[1] ?? [];
+  expect([requests.length, chat.status, chat.error, server.readers]).toEqual([2, 'ready', undefined, 0]);
+  expect(describeAnswers(messages)).toEqual(kept.map(([, told]) => told));
+  expect(messages.map(({ role }) => role[0]).join('')).toBe(action === 'send' ? 'uau' : kept.length > 0 ? 'ua' : 'u');
+  expect(chat.messages.slice(0, messages.length)).toEqual(messages);
+  await validateUIMessages({ messages });
+  const prompt = JSON.stringify(await convertToModelMessages(messages, { ignoreIncompleteToolCalls: true }));
+  expect(prompt.includes(INTERRUPTED)).toBe(kept.some(([, told]) => told === INTERRUPTED));
+}
+
+test.each(INTERRUPTIONS)(
+  "the next request agrees with the task's stream after %s at any event",
+  async (interruption) => {
+    const answers = fc.shuffledSubarray([...KINDS], { minLength: KINDS.length });
+    const choices = fc.record({
+      ahead: fc.nat(6),
+      action: fc.constantFrom(...ACTIONS),
+      outcome: fc.constantFrom('cancelled', 'failed'),
+    });
+    const seed = INTERRUPTIONS.indexOf(interruption);
+    const moments = fc.sample(answers, { seed, numRuns: 1 }).flat().flatMap(toMoments);
+    for (const [seen, { ahead, ...choice }] of fc.sample(choices, { seed, numRuns: moments.length + 1 }).entries())
+      await check({ moments, seen, written: seen + ahead, interruption, ...choice });
+  },
+  60_000,
+);
+
+test('a stopped answer that does not end fails the next request, and appears once it has ended', async () => {
+  const { server, requests, open } = createApp();
+  const { chat, attached, show } = open();
+  const events = toMoments('plain', 0).map(([event]) => event);
+  void attached.sendMessage({ text: 'One' });
+  server.send(...events.slice(0, -1));
+  await pass();
+  void attached.stop();
+  await pass();
+  expect(chat.status).toBe('ready');
+  void attached.regenerate();
+  await pass(31_000);
+  expect([requests.length, chat.status, show()]).toEqual([1, 'error', 'One / input-available']);
+  expect(chat.error).toMatchObject({ code: 'deadline_exceeded' });
+  server.send(...events.slice(-1), { type: 'finished', outcome: 'cancelled' });
+  await pass();
+  expect([show(), server.writes.length]).toEqual(['One / output-available', 1]);
+});
+
+test('an answer whose stream is gone fails one request, and its open call counts as started', async () => {
+  const { server, requests, open } = createApp();
+  const { chat, attached } = open();
+  void attached.sendMessage({ text: 'One' });
+  server.send(
+    ...toMoments('plain', 0)
+      .map(([event]) => event)
+      .slice(0, 2),
+  );
+  await pass();
+  await chat.stop();
+  server.send({ type: 'unavailable', code: 'stream_expired' });
+  await attached.regenerate();
+  expect([requests.length, chat.error]).toMatchObject([1, { code: 'stream_expired' }]);
+  await attached.regenerate();
+  expect(describeAnswers(requests[1] ?? [])).toEqual([INTERRUPTED]);
+});

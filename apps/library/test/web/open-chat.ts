@@ -1,0 +1,43 @@
+import { Chat } from '@ai-sdk/react';
+import type { UIMessage } from 'ai';
+import { ReeveChatTransport, type ReeveChatTransportOptions } from '../../src/ai.ts';
+import { CONSOLE, type FakeConsole, toToken } from './fake-console.ts';
+
+/** Stands in for `useChat()`, which has the same members. */
+export function openChat(
+  server: FakeConsole,
+  options: Partial<ReeveChatTransportOptions> = {},
+  messages: UIMessage[] = [],
+) {
+  const token = async () => toToken(1);
+  const transport = new ReeveChatTransport({
+    console: CONSOLE,
+    fetch: server.fetch,
+    send: token,
+    resume: token,
+    ...options,
+  });
+  const errors: Error[] = [];
+  const chat = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
+  const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate } = chat;
+  const setMessages = (update: (messages: UIMessage[]) => UIMessage[]) => {
+    chat.messages = update(chat.messages);
+  };
+  const attached = transport.attach({
+    id,
+    stop,
+    resumeStream,
+    addToolApprovalResponse,
+    sendMessage,
+    regenerate,
+    setMessages,
+  });
+  const describe = (part: UIMessage['parts'][number]) =>
+    'toolCallId' in part ? part.state : 'text' in part ? part.text : [];
+  return {
+    chat,
+    attached,
+    errors,
+    show: () => chat.messages.map(({ parts }) => parts.flatMap(describe).join('|')).join(' / '),
+  };
+}

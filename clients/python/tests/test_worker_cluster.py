@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import http.client
 import signal
 import subprocess
 import sys
@@ -62,6 +64,27 @@ def test_a_task_submitted_by_name_gets_its_handler_s_defaults_and_a_log(
     crash = client.submit("crash", queue=queue)
     assert crash.finished()["error"]["code"] == "handler_exited"
     assert "INFO shop: last words" in cluster.cli("tasks", "logs", crash.id)
+
+
+@pytest.mark.parametrize("mode", ["--concurrency", pytest.param("--processes", marks=pytest.mark.long)])
+def test_the_log_of_a_handler_that_only_logs_shows_while_it_runs(
+    cluster: Cluster, client: Reeve, queue: str, start: Start, tmp_path: Path, mode: str
+) -> None:
+    source = tmp_path / "source"
+    source.write_text("one\n")
+    start(mode, "1")
+    task = client.submit("diary", str(source), queue=queue)
+
+    def read_log() -> bytes:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", cluster.console.port)) as connection:
+            headers = {"Authorization": f"Bearer {cluster.key}"}
+            connection.request("GET", f"/api/v1/tasks/{task.id}/logs", headers=headers)
+            return connection.getresponse().read()
+
+    assert eventually(read_log, "the line is shown") == b"one\n"
+    assert cluster.cli("tasks", "logs", task.id).strip() == "one"
+    source.write_text("one\nend\n")
+    task.result()
 
 
 @pytest.mark.long

@@ -75,10 +75,9 @@ export class TaskReports {
     this.#progress.delete(taskId);
   }
 
-  /** Every poll lists all attempts, and most have nothing to record. */
-  #hasNews(reported: ReportedRunning): boolean {
-    const { taskId, fence, uploading, progress, writes, saveReference } = reported;
-    if ((uploading ?? progress ?? writes ?? saveReference) !== undefined || 'save' in reported) return true;
+  /** Every poll lists all attempts, and most have nothing to record. Any field that is not named here is news. */
+  #hasNews({ taskId, fence, exchange: _exchange, blocked: _blocked, ...news }: ReportedRunning): boolean {
+    if (Object.keys(news).length > 0) return true;
     return this.#options.pool.given(taskId, fence)?.spec.hasStreams === true;
   }
 

@@ -159,3 +159,38 @@ def test_logs_a_resumption_as_the_same_attempt(caplog: pytest.LogCaptureFixture)
 
     assert run_handler(fails_late, retries=1).attempts == 3
     assert [record.getMessage().split()[1] for record in caplog.records] == ["1", "2"]
+
+
+@pytest.mark.parametrize(
+    ("is_clean", "level", "text"),
+    [(True, "INFO", "was stopped: The task was cancelled"), (False, "WARNING", "raised an error after it was stopped")],
+)
+def test_logs_a_cancellation_as_no_failure(
+    caplog: pytest.LogCaptureFixture, is_clean: bool, level: str, text: str
+) -> None:
+    @durable_handler
+    async def naps(_: None, context: DurableContext) -> None:
+        try:
+            await context.sleep("nap", "1d")
+        finally:
+            if not is_clean:
+                raise OSError("down")
+
+    caplog.set_level("INFO")
+    assert run_handler(naps, cancel_after="1h").outcome == "cancelled"
+    assert [(record.levelname, text in record.getMessage()) for record in caplog.records] == [(level, True)]
+
+
+def test_logs_a_wait_for_other_code_as_no_failure(caplog: pytest.LogCaptureFixture) -> None:
+    def define(returns: type[object]) -> Any:
+        @durable_handler
+        async def reserves(_: None, context: DurableContext) -> None:
+            await context.step("reserve", lambda: "A1", returns=returns)
+            await context.sleep("delivery", "9d")
+
+        return reserves
+
+    steps = run_handler(define(str), stop_after="1d").steps
+    with pytest.raises(AssertionError, match="Cannot read"):
+        run_handler(define(int), steps=steps)
+    assert "(reserves) cannot continue: Cannot read the result of step 'reserve'" in caplog.text

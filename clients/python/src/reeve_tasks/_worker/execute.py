@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import logging
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -64,7 +65,7 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     if span is not None:
         span.end(outcome)
     if isinstance(outcome, dict) and run.stop_reason is None and outcome.get("again") != "later":
-        _log_failure(run, outcome["error"])
+        _log_end(run, outcome)
     return outcome
 
 
@@ -78,11 +79,18 @@ async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
     if span is not None:
         span.end(end)
     if "error" in end and end.get("again") != "later":
-        _log_failure(run, end["error"])
+        _log_end(run, end)
     return to_stopped()
 
 
-def _log_failure(run: Run, error: Json) -> None:
-    task, details = run.task, error.get("stack", error["message"]).rstrip()
+def _log_end(run: Run, end: Json) -> None:
+    task, error, level = run.task, end["error"], logging.WARNING
+    if "cannotRead" in end:
+        how = "cannot continue"
+    elif error.get("call") in run.aborted_calls:
+        how, level = "was stopped", logging.INFO
+    else:
+        how = "raised an error after it was stopped" if run.aborted_calls else "failed"
     number = task["attempt"] - task.get("resumptions", 0)  # As the CLI and the console count.
-    log.warning("attempt %d of task %s (%s) failed: %s", number, task["taskId"], task["handler"], details)
+    details = error.get("stack", error["message"]).rstrip()
+    log.log(level, "attempt %d of task %s (%s) %s: %s", number, task["taskId"], task["handler"], how, details)

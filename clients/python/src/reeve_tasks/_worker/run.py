@@ -29,6 +29,8 @@ class Run:
         self.link = link
         self.stop_reason: StopReason | None = None
         self.is_closed = False
+        self.aborted_calls: set[int] = set()
+        """The calls that the console has interrupted, as it does to cancel a durable task."""
         self.on_message: Callable[[Json], None] | None = None
         """Receives the answers to `link.post`, on any thread. It must not block."""
         self._lock = threading.RLock()
@@ -94,6 +96,8 @@ class Run:
             self._settle()
 
     def deliver(self, message: Json) -> None:
+        if message["type"] == "answer" and message.get("error", {}).get("code") == "aborted":
+            self.aborted_calls.add(message["id"])
         if self.on_message is not None:
             self.on_message(message)
 

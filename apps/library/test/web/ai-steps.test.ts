@@ -185,6 +185,27 @@ describe('durableModel()', () => {
 });
 
 describe('durableTools()', () => {
+  test('runs a tool only once its start is stored', async () => {
+    const order: string[] = [];
+    const drain = Symbol.for('reeve.stream.drain');
+    const agent = durableHandler({
+      run(_: null, context) {
+        const { step, signal, waitForSignal } = context;
+        const stream = (name: string) => {
+          const writer = context.stream(name);
+          const store = () => Reflect.get(writer, drain)().then(() => order.push('stored'));
+          return { write: writer.write, [drain]: store };
+        };
+        const a = tool({ inputSchema, execute: () => order.push('ran') });
+        const tools = durableTools({ a }, { step, signal, waitForSignal, stream });
+        const model = durableModel(createToolUser(callTool('a')), context);
+        return streamText({ model, tools, prompt: 'Hi', stopWhen }).text as Promise<string>;
+      },
+    });
+    await runHandler(agent, null);
+    expect(order).toEqual(['stored', 'ran']);
+  });
+
   test('reports a failed tool, an unknown one and an unwrapped one to the model and the chat', async () => {
     const model = createToolUser(callTool('broken'), callTool('shown'), callTool('unknown'), callTool('own'));
     const execute = jest.fn(async (): Promise<string> => Promise.reject(new RangeError('No such order')));

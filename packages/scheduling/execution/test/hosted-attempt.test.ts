@@ -267,6 +267,31 @@ test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a
   cluster.host.close();
 });
 
+test.each([
+  ['records a step whose timely result arrives after its timeout', { end: { result: 'paid' } }],
+  ['stops a step that its worker reports as overdue', { ranMs: 1 }],
+])('HostedAttempt %s', async (_, last) => {
+  const cluster = new Cluster();
+  const exchange = async (report: ExchangeReport) => {
+    cluster.host.receive(report);
+    while (cluster.host.answer(report) === undefined) await setImmediate();
+    return cluster.host.answer(report);
+  };
+  const toReport = (fields: object) => ({
+    calls: [],
+    waiting: [1],
+    tries: [{ id: '1 pay', from: 0, writes: [], ...fields }],
+  });
+  await exchange({ calls: [{ id: 1, ...step('pay', { options: { timeout: 1 } }) }], waiting: [1], tries: [] });
+
+  const asked = await exchange(toReport({ ranMs: 0 }));
+  const answer = await exchange(toReport(last));
+
+  expect(asked?.tries).toEqual([expect.not.objectContaining({ stop: expect.anything() })]);
+  expect(answer).toMatchObject('end' in last ? { answers: [{ value: 'paid' }] } : { tries: [{ stop: 'timed_out' }] });
+  cluster.host.close();
+});
+
 test('HostedAttempt hands a task back if an undo cannot read the result of its step', async () => {
   const cluster = new Cluster();
   const times = { startedAt: 0, finishedAt: 0 };

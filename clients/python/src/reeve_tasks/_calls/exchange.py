@@ -35,6 +35,8 @@ class _Try:
     has_noticed_stop: bool = False
     is_pending: bool = True
     """Its function is due, and has not been called."""
+    is_asked_again: bool = False
+    """The console repeats its request when the try may have timed out."""
 
 
 class _Room:
@@ -178,6 +180,8 @@ class Exchange:
             messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})
+        else:
+            state.is_asked_again = self.has_news = True
         if "stop" in request and state.stop is None:
             state.stop, state.stopped_at = request["stop"], self._clock()
         state.sent, state.is_end_sent = 0, False
@@ -198,8 +202,9 @@ def _report_try(id: str, state: _Try, room: _Room, now: float) -> Json:
     writes = [write for write, _ in itertools.takewhile(lambda sized: room.take(sized[1]), unsent)]
     report: Json = {"id": id, "from": state.sent, "writes": writes}
     if state.end is None:
-        # In whole seconds, so that most reports repeat the last one.
-        report["ranMs"] = int(now - state.began) * 1000
+        # Otherwise in whole seconds, so that most reports repeat the last one.
+        seconds = now - state.began
+        report["ranMs"] = int(seconds * 1000) if state.is_asked_again else int(seconds) * 1000
     if state.stop is not None:
         report["stopping"] = True
     if state.end is not None and room.take(state.end[1]):

@@ -24,6 +24,11 @@ export interface StepExecutionOptions {
   readonly graceMs: number;
 }
 
+export interface StepTimeout {
+  readonly timeoutMs: number;
+  readonly expire: () => void;
+}
+
 const current = new AsyncLocalStorage<StepExecution>();
 
 /** One call of a step's function. */
@@ -72,7 +77,8 @@ export class StepExecution {
   }
 
   async run(run: () => unknown): Promise<StepEnd> {
-    this.startTimeout(0);
+    const { timeoutMs } = this.#options;
+    if (timeoutMs > 0) this.#timer = setTimeout(() => this.#timeOut(), timeoutMs);
     // Some query builders start only when they are awaited, which has to happen inside the step.
     current
       .run(this, async () => run())
@@ -86,14 +92,11 @@ export class StepExecution {
     return end;
   }
 
-  /** Sets the timeout of a function that has already run for `ranMs`. */
-  startTimeout(ranMs: number): void {
-    const { timeoutMs, graceMs } = this.#options;
-    if (timeoutMs === 0) return;
-    const onTimeout = () =>
-      this.stop({ code: 'timed_out', message: `The step exceeded its timeout of ${timeoutMs} ms` }, graceMs);
+  /** Stops the timer, for a function that runs elsewhere. Returns undefined if the step has no timeout. */
+  takeOverTimeout(): StepTimeout | undefined {
+    const { timeoutMs } = this.#options;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(onTimeout, Math.max(0, timeoutMs - ranMs));
+    return timeoutMs === 0 ? undefined : { timeoutMs, expire: () => this.#timeOut() };
   }
 
   /** Aborts the step's signal, and abandons its function if that is still running after `graceMs`. */
@@ -125,6 +128,11 @@ export class StepExecution {
     if (this.hasEnded) return;
     this.#stopError = undefined;
     this.#finish({ kind: 'abandoned' });
+  }
+
+  #timeOut(): void {
+    const { timeoutMs, graceMs } = this.#options;
+    this.stop({ code: 'timed_out', message: `The step exceeded its timeout of ${timeoutMs} ms` }, graceMs);
   }
 
   #finish(end: StepEnd): void {

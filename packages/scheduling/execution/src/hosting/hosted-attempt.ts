@@ -95,7 +95,8 @@ export class HostedAttempt implements ExchangeHost {
       onPayload: (changes) => recordAcceptedPayload(this.#replay as Replay, changes),
       onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
       onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
-      onAdopt: (ranMs) => this.#continueTimeouts(ranMs),
+      onAdopt: () => this.#continueTimeout(),
+      takeOverTimeout: () => StepExecution.findCaller(this.#replay as Replay)?.takeOverTimeout(),
     });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
@@ -182,8 +183,7 @@ export class HostedAttempt implements ExchangeHost {
     return Math.max(0, spec.timeoutMs - Math.max(0, Date.now() - startedAt));
   }
 
-  #continueTimeouts(stepRanMs: number): void {
-    StepExecution.findCaller(this.#replay as Replay)?.startTimeout(stepRanMs);
+  #continueTimeout(): void {
     this.#attempt.stopTimeout();
     this.#attempt.startTimeout(this.#timeoutLeftMs);
   }

@@ -3,6 +3,7 @@ import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import type { TaskHandle } from '@reeve/sdk/in-handler';
 import { atSite } from '../durable/code-lookup/reported-site.ts';
 import { type MisuseError, misuse } from '../durable/misuse-error.ts';
+import type { StepTimeout } from '../durable/step-execution.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { toCallError, unwrapEnd } from './call-errors.ts';
 import type { Call, CallAnswer, FunctionEnd, SubmitCall, TryRequest, Write } from './exchange.ts';
@@ -22,7 +23,8 @@ export interface ProxyHandlerOptions {
   /** Leaves the task to other code, because the handler or an undo cannot read a recorded value. */
   readonly onUnreadable: (subject: string, reader: 'handler' | 'undo') => void;
   /** Called inside a step whose function has been running since another console began it. */
-  readonly onAdopt: (ranMs: number) => void;
+  readonly onAdopt: () => void;
+  readonly takeOverTimeout: () => StepTimeout | undefined;
   /** Called inside a step whose try the worker has given up. */
   readonly onGivenUp: () => void;
 }
@@ -159,10 +161,9 @@ export class ProxyHandler {
   }
 
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
-    const { attempt, tries, onAdopt, onGivenUp, onUnreadable } = this.#options;
+    const { attempt, tries, onAdopt, onGivenUp, onUnreadable, takeOverTimeout } = this.#options;
     const name = attempt.durableScope?.findStep()?.name ?? '';
-    const ranMs = tries.findRanMs(toTryId(name, step.attempt));
-    if (ranMs !== undefined) onAdopt(ranMs);
+    if (tries.isRunning(toTryId(name, step.attempt))) onAdopt();
     let isAnnounced = attempt.streams !== undefined;
     const onWrite = (write: Write) => {
       // A first attempt assumes that there are no chunks to void, but another console may have stored some of this try.
@@ -170,7 +171,7 @@ export class ProxyHandler {
       isAnnounced ||= write.stream !== undefined;
       this.#write(write);
     };
-    const end = await tries.run({ ...subject, name, step, onWrite });
+    const end = await tries.run({ ...subject, name, step, timeout: takeOverTimeout(), onWrite });
     if (end === undefined) return onGivenUp();
     if (end.cannotRead === undefined) return this.#end(end);
     onUnreadable(end.cannotRead, 'undo');

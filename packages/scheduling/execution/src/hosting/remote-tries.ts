@@ -1,7 +1,9 @@
 import { type Deferred, deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { StepContext } from '@reeve/sdk/handlers';
+import type { StepTimeout } from '../durable/step-execution.ts';
 import type { FunctionEnd, TryReport, TryRequest, Write } from './exchange.ts';
+import { TryClock } from './try-clock.ts';
 
 /** What the worker has reported about one try. It may precede the engine's request, if another console has begun the try. */
 interface Try {
@@ -10,8 +12,7 @@ interface Try {
   readonly writes: Write[];
   end?: FunctionEnd | undefined;
   isRequested: boolean;
-  /** When the worker began it, by `performance.now()`. */
-  beganMs?: number | undefined;
+  readonly clock: TryClock;
   changed?: Deferred<void>;
 }
 
@@ -19,6 +20,7 @@ export interface TryToRun extends Pick<TryRequest, 'call' | 'undo'> {
   /** The name of its journal entry. */
   readonly name: string;
   readonly step: StepContext;
+  readonly timeout: StepTimeout | undefined;
   readonly onWrite: (write: Write) => void;
 }
 
@@ -50,10 +52,9 @@ export class RemoteTries {
     return this.#tries.has(id);
   }
 
-  /** For how long a try has been running that another console has begun. */
-  findRanMs(id: string): number | undefined {
-    const { beganMs, end } = this.#tries.get(id) ?? {};
-    return beganMs === undefined || end !== undefined ? undefined : performance.now() - beganMs;
+  /** Whether the worker has reported the try, but not its end. */
+  isRunning(id: string): boolean {
+    return this.isBegun(id) && this.#ensure(id).end === undefined;
   }
 
   /** The worker will report no further end. */
@@ -66,7 +67,7 @@ export class RemoteTries {
    * Stands for the function of a step. Its writes are made here, where the engine attributes them to the step.
    * Returns undefined if the try was given up.
    */
-  async run({ name, step, onWrite, ...subject }: TryToRun): Promise<FunctionEnd | undefined> {
+  async run({ name, step, timeout, onWrite, ...subject }: TryToRun): Promise<FunctionEnd | undefined> {
     const { attempt, idempotencyKey, signal } = step;
     const id = toTryId(name, attempt);
     const request = { id, attempt, idempotencyKey, ...subject };
@@ -79,6 +80,7 @@ export class RemoteTries {
     ask(request);
     const toStop = () => ((signal.reason as Error).name === 'TimeoutError' ? 'timed_out' : 'cancelled');
     const unsubscribe = onAbort(signal, () => ask({ ...request, stop: toStop() }));
+    if (state.end === undefined) state.clock.start(timeout);
     try {
       for (;;) {
         for (const write of state.writes.splice(0)) onWrite(write);
@@ -88,6 +90,7 @@ export class RemoteTries {
       }
     } finally {
       unsubscribe();
+      state.clock.stop();
       this.#requests.delete(id);
       // Its result is not needed again.
       state.end = {};
@@ -97,30 +100,37 @@ export class RemoteTries {
   /** Returns true if the report repeats something. */
   receive({ id, from, writes, ranMs, end }: TryReport): boolean {
     const state = this.#ensure(id);
-    if (ranMs !== undefined) state.beganMs ??= performance.now() - ranMs;
     if (state.end !== undefined) return end !== undefined || writes.length > 0;
+    if (end === undefined) state.clock.noteRunning(ranMs);
     if (from > state.received) return false;
     const known = state.received - from;
     for (const write of writes.slice(known)) state.writes.push(write);
     state.received = Math.max(state.received, from + writes.length);
     state.end = end;
+    if (end !== undefined) state.clock.stop();
     state.changed?.resolve();
     return known > 0 && writes.length > 0;
   }
 
-  /** The requests that the worker has not received, or has answered to another console. */
+  /** The requests that the worker has not received, or has answered to another console, and those that may have timed out. */
   listRequests(reports: readonly TryReport[]): TryRequest[] {
     if (this.#requests.size === 0) return [];
     const reported = new Map(reports.map((report) => [report.id, report]));
     return [...this.#requests.values()].filter(({ id, stop }) => {
-      const [report, { received, end }] = [reported.get(id), this.#ensure(id)];
+      const [report, { received, end, clock }] = [reported.get(id), this.#ensure(id)];
       if (end !== undefined) return false;
+      if (clock.isDue && stop === undefined) return true;
       return report === undefined || report.from > received || (stop !== undefined && report.stopping !== true);
     });
   }
 
   #ensure(id: string): Try {
-    const state = this.#tries.get(id) ?? { received: 0, writes: [], isRequested: false };
+    const state = this.#tries.get(id) ?? {
+      received: 0,
+      writes: [],
+      isRequested: false,
+      clock: new TryClock(this.#onChange),
+    };
     this.#tries.set(id, state);
     return state;
   }

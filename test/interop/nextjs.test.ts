@@ -162,7 +162,7 @@ describeInBrowser('examples/agent and the guides, in Chromium behind nginx,', ()
 
     expect(await reeve.tasks.retry({ handler: 'chat' })).toMatchObject({ done: 0, leftOut: { superseded: 1 } });
     await click(stale, 'Try again');
-    await stale.getByText('This answer is no longer the latest one. Reload the page.').waitFor();
+    await stale.getByText('The chat has an answer that this page does not show. Reload the page.').waitFor();
     await stale.reload();
     await expectTexts(stale, '.user', ['Fail', 'Hello']);
     await Promise.all([worker.stop(30_000), page.context().close()]);

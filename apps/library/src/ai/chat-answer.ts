@@ -15,10 +15,30 @@ export class ChatAnswer {
   /** The id of the message that the answer follows. */
   readonly #after: string | undefined;
   #cancellation: Promise<void> | undefined;
+  /** The turn from which its message was built, before it was reopened. */
+  #settledFrom: ChatTurn | undefined;
 
   constructor(turn: ChatTurn, after: string | undefined) {
     this.turn = turn;
     this.#after = after;
+  }
+
+  /** Forgets the end of its task. */
+  reopen(turn: ChatTurn): void {
+    if (this.isSettled) this.#settledFrom = this.turn;
+    this.turn = turn;
+    this.isSettled = false;
+    this.isStopped = false;
+    this.#cancellation = undefined;
+  }
+
+  /** Settles it without a change of its message, if the turn has nothing new. The page may have added outputs and approvals. */
+  keepIfUnchanged(turn: ChatTurn): boolean {
+    const earlier = this.#settledFrom;
+    if (earlier === undefined || !(turn.isGone || (turn.hasFinished && turn.endId === earlier.endId))) return false;
+    this.turn = earlier;
+    this.isSettled = true;
+    return true;
   }
 
   /** Sends the request again only if it has failed. */
@@ -53,7 +73,7 @@ export class ChatAnswer {
     if (messages.some((message) => message.id === id))
       return messages.map((message) => (message.id === id ? { ...message, parts: change(message.parts) } : message));
     const at = messages.findIndex((message) => message.id === this.#after) + 1;
-    const isRemoved = at === 0 && this.#after !== undefined;
+    const isRemoved = this.#settledFrom !== undefined || (at === 0 && this.#after !== undefined);
     return isRemoved ? [...messages] : messages.toSpliced(at, 0, { id, role: 'assistant', parts: change([]) });
   }
 }

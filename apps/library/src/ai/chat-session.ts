@@ -44,16 +44,14 @@ interface TurnSource<Message> {
 }
 
 /**
- * Connects one chat of the AI SDK to the task of its current answer. The chat's copy of an answer can be incomplete, so no
- * turn is sent before the previous answer is settled: read from its task's stream up to the task's end.
+ * Connects one chat of the AI SDK to the task of its current answer. The page's copy of the chat is never trusted, because
+ * another tab or an operator may have changed it. Before each turn, the chat's latest task is looked up and read to its end.
  */
 export class ChatSession {
   readonly #chat: AttachableChat;
   #current: ChatAnswer | undefined;
   /** Resolves when all requests so far have their task, or have failed. */
   #opened: Promise<unknown> = Promise.resolve();
-  /** Set while a request has no response. If that is lost, the chat may have an unknown answer after this message. */
-  #unanswered: { readonly after: string | undefined } | undefined;
   /** The answer that the next `resume()` continues, because its message is being rebuilt. */
   #rebuilt: ChatAnswer | undefined;
   #stops = 0;
@@ -103,7 +101,13 @@ export class ChatSession {
     const rebuilt = this.#rebuilt;
     this.#rebuilt = undefined;
     const after = this.#getMessages().at(-1)?.id;
-    const answer = await this.#open(async () => rebuilt ?? this.#request(find, after), options.abortSignal);
+    const findOwn = async () => {
+      const turn = await find();
+      if (turn === undefined || turn.taskId === (this.#current?.turn ?? turn).taskId) return turn;
+      turn.close();
+      throw outdated();
+    };
+    const answer = await this.#open(async () => rebuilt ?? this.#request(findOwn, after), options.abortSignal);
     if (answer === undefined) return null;
     // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
     const clear = <Message extends UIMessage>(message: Message) =>
@@ -142,15 +146,10 @@ export class ChatSession {
   ): Promise<void> {
     await previous;
     signal.throwIfAborted();
-    if (this.#unanswered !== undefined) {
-      const { after } = this.#unanswered;
-      const found = await source.find(signal);
-      // It is read below if it is new.
-      found?.close();
-      signal.throwIfAborted();
-      this.#unanswered = undefined;
-      if (found && found.taskId !== this.#current?.turn.taskId) this.#current = new ChatAnswer(found, after);
-    }
+    const latest = await source.find(signal);
+    latest?.close();
+    signal.throwIfAborted();
+    if (latest !== undefined) this.#follow(latest);
     const answer = this.#current;
     if (answer === undefined || answer.isSettled) return;
     let isEnding = answer.isStopped;
@@ -161,8 +160,17 @@ export class ChatSession {
       const message = 'The previous answer is still running. Wait for its end, or stop it.';
       throw new ReeveError({ code: 'task_duplicate' }, message);
     }
+    if (answer.keepIfUnchanged(turn)) return;
     await this.#settle(answer, turn);
     if (!turn.hasFinished && turn.end.kind === 'failed') throw turn.end.error;
+  }
+
+  /** Makes the chat's latest task the current answer. If that had ended, it may have been retried since. */
+  #follow(latest: ChatTurn): void {
+    const lastAnswer = (this.#before ?? this.#getMessages()).findLast(({ role }) => role === 'assistant');
+    if (latest.taskId !== (this.#current?.turn.taskId ?? lastAnswer?.id)) throw outdated();
+    this.#current ??= new ChatAnswer(latest, undefined);
+    if (this.#current.isSettled || this.#current.turn.hasFinished) this.#current.reopen(latest);
   }
 
   /** Replaces the answer's message with the content of its stream. If that is gone, the chat's copy has to do. */
@@ -207,10 +215,7 @@ export class ChatSession {
     request: () => Promise<ChatTurn | undefined>,
     after: string | undefined,
   ): Promise<ChatAnswer | undefined> {
-    // A failed regeneration restores the messages.
-    this.#unanswered = { after: this.#before?.at(-1)?.id ?? after };
     const turn = await request();
-    this.#unanswered = undefined;
     if (turn === undefined) return undefined;
     this.#current = new ChatAnswer(turn, after);
     return this.#current;
@@ -346,6 +351,11 @@ export class ChatSession {
     });
     return current;
   }
+}
+
+function outdated(): ReeveError {
+  const facts = { code: 'key_taken', reason: 'superseded', advice: 'Load chats with `resume: true`.' } as const;
+  return new ReeveError(facts, 'The chat has an answer that this page does not show. Reload the page.');
 }
 
 /** Rejects at the deadline or at an abort, even if `settle` is in a call of the application that takes no signal. */

@@ -26,6 +26,8 @@ export class ChatTurn {
   readonly waits = new TaskWaits(() => this.#notify());
   entries: TurnEntry[] = [];
   end: TurnEnd | undefined;
+  /** Differs after a retry that has changed the stream or the outcome. */
+  endId: string | undefined;
   /** Whether the console has sent the backlog, and found the task unfinished. */
   isLive = false;
   readonly #stream: string;
@@ -95,8 +97,10 @@ export class ChatTurn {
   #apply(event: FollowedEvent): void {
     if (event.type === 'waits') this.waits.update(event.waits);
     else if (event.type === 'state') this.isLive = true;
-    else if (event.type === 'finished') this.end = this.#toEnd(event);
-    else if (event.type === 'chunk' && event.stream === this.#stream) this.#add(event.step, event.value as ChatChunk);
+    else if (event.type === 'finished') {
+      this.end = this.#toEnd(event);
+      this.endId = `${event.id} ${event.outcome}`;
+    } else if (event.type === 'chunk' && event.stream === this.#stream) this.#add(event.step, event.value as ChatChunk);
     else if (event.type === 'reset' && event.stream === undefined) {
       this.entries = [];
       this.#pieces.clear();

@@ -47,7 +47,7 @@ export function keepPageOutcomes(built: readonly Part[], shown: readonly Part[])
   return built.map((part) => {
     if (!isToolCall(part)) return part;
     const call = calls.shift();
-    return call?.toolCallId === part.toolCallId && hasOutcome(call) && !hasOutcome(part) ? call : part;
+    return call?.toolCallId === part.toolCallId && hasPageOutcome(call) && !hasOutcome(part) ? call : part;
   });
 }
 
@@ -78,6 +78,13 @@ function readProgress({ entries }: ChatTurn) {
 
 function isToolCall(part: Part): part is ToolPart {
   return 'toolCallId' in part && !part.providerExecuted;
+}
+
+/** What `closeToolCalls()` has concluded no longer holds once the task is retried. */
+function hasPageOutcome(part: ToolPart): boolean {
+  return (
+    hasOutcome(part) && part.state !== 'output-denied' && ![INTERRUPTED, NOT_STARTED].includes(part.errorText ?? '')
+  );
 }
 
 function hasOutcome(part: ToolPart): boolean {

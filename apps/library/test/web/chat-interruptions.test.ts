@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { convertToModelMessages, type UIMessage, validateUIMessages } from 'ai';
 import fc from 'fast-check';
 import type { ChatLookup, ChatRequest } from '../../src/ai.ts';
@@ -7,7 +7,7 @@ import { openChat } from './open-chat.ts';
 
 const INTERRUPTED = 'The tool call was interrupted. It may have taken effect.';
 const NOT_STARTED = 'The tool call did not run, because the answer ended first.';
-const INTERRUPTIONS = ['stop', 'offline stop', 'offline', 'unmount', 'expiry', 'refusal', 'reload', 'lost'] as const;
+const INTERRUPTIONS = ['stop', 'offline stop', 'offline', 'unmount', 'expiry', 'refusal', 'reload'] as const;
 const ACTIONS = ['send', 'regenerate', 'edit'] as const;
 const KINDS = ['text', 'plain', 'preliminary', 'failing', 'retried', 'approved', 'denied'] as const;
 
@@ -60,19 +60,19 @@ function createApp() {
   const [server, later] = [new FakeConsole(), new FakeConsole()];
   later.send({ type: 'finished', outcome: 'succeeded' });
   const requests: UIMessage[][] = [];
-  const network = { isOffline: false, losesResponse: false, serial: 0 };
+  const network = { isOffline: false, losesResponse: false, serial: 0, retried: undefined as FakeConsole | undefined };
   const options = {
     fetch: (async (input, init) => {
       if (network.isOffline) throw new TypeError('fetch failed');
       const isFirst = new Headers(init?.headers).get('authorization')?.includes(toTaskId(1));
-      return (isFirst ? server : later).fetch(input, init);
+      return (isFirst ? (network.retried ?? server) : later).fetch(input, init);
     }) as typeof fetch,
     async send({ messages }: ChatRequest) {
       requests.push(messages);
       if (network.losesResponse && requests.length === 1) throw new TypeError('502');
       return toToken(requests.length);
     },
-    resume: async (_: ChatLookup) => toToken(requests.length, network.serial),
+    resume: async (_: ChatLookup) => (requests.length === 0 ? undefined : toToken(requests.length, network.serial)),
   };
   return { server, requests, network, open: (messages?: UIMessage[]) => openChat(server, options, messages) };
 }
@@ -99,7 +99,6 @@ async function check({ moments, seen, written, interruption, action, outcome }: 
   const { server, requests, network, open } = createApp();
   const events = moments.map(([event]) => event);
   let page = open();
-  network.losesResponse = interruption === 'lost';
   void page.attached.sendMessage({ text: 'One' });
   server.send(...events.slice(0, seen));
   await pass();
@@ -194,4 +193,73 @@ test('an answer whose stream is gone fails one request, and its open call counts
   expect([requests.length, chat.error]).toMatchObject([1, { code: 'stream_expired' }]);
   await attached.regenerate();
   expect(describeAnswers(requests[1] ?? [])).toEqual([INTERRUPTED]);
+});
+
+const FAILED = { type: 'finished', outcome: 'failed' };
+const toEvents = (kind: (typeof KINDS)[number]) => toMoments(kind, 0).map(([event]) => event);
+
+/** Resolves when the page has sent its request, or has given up. */
+async function act({ chat, attached }: ReturnType<typeof openChat>, action: (typeof ACTIONS)[number]): Promise<void> {
+  const messageId = chat.messages[0]?.id as string;
+  if (action === 'regenerate') void attached.regenerate();
+  else void attached.sendMessage({ text: 'Two', ...(action === 'edit' && { messageId }) });
+  await pass(1_000);
+}
+
+describe.each(ACTIONS)('a request to %s', (action) => {
+  async function openFailedChat() {
+    const app = createApp();
+    const page = app.open();
+    app.server.send(...toEvents('approved').slice(0, 4), FAILED);
+    await page.attached.sendMessage({ text: 'One' });
+    expect(describeAnswers(page.chat.messages)).toEqual(['denied']);
+    return { ...app, page };
+  }
+
+  test.each([
+    [0, 'done'],
+    [1, INTERRUPTED],
+  ])('reads an answer again that was retried elsewhere, and lacks %i events', async (missing, told) => {
+    const { page, network, requests } = await openFailedChat();
+    const events = toEvents('approved');
+    network.retried = new FakeConsole();
+    network.retried.send(...events.slice(0, events.length - missing), FAILED);
+    await act(page, action);
+    expect(describeAnswers(requests[1] ?? [])).toEqual([told]);
+  });
+
+  test('is refused while such a retry runs, and the page follows it', async () => {
+    const { page, network, requests } = await openFailedChat();
+    network.retried = new FakeConsole();
+    network.retried.send(...toEvents('approved'), { type: 'state', state: 'running' });
+    await act(page, action);
+    expect([requests.length, page.errors.at(-1)]).toMatchObject([1, { code: 'task_duplicate' }]);
+    expect([page.chat.status, describeAnswers(page.chat.messages)]).toEqual(['streaming', ['done']]);
+    await page.chat.stop();
+  });
+
+  test('is refused each time in a tab that has missed a turn', async () => {
+    const { page, open, requests } = await openFailedChat();
+    await act(open(page.chat.messages), 'send');
+    for (const _ of [1, 2]) {
+      await act(page, action);
+      expect([requests.length, page.chat.error]).toMatchObject([2, { code: 'key_taken' }]);
+    }
+    await page.chat.resumeStream();
+    expect(page.chat.error).toMatchObject({ code: 'key_taken' });
+  });
+
+  test('is refused after a lost response, until the page is loaded again', async () => {
+    const { server, open, network, requests } = createApp();
+    network.losesResponse = true;
+    server.send(...toEvents('plain'), FAILED);
+    const page = open();
+    await page.attached.sendMessage({ text: 'One' });
+    await act(page, action);
+    expect([requests.length, page.chat.error]).toMatchObject([1, { code: 'key_taken' }]);
+    const reloaded = open(requests[0]);
+    await reloaded.chat.resumeStream();
+    await act(reloaded, action);
+    expect(describeAnswers(requests[1] ?? [])).toEqual(['done']);
+  });
 });

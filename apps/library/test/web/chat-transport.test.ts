@@ -216,19 +216,22 @@ const REFUNDED = chunks(
   { type: 'tool-output-available', toolCallId: 'a', output: 1 },
 );
 
-/** Has a first answer with a refund, and reads later answers from a second console. */
+/** Has a first answer with a refund, and reads the answer to the next request from a second console. */
 async function openAnsweredChat(end: object, options: Partial<ReeveChatTransportOptions>) {
   const [first, next] = [new FakeConsole(), new FakeConsole()];
   first.send(...REFUNDED, ...text('one', 'Old'), end);
   const send = jest.fn<ReeveChatTransportOptions['send']>().mockResolvedValueOnce(toToken(1));
-  const fetch: FakeConsole['fetch'] = (...request) => (first.reads.length === 0 ? first : next).fetch(...request);
+  const fetch: FakeConsole['fetch'] = (input, init) => {
+    const isFirst = new Headers(init?.headers).get('authorization')?.endsWith(toToken(1));
+    return (isFirst ? first : next).fetch(input, init);
+  };
   const opened = openChat(first, { fetch, send: send.mockResolvedValue(toToken(2)), ...options });
   await opened.attached.sendMessage({ text: 'Hi' });
   return { ...opened, next, send };
 }
 
 test('regenerate() retries the task of a failed answer once, and keeps the answer if that fails', async () => {
-  const retry = jest.fn(async (_: object) => toToken(1)).mockRejectedValueOnce(new Error('502'));
+  const retry = jest.fn(async (_: object) => toToken(1, 1)).mockRejectedValueOnce(new Error('502'));
   const { attached, next, send, show } = await openAnsweredChat({ type: 'finished', outcome: 'failed' }, { retry });
   await attached.regenerate();
   expect(show()).toBe('Hi / output-available|Old');

@@ -9,16 +9,21 @@ export function openChat(
   options: Partial<ReeveChatTransportOptions> = {},
   messages: UIMessage[] = [],
 ) {
-  const token = async () => toToken(1);
+  const { send = async () => toToken(1) } = options;
+  /** The chat's latest task. One that a test resumes was there before the page. */
+  let latest: string | undefined;
   const transport = new ReeveChatTransport({
     console: CONSOLE,
     fetch: server.fetch,
-    send: token,
-    resume: token,
+    resume: async () => latest ?? (chat.status === 'submitted' && chat.messages.length > 0 ? undefined : toToken(1)),
     ...options,
+    send: async (request) => {
+      latest = await send(request);
+      return latest;
+    },
   });
   const errors: Error[] = [];
-  const chat = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
+  const chat: Chat<UIMessage> = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
   const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate } = chat;
   const setMessages = (update: (messages: UIMessage[]) => UIMessage[]) => {
     chat.messages = update(chat.messages);

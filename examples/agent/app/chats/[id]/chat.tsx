@@ -1,7 +1,7 @@
 'use client';
 
 import { useChat } from '@ai-sdk/react';
-import { type ChatLookup, ReeveChatTransport } from 'reeve/ai';
+import { ReeveChatTransport } from 'reeve/ai';
 import type { ChatMessage } from '../../../agent/tools';
 import { resume, retry, send } from '../../actions';
 
@@ -17,15 +17,8 @@ const REFUND_STATES: Readonly<Record<string, string>> = {
   'output-denied': 'rejected',
 };
 
-/** A new task would replace the later answers. This throws in the browser, because Next.js hides the errors of server actions. */
-async function retryLatest(turn: ChatLookup): Promise<string> {
-  const token = await retry(turn);
-  if (token === undefined) throw new Error('This answer is no longer the latest one. Reload the page.');
-  return token;
-}
-
 export function Chat({ id, initialMessages, consoleUrl }: ChatProps) {
-  const transport = new ReeveChatTransport<ChatMessage>({ console: consoleUrl, send, resume, retry: retryLatest });
+  const transport = new ReeveChatTransport<ChatMessage>({ console: consoleUrl, send, resume, retry });
   const chat = transport.attach(useChat({ id, messages: initialMessages, transport, resume: true }));
   const isBusy = chat.status === 'submitted' || chat.status === 'streaming';
 

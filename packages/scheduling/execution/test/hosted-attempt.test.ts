@@ -289,6 +289,7 @@ test.each([
 
   expect(asked?.tries).toEqual([expect.not.objectContaining({ stop: expect.anything() })]);
   expect(answer).toMatchObject('end' in last ? { answers: [{ value: 'paid' }] } : { tries: [{ stop: 'timed_out' }] });
+  cluster.host.receive(toReport({ end: {} }));
   cluster.host.close();
 });
 

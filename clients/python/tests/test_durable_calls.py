@@ -63,12 +63,16 @@ def test_exchange_holds_back_calls_beyond_the_bytes_that_a_console_keeps() -> No
     assert poll(exchange)[0]["waiting"] == [2, 3]
 
 
-def test_exchange_reports_for_how_long_a_try_has_run() -> None:
+def test_exchange_times_out_only_a_try_that_is_still_running() -> None:
     now = 10.0
     exchange = Exchange(lambda: now)
-    poll(exchange, {"tries": [{"id": "1 pay", "call": 1}]})
-    now = 12.5
-    assert poll(exchange)[0]["tries"][0]["ranMs"] == 2000
+    poll(exchange, {"tries": [{"id": id, "call": 1, "timeoutMs": 2000} for id in ("timely", "late")]})
+    assert exchange.stop_overdue() == ([], 12)
+    exchange.post({"type": "try", "id": "timely", "writes": [], "end": {"result": 1}})
+    now = 60
+    assert exchange.stop_overdue() == ([{"type": "stop", "id": "late", "stop": "timed_out"}], float("inf"))
+    for room in (0, 1000):
+        assert [one.get("timedOut") for one in (exchange.report(room) or {})["tries"]] == [None, True]
 
 
 def test_find_site_tells_blocks_apart() -> None:

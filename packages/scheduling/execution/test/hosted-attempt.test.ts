@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from '@jest/globals';
 import type { Logger } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import type { JournalEntry } from '@reeve/tasks';
 import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { AttemptResult } from '../src/attempt/attempt-result.ts';
@@ -256,7 +257,11 @@ test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a
   if (limited === 'task') Object.assign(cluster, { timeoutMs: HOUR_MS, startedAt: Date.now() - HOUR_MS });
   cluster.handOver();
   const calls = [{ id: 1, ...step('slow', limited === 'step' ? { options: { timeout: HOUR_MS } } : {}) }];
-  const report = { calls, waiting: [1], tries: [{ id: '1 slow', from: 0, writes: [], ranMs: HOUR_MS }] };
+  const report = {
+    calls,
+    waiting: [1],
+    tries: [{ id: '1 slow', from: 0, writes: [], ...(limited === 'step' && { timedOut: true as const }) }],
+  };
   cluster.host.receive(report);
   while (cluster.host.answer(report) === undefined && cluster.result === undefined) await setImmediate();
   expect(cluster.host.answer(report)?.tries).toMatchObject([{ id: '1 slow', stop: 'timed_out' }]);
@@ -268,28 +273,24 @@ test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a
 });
 
 test.each([
-  ['records a step whose timely result arrives after its timeout', { end: { result: 'paid' } }],
-  ['stops a step that its worker reports as overdue', { ranMs: 1 }],
-])('HostedAttempt %s', async (_, last) => {
+  ['records a result that arrives after the timeout', {}, { value: 'paid' }],
+  ['fails a step that its worker has timed out', { timedOut: true }, { error: { cause: { code: 'timed_out' } } }],
+] as const)('HostedAttempt %s', async (_, fields, outcome) => {
   const cluster = new Cluster();
   const exchange = async (report: ExchangeReport) => {
     cluster.host.receive(report);
     while (cluster.host.answer(report) === undefined) await setImmediate();
     return cluster.host.answer(report);
   };
-  const toReport = (fields: object) => ({
-    calls: [],
-    waiting: [1],
-    tries: [{ id: '1 pay', from: 0, writes: [], ...fields }],
-  });
-  await exchange({ calls: [{ id: 1, ...step('pay', { options: { timeout: 1 } }) }], waiting: [1], tries: [] });
+  const calls = [{ id: 1, ...step('pay', { options: { timeout: 1, retries: 0 } }) }];
+  const asked = await exchange({ calls, waiting: [1], tries: [] });
+  // A timer of the step would fire before this one.
+  await sleep(2);
 
-  const asked = await exchange(toReport({ ranMs: 0 }));
-  const answer = await exchange(toReport(last));
+  const tries = [{ id: '1 pay', from: 0, writes: [], end: { result: 'paid' }, ...fields }];
+  const answer = await exchange({ calls: [], waiting: [1], tries });
 
-  expect(asked?.tries).toEqual([expect.not.objectContaining({ stop: expect.anything() })]);
-  expect(answer).toMatchObject('end' in last ? { answers: [{ value: 'paid' }] } : { tries: [{ stop: 'timed_out' }] });
-  cluster.host.receive(toReport({ end: {} }));
+  expect([asked, answer]).toMatchObject([{ tries: [{ timeoutMs: 1 }] }, { answers: [outcome] }]);
   cluster.host.close();
 });
 

@@ -25,7 +25,8 @@ _Sized = tuple[Json, int]
 
 @dataclass
 class _Try:
-    began: float
+    due_at: float
+    """When it times out."""
     writes: list[_Sized] = field(default_factory=list[_Sized])
     end: _Sized | None = None
     sent: int = 0
@@ -35,8 +36,7 @@ class _Try:
     has_noticed_stop: bool = False
     is_pending: bool = True
     """Its function is due, and has not been called."""
-    is_asked_again: bool = False
-    """The console repeats its request when the try may have timed out."""
+    has_timed_out: bool = False
 
 
 class _Room:
@@ -99,6 +99,20 @@ class Exchange:
             state.end = _measure(message["end"]) if "end" in message else None
             state.has_noticed_stop = state.stop is not None
 
+    def stop_overdue(self) -> tuple[list[Json], float]:
+        """Stops the tries that have reached their timeouts. Returns messages for the handler, and the next timeout."""
+        messages: list[Json] = []
+        now, next_at = self._clock(), math.inf
+        for id, state in self._tries.items():
+            if state.end is not None or state.stop is not None or self.is_hung:
+                continue
+            if state.due_at > now:
+                next_at = min(next_at, state.due_at)
+            else:
+                state.stop, state.stopped_at, state.has_timed_out = "timed_out", now, True
+                messages.append({"type": "stop", "id": id, "stop": "timed_out"})
+        return messages, next_at
+
     def find_hang_time(self, *, can_kill: bool) -> float:
         """When the handler's side has to be given up, unless its stopped tries react.
 
@@ -118,12 +132,12 @@ class Exchange:
     def report(self, room: int) -> Json | None:
         """Returns the field `exchange` of a poll, with about `room` bytes of calls and results."""
         self.has_news = False
-        left, now = _Room(room), self._clock()
+        left = _Room(room)
         waiting = [number for number in self._awaited if number not in self._unsent]
         unsent = self._unsent.values() if self._is_durable else self._admit(waiting)
         calls = [call for call, _ in itertools.takewhile(lambda sized: left.take(sized[1]), unsent)]
         waiting += (call["id"] for call in calls if call["id"] in self._awaited)
-        tries = [_report_try(id, state, left, now) for id, state in self._tries.items() if not state.is_end_sent]
+        tries = [_report_try(id, state, left) for id, state in self._tries.items() if not state.is_end_sent]
         fields = {"calls": calls, "waiting": waiting, "tries": tries, "more": left.is_exceeded}
         fields["hung"] = self.is_hung and not left.is_exceeded
         return {name: value for name, value in fields.items() if value}
@@ -176,12 +190,11 @@ class Exchange:
         messages: list[Json] = []
         state = self._tries.get(request["id"])
         if state is None:
-            state = self._tries[request["id"]] = _Try(self._clock(), is_pending="stop" not in request)
+            due_at = self._clock() + request.get("timeoutMs", math.inf) / 1000
+            state = self._tries[request["id"]] = _Try(due_at, is_pending="stop" not in request)
             messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})
-        else:
-            state.is_asked_again = self.has_news = True
         if "stop" in request and state.stop is None:
             state.stop, state.stopped_at = request["stop"], self._clock()
         state.sent, state.is_end_sent = 0, False
@@ -197,14 +210,12 @@ def _measure(value: Json) -> _Sized:
     return value, len(dumps(value))
 
 
-def _report_try(id: str, state: _Try, room: _Room, now: float) -> Json:
+def _report_try(id: str, state: _Try, room: _Room) -> Json:
     unsent = state.writes[state.sent :]
     writes = [write for write, _ in itertools.takewhile(lambda sized: room.take(sized[1]), unsent)]
     report: Json = {"id": id, "from": state.sent, "writes": writes}
-    if state.end is None:
-        # Otherwise in whole seconds, so that most reports repeat the last one.
-        seconds = now - state.began
-        report["ranMs"] = int(seconds * 1000) if state.is_asked_again else int(seconds) * 1000
+    if state.has_timed_out:
+        report["timedOut"] = True
     if state.stop is not None:
         report["stopping"] = True
     if state.end is not None and room.take(state.end[1]):

@@ -179,6 +179,17 @@ class Attempt:
             self._is_output_due = True
         return is_due
 
+    def check_step_timeouts(self) -> float:
+        """Stops the steps that are overdue. Returns when the next one is."""
+        with self._lock:
+            exchange, control = self._exchange, self._control
+            if exchange is None or control is None or not self._is_open():
+                return math.inf
+            messages, next_at = exchange.stop_overdue()
+        for message in messages:
+            control.deliver(message)
+        return next_at
+
     def check_hang(self, now: float) -> float:
         """Gives up a durable handler whose step ignores its stop. Otherwise returns when that may be due."""
         with self._lock:

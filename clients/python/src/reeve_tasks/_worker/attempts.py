@@ -97,7 +97,7 @@ class Attempts:
         for attempt in self._by_id.values():
             if attempt.give_up_at <= now:
                 attempt.give_up()
-            elif (due_at := min(attempt.give_up_at, attempt.check_hang(now))) < math.inf:
+            elif (due_at := min(attempt.give_up_at, attempt.check_step_timeouts(), attempt.check_hang(now))) < math.inf:
                 poll.wait_ms = min(poll.wait_ms, math.ceil((due_at - now) * 1000))
             self._report(poll, attempt)
         poll.free = max(0, poll.free)

@@ -105,8 +105,8 @@ export interface TryReport {
   /** The number of its writes that precede `writes`. */
   readonly from: number;
   readonly writes: readonly Write[];
-  /** For how long it has been running. */
-  readonly ranMs?: number | undefined;
+  /** The worker has stopped it at its `timeoutMs`. */
+  readonly timedOut?: true | undefined;
   readonly stopping?: true | undefined;
   readonly end?: FunctionEnd | undefined;
 }
@@ -131,6 +131,7 @@ export interface TryRequest {
   readonly call: number;
   readonly attempt: number;
   readonly idempotencyKey: string;
+  readonly timeoutMs?: number;
   readonly undo?: { readonly result?: unknown };
   readonly stop?: 'timed_out' | 'cancelled';
 }

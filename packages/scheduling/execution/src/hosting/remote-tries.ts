@@ -3,7 +3,6 @@ import { onAbort } from '@reeve/base/signals';
 import type { StepContext } from '@reeve/sdk/handlers';
 import type { StepTimeout } from '../durable/step-execution.ts';
 import type { FunctionEnd, TryReport, TryRequest, Write } from './exchange.ts';
-import { TryClock } from './try-clock.ts';
 
 /** What the worker has reported about one try. It may precede the engine's request, if another console has begun the try. */
 interface Try {
@@ -12,7 +11,7 @@ interface Try {
   readonly writes: Write[];
   end?: FunctionEnd | undefined;
   isRequested: boolean;
-  readonly clock: TryClock;
+  isTimedOut?: true;
   changed?: Deferred<void>;
 }
 
@@ -20,6 +19,7 @@ export interface TryToRun extends Pick<TryRequest, 'call' | 'undo'> {
   /** The name of its journal entry. */
   readonly name: string;
   readonly step: StepContext;
+  /** The worker enforces it. A timer here would count slow polls, and fail a step that has succeeded in time. */
   readonly timeout: StepTimeout | undefined;
   readonly onWrite: (write: Write) => void;
 }
@@ -70,7 +70,7 @@ export class RemoteTries {
   async run({ name, step, timeout, onWrite, ...subject }: TryToRun): Promise<FunctionEnd | undefined> {
     const { attempt, idempotencyKey, signal } = step;
     const id = toTryId(name, attempt);
-    const request = { id, attempt, idempotencyKey, ...subject };
+    const request = { id, attempt, idempotencyKey, ...subject, ...(timeout && { timeoutMs: timeout.timeoutMs }) };
     const state = this.#ensure(id);
     const ask = (asked: TryRequest) => {
       this.#requests.set(id, asked);
@@ -80,17 +80,16 @@ export class RemoteTries {
     ask(request);
     const toStop = () => ((signal.reason as Error).name === 'TimeoutError' ? 'timed_out' : 'cancelled');
     const unsubscribe = onAbort(signal, () => ask({ ...request, stop: toStop() }));
-    if (state.end === undefined) state.clock.start(timeout);
     try {
       for (;;) {
         for (const write of state.writes.splice(0)) onWrite(write);
+        if (state.isTimedOut) timeout?.expire();
         if (state.end !== undefined || this.#isGivenUp) return state.end;
         state.changed = deferred();
         await state.changed.promise;
       }
     } finally {
       unsubscribe();
-      state.clock.stop();
       this.#requests.delete(id);
       // Its result is not needed again.
       state.end = {};
@@ -98,39 +97,32 @@ export class RemoteTries {
   }
 
   /** Returns true if the report repeats something. */
-  receive({ id, from, writes, ranMs, end }: TryReport): boolean {
+  receive({ id, from, writes, timedOut, end }: TryReport): boolean {
     const state = this.#ensure(id);
     if (state.end !== undefined) return end !== undefined || writes.length > 0;
-    if (end === undefined) state.clock.noteRunning(ranMs);
+    if (timedOut) state.isTimedOut = true;
     if (from > state.received) return false;
     const known = state.received - from;
     for (const write of writes.slice(known)) state.writes.push(write);
     state.received = Math.max(state.received, from + writes.length);
     state.end = end;
-    if (end !== undefined) state.clock.stop();
     state.changed?.resolve();
     return known > 0 && writes.length > 0;
   }
 
-  /** The requests that the worker has not received, or has answered to another console, and those that may have timed out. */
+  /** The requests that the worker has not received, or has answered to another console. */
   listRequests(reports: readonly TryReport[]): TryRequest[] {
     if (this.#requests.size === 0) return [];
     const reported = new Map(reports.map((report) => [report.id, report]));
     return [...this.#requests.values()].filter(({ id, stop }) => {
-      const [report, { received, end, clock }] = [reported.get(id), this.#ensure(id)];
+      const [report, { received, end }] = [reported.get(id), this.#ensure(id)];
       if (end !== undefined) return false;
-      if (clock.isDue && stop === undefined) return true;
       return report === undefined || report.from > received || (stop !== undefined && report.stopping !== true);
     });
   }
 
   #ensure(id: string): Try {
-    const state = this.#tries.get(id) ?? {
-      received: 0,
-      writes: [],
-      isRequested: false,
-      clock: new TryClock(this.#onChange),
-    };
+    const state = this.#tries.get(id) ?? { received: 0, writes: [], isRequested: false };
     this.#tries.set(id, state);
     return state;
   }

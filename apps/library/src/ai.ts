@@ -6,6 +6,7 @@ export {
   type ChatRequest,
   ReeveChatTransport,
   type ReeveChatTransportOptions,
+  type ResumedChat,
 } from './ai/chat-transport.ts';
 export { type DurableModelOptions, durableModel } from './ai/durable-model.ts';
 export { durableTools, getToolStep } from './ai/durable-tools.ts';

@@ -4,10 +4,10 @@ import { validateUIMessages } from 'ai';
 import { cookies } from 'next/headers';
 import { redirect } from 'next/navigation';
 import { connect, ReeveError } from 'reeve';
-import type { ChatLookup, ChatRequest } from 'reeve/ai';
+import type { ChatLookup, ChatRequest, ResumedChat } from 'reeve/ai';
 import { chat } from '../agent/handlers';
 import type { ChatMessage } from '../agent/tools';
-import { findTurn, requireTenant, toChatKey } from './turns';
+import { findTurn, readMessages, requireTenant, toChatKey } from './turns';
 
 const GRANT = { streams: ['chat'], signals: ['approve', 'reject'], cancel: true };
 /** The page reads a conversation with `describe()`, which leaves out a payload that is in the blob store. */
@@ -44,7 +44,8 @@ export async function retry({ chatId, taskId }: ChatLookup): Promise<string | un
   return task.createToken({ ...GRANT, by: await requireTenant() });
 }
 
-export async function resume({ chatId }: ChatLookup): Promise<string | undefined> {
+export async function resume({ chatId }: ChatLookup): Promise<ResumedChat<ChatMessage> | undefined> {
   const task = await findTurn(chatId);
-  return task?.createToken({ ...GRANT, by: await requireTenant() });
+  if (task === undefined) return undefined;
+  return { token: await task.createToken({ ...GRANT, by: await requireTenant() }), messages: await readMessages(task) };
 }

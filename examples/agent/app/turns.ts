@@ -1,6 +1,7 @@
 import { cookies } from 'next/headers';
 import { redirect } from 'next/navigation';
-import { connect } from 'reeve';
+import { connect, type TaskHandle } from 'reeve';
+import type { Turn } from '../agent/handlers';
 
 const TENANT = /^[a-z0-9-]{1,30}$/;
 
@@ -20,4 +21,10 @@ export async function findTurn(chatId: string) {
   const unique = toChatKey(await requireTenant(), chatId);
   const reeve = await connect();
   return reeve.find({ handler: 'chat', unique });
+}
+
+/** A turn's payload has the conversation up to its question. */
+export async function readMessages(task: Pick<TaskHandle, 'describe'>): Promise<Turn['messages']> {
+  const { work } = (await task.describe()).spec;
+  return work.kind === 'handler' ? (work.payload as Turn).messages : [];
 }

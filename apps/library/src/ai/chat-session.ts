@@ -34,6 +34,12 @@ interface ReadOptions {
   readonly isContinuation?: boolean;
 }
 
+/** The chat's latest task, and the messages that its answer follows. */
+export interface LatestTurn {
+  readonly turn: ChatTurn;
+  readonly messages: UIMessage[];
+}
+
 /** The ways to get a task for an answer. */
 interface TurnSource<Message> {
   send(messages: Message[]): Promise<ChatTurn>;
@@ -95,25 +101,33 @@ export class ChatSession {
   }
 
   async resume(
-    find: () => Promise<ChatTurn | undefined>,
+    find: () => Promise<LatestTurn | undefined>,
     options: ReadOptions,
   ): Promise<ReadableStream<UIMessageChunk> | null> {
     const rebuilt = this.#rebuilt;
     this.#rebuilt = undefined;
-    const after = this.#getMessages().at(-1)?.id;
-    const findOwn = async () => {
-      const turn = await find();
-      if (turn === undefined || turn.taskId === (this.#current?.turn ?? turn).taskId) return turn;
-      turn.close();
-      throw outdated();
-    };
-    const answer = await this.#open(async () => rebuilt ?? this.#request(findOwn, after), options.abortSignal);
+    const answer = await this.#open(async () => rebuilt ?? this.#load(await find()), options.abortSignal);
     if (answer === undefined) return null;
     // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
     const clear = <Message extends UIMessage>(message: Message) =>
       message.id === answer.turn.taskId ? { ...message, parts: [] } : message;
     if (!options.abortSignal?.aborted) this.#chat.setMessages((messages) => messages.map(clear));
     return this.#read(answer, options);
+  }
+
+  /** Replaces the page's messages, which may come from a cache, with those of the latest task. */
+  #load(latest: LatestTurn | undefined): ChatAnswer | undefined {
+    if (latest === undefined) return undefined;
+    const { turn, messages } = latest;
+    const shown = (this.#before ?? this.#getMessages()).slice(0, messages.length);
+    if (this.#starting === 0) this.#chat.setMessages((current) => messages as typeof current);
+    else if (JSON.stringify(shown) !== JSON.stringify(messages)) {
+      // The user has already made a request on the outdated messages.
+      turn.close();
+      throw outdated();
+    }
+    this.#current = new ChatAnswer(turn, messages.at(-1)?.id);
+    return this.#current;
   }
 
   readonly regenerate = async (...request: never[]): Promise<void> => {

@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
 import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
 import { CHAT_STREAM } from './chat-chunks.ts';
-import { type AttachableChat, ChatSession } from './chat-session.ts';
+import { type AttachableChat, ChatSession, type LatestTurn } from './chat-session.ts';
 import { ChatTurn } from './chat-turn.ts';
 
 /** A request for the next answer of a chat. It includes the options of `sendMessage()`, such as `body`. */
@@ -21,14 +21,21 @@ export interface ChatLookup {
   readonly taskId?: string;
 }
 
+/** The latest answer of a chat. */
+export interface ResumedChat<Message extends UIMessage = UIMessage> {
+  readonly token: string;
+  /** The conversation that the answer follows, as `send` has received it. It replaces the page's copy, which may be outdated. */
+  readonly messages: Message[];
+}
+
 /** Options of `ReeveChatTransport`. A token needs the stream, the signals `approve` and `reject`, and `cancel`. */
 export interface ReeveChatTransportOptions<Message extends UIMessage = UIMessage> {
   /** The URL at which the browser reaches the console's API. */
   readonly console: string;
   /** Has the application submit a task for the answer, and returns its token. */
   readonly send: (request: ChatRequest<Message>) => Promise<string>;
-  /** Returns a new token, or nothing if the chat has no task to resume. */
-  readonly resume: (lookup: ChatLookup) => Promise<string | null | undefined>;
+  /** Returns a new token for the chat's latest task and its messages, or nothing if the chat has no task. */
+  readonly resume: (lookup: ChatLookup) => Promise<ResumedChat<Message> | null | undefined>;
   /** Has the application call `retry()` on the failed task of a regenerated answer. Returns its token, or nothing for a new task. */
   readonly retry?: ((lookup: Required<ChatLookup>) => Promise<string | null | undefined>) | undefined;
   /** The `stream` of `durableModel()`. Default: `chat`. */
@@ -87,7 +94,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
       const token = await this.#options.retry?.({ chatId, taskId });
       return token ? this.#openTurn(chatId, token) : undefined;
     };
-    const find = (signal: AbortSignal) => this.#findTurn(chatId, signal);
+    const find = async (signal: AbortSignal) => (await this.#findLatest(chatId, signal))?.turn;
     return session.start(request.messages, { send, retry, find }, { abortSignal });
   }
 
@@ -99,20 +106,25 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     readonly chatId: string;
     readonly abortSignal?: AbortSignal | undefined;
   }): Promise<ReadableStream<UIMessageChunk> | null> {
-    return this.#getSession(chatId).resume(() => this.#findTurn(chatId, abortSignal), { abortSignal });
+    return this.#getSession(chatId).resume(() => this.#findLatest(chatId, abortSignal), { abortSignal });
   }
 
-  async #findTurn(chatId: string, signal: AbortSignal | undefined): Promise<ChatTurn | undefined> {
+  async #findLatest(chatId: string, signal: AbortSignal | undefined): Promise<LatestTurn | undefined> {
     for (let failures = 1; ; failures += 1) {
-      let token: string | null | undefined;
+      let found: ResumedChat<Message> | null | undefined;
       try {
-        token = await this.#options.resume({ chatId });
+        found = await this.#options.resume({ chatId });
       } catch (error) {
         if (failures === RESUME_TRIES) throw error;
         await sleep(backoffMs(RESUME_BACKOFF, failures, Math.random), { signal });
         continue;
       }
-      return token ? this.#openTurn(chatId, token) : undefined;
+      if (!found) return undefined;
+      if (!Array.isArray(found.messages))
+        throw invalid(
+          '`resume` must return { token, messages }, with the messages that `send` has received for the task.',
+        );
+      return { turn: this.#openTurn(chatId, found.token), messages: found.messages };
     }
   }
 
@@ -120,8 +132,8 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     const { console, fetch, resume, stream = CHAT_STREAM } = this.#options;
     const taskId = typeof token === 'string' ? readTokenTaskId(token) : undefined;
     if (taskId === undefined)
-      throw invalid('`send`, `resume` and `retry` must return the result of task.createToken().');
-    const refresh = async () => (await resume({ chatId, taskId })) ?? '';
+      throw invalid('`send`, `resume` and `retry` must return a token from task.createToken().');
+    const refresh = async () => (await resume({ chatId, taskId }))?.token ?? '';
     return new ChatTurn({ task: openTask({ console, token, refresh, ...(fetch && { fetch }) }), taskId, stream });
   }
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import { convertToModelMessages, type UIMessage, validateUIMessages } from 'ai';
 import fc from 'fast-check';
 import type { ChatLookup, ChatRequest } from '../../src/ai.ts';
@@ -60,7 +61,13 @@ function createApp() {
   const [server, later] = [new FakeConsole(), new FakeConsole()];
   later.send({ type: 'finished', outcome: 'succeeded' });
   const requests: UIMessage[][] = [];
-  const network = { isOffline: false, losesResponse: false, serial: 0, retried: undefined as FakeConsole | undefined };
+  const network = {
+    isOffline: false,
+    losesResponse: false,
+    serial: 0,
+    loading: Promise.resolve(),
+    retried: undefined as FakeConsole | undefined,
+  };
   const options = {
     fetch: (async (input, init) => {
       if (network.isOffline) throw new TypeError('fetch failed');
@@ -72,7 +79,11 @@ function createApp() {
       if (network.losesResponse && requests.length === 1) throw new TypeError('502');
       return toToken(requests.length);
     },
-    resume: async (_: ChatLookup) => (requests.length === 0 ? undefined : toToken(requests.length, network.serial)),
+    resume: async (_: ChatLookup) => {
+      await network.loading;
+      const messages = requests.at(-1);
+      return messages && { token: toToken(requests.length, network.serial), messages };
+    },
   };
   return { server, requests, network, open: (messages?: UIMessage[]) => openChat(server, options, messages) };
 }
@@ -245,8 +256,29 @@ describe.each(ACTIONS)('a request to %s', (action) => {
       await act(page, action);
       expect([requests.length, page.chat.error]).toMatchObject([2, { code: 'key_taken' }]);
     }
-    await page.chat.resumeStream();
-    expect(page.chat.error).toMatchObject({ code: 'key_taken' });
+  });
+
+  test('continues the whole conversation in a page that was restored from a cache', async () => {
+    const { page, open, requests } = await openFailedChat();
+    await act(page, 'send');
+    const restored = open(requests[0]);
+    await restored.chat.resumeStream();
+    expect(restored.chat.messages).toEqual(page.chat.messages);
+    await act(restored, action);
+    expect([requests.length, restored.errors]).toEqual([3, []]);
+  });
+
+  test('is refused in such a page before it has resumed', async () => {
+    const { page, open, requests, network } = await openFailedChat();
+    await act(page, 'send');
+    const restored = open(requests[0]);
+    const loading = deferred();
+    network.loading = loading.promise;
+    void restored.chat.resumeStream();
+    await act(restored, action);
+    loading.resolve();
+    await pass(1_000);
+    expect([requests.length, restored.errors.at(-1)]).toMatchObject([2, { code: 'key_taken' }]);
   });
 
   test('is refused after a lost response, until the page is loaded again', async () => {

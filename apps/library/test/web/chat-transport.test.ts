@@ -200,7 +200,9 @@ test.each(['at once', 'during the approval', 'after a reload'])(
 test('a resume that finds nothing leaves the answer attached', async () => {
   const server = new FakeConsole();
   server.send(...text('one', 'One'));
-  const resume = jest.fn<ReeveChatTransportOptions['resume']>().mockResolvedValueOnce(toToken(1));
+  const resume = jest
+    .fn<ReeveChatTransportOptions['resume']>()
+    .mockResolvedValueOnce({ token: toToken(1), messages: [] });
   const { chat, show } = openChat(server, { resume });
   void chat.resumeStream();
   await until(() => show() === 'One');

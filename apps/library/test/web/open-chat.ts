@@ -1,6 +1,6 @@
 import { Chat } from '@ai-sdk/react';
 import type { UIMessage } from 'ai';
-import { ReeveChatTransport, type ReeveChatTransportOptions } from '../../src/ai.ts';
+import { ReeveChatTransport, type ReeveChatTransportOptions, type ResumedChat } from '../../src/ai.ts';
 import { CONSOLE, type FakeConsole, toToken } from './fake-console.ts';
 
 /** Stands in for `useChat()`, which has the same members. */
@@ -11,15 +11,16 @@ export function openChat(
 ) {
   const { send = async () => toToken(1) } = options;
   /** The chat's latest task. One that a test resumes was there before the page. */
-  let latest: string | undefined;
+  let latest: ResumedChat | undefined;
   const transport = new ReeveChatTransport({
     console: CONSOLE,
     fetch: server.fetch,
-    resume: async () => latest ?? (chat.status === 'submitted' && chat.messages.length > 0 ? undefined : toToken(1)),
+    resume: async () =>
+      latest ?? (chat.status === 'submitted' && chat.messages.length > 0 ? undefined : { token: toToken(1), messages }),
     ...options,
     send: async (request) => {
-      latest = await send(request);
-      return latest;
+      latest = { token: await send(request), messages: request.messages };
+      return latest.token;
     },
   });
   const errors: Error[] = [];

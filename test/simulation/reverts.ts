@@ -67,7 +67,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     bug: 'a worker that drains while it holds a task whose branch it lacks suspends that task for a year',
     patches: [
       {
-        find: 'this.#finish(this.#toDueSuspension());',
+        find: "this.#finish({ kind: 'suspended', conditions: { until } });",
         replace: "this.#finish({ kind: 'suspended', conditions: {} });",
       },
       { find: 'return canWake ? wake', replace: 'return true ? wake' },

@@ -5,8 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import queue
+import threading
 from collections.abc import AsyncGenerator
 from decimal import Decimal
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -15,6 +18,7 @@ from reeve_tasks import DurableContext, durable_handler
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
+from reeve_tasks._durable.tries import Try, Work
 
 ROOM = 1_000_000
 
@@ -68,6 +72,10 @@ def test_exchange_times_out_only_a_try_that_is_still_running() -> None:
     exchange = Exchange(lambda: now)
     poll(exchange, {"tries": [{"id": id, "call": 1, "timeoutMs": 2000} for id in ("timely", "late")]})
     assert exchange.stop_overdue() == ([], 12)
+    now = 11
+    for id in ("timely", "late"):
+        exchange.post({"type": "begin", "id": id})
+    assert exchange.stop_overdue() == ([], 13)
     exchange.post({"type": "try", "id": "timely", "writes": [], "end": {"result": 1}})
     now = 60
     assert exchange.stop_overdue() == ([{"type": "stop", "id": "late", "stop": "timed_out"}], float("inf"))
@@ -153,3 +161,20 @@ def test_a_hung_handler_is_charged_only_for_the_stopped_tries_that_have_run(can_
     exchange.give_up()
     report = exchange.report(10_000) or {}
     assert (report["hung"], [one["id"] for one in report["tries"] if "end" in one]) == (True, ["hung"])
+
+
+def test_a_step_in_a_thread_reports_its_end_while_the_event_loop_is_blocked() -> None:
+    posted = queue.Queue[dict[str, Any]]()
+    link: Any = SimpleNamespace(post=posted.put)
+    is_blocking = threading.Event()
+    request = {"id": "1 pay", "idempotencyKey": "key", "attempt": 1}
+
+    async def block_beside_step() -> list[dict[str, Any]]:
+        running = asyncio.ensure_future(Try(request, Work("pay", Any, lambda: is_blocking.wait(), None), link).run())
+        await asyncio.sleep(0)
+        is_blocking.set()
+        messages = [posted.get(timeout=30) for _ in range(2)]
+        await running
+        return messages
+
+    assert [one.get("end") for one in asyncio.run(block_beside_step())] == [None, {"result": True}]

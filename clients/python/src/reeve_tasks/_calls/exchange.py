@@ -25,8 +25,9 @@ _Sized = tuple[Json, int]
 
 @dataclass
 class _Try:
-    due_at: float
-    """When it times out."""
+    timeout: float
+    began: float
+    """When its function was called, or else when it was requested."""
     writes: list[_Sized] = field(default_factory=list[_Sized])
     end: _Sized | None = None
     sent: int = 0
@@ -79,7 +80,7 @@ class Exchange:
             return
         if message["type"] == "begin":
             if (state := self._tries.get(message["id"])) is not None:
-                state.is_pending = False
+                state.is_pending, state.began = False, self._clock()
             return
         self.has_news = True
         if message["type"] == "start":
@@ -106,8 +107,8 @@ class Exchange:
         for id, state in self._tries.items():
             if state.end is not None or state.stop is not None or self.is_hung:
                 continue
-            if state.due_at > now:
-                next_at = min(next_at, state.due_at)
+            if (due_at := state.began + state.timeout) > now:
+                next_at = min(next_at, due_at)
             else:
                 state.stop, state.stopped_at, state.has_timed_out = "timed_out", now, True
                 messages.append({"type": "stop", "id": id, "stop": "timed_out"})
@@ -190,8 +191,8 @@ class Exchange:
         messages: list[Json] = []
         state = self._tries.get(request["id"])
         if state is None:
-            due_at = self._clock() + request.get("timeoutMs", math.inf) / 1000
-            state = self._tries[request["id"]] = _Try(due_at, is_pending="stop" not in request)
+            timeout = request.get("timeoutMs", math.inf) / 1000
+            state = self._tries[request["id"]] = _Try(timeout, self._clock(), is_pending="stop" not in request)
             messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})

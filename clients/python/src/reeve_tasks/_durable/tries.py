@@ -6,7 +6,7 @@ import asyncio
 import contextvars
 import inspect
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from typing import Any
@@ -63,6 +63,7 @@ class Try:
         self._awaited: asyncio.Future[Any] | None = None
         self._written = 0
         self._is_announced = self._has_ended = False
+        self._lock = threading.Lock()
 
     async def run(self) -> None:
         """Never raises."""
@@ -70,24 +71,20 @@ class Try:
         current_log.set(self.log.add)
         try:
             with own_django_connections():
-                end = self._describe_result(await self._call())
+                await self._call()
         except BaseException as error:  # Includes cancellation and sys.exit().
-            end = describe_step_error(error)
-        # Another console may be the one that records it, and knows nothing of the timeout.
-        if self._stop is not None:
-            end = describe_stopped_try(self._stop)
-        self._has_ended = True
-        self._link.post({"type": "try", "id": self.id, "writes": self.log.take(), "end": self.misuse or end})
+            self._end(None, error)
 
     def stop(self, reason: str) -> None:
-        if self._stop is not None or self._has_ended:
-            return
-        self._stop = reason
-        self._step.stopped.set()
-        if self._awaited is not None:
-            self._awaited.cancel()
-        # The function may never end.
-        self._link.post({"type": "try", "id": self.id, "writes": self.log.take()})
+        with self._lock:
+            if self._stop is not None or self._has_ended:
+                return
+            self._stop = reason
+            self._step.stopped.set()
+            if self._awaited is not None:
+                self._awaited.cancel()
+            # The function may never end.
+            self._link.post({"type": "try", "id": self.id, "writes": self.log.take()})
 
     def write(self, write: Json, size: int) -> None:
         self._written += size
@@ -99,7 +96,7 @@ class Try:
             raise ReeveError("stream_limit", f"Step {quote(self.name)} has written more than {STREAM_BYTES_MAX} bytes.")
         self._link.post({"type": "try", "id": self.id, "writes": [write]})
 
-    async def _call(self) -> object:
+    async def _call(self) -> None:
         work, undo = self._work, self._request.get("undo")
         function = work and (work.function if undo is None else work.undo)
         if work is None or function is None or self._stop is not None:
@@ -114,16 +111,55 @@ class Try:
                 raise
         arguments = arguments[: _count_arguments(function)]
         is_async = inspect.iscoroutinefunction(function)
-        result = function(*arguments) if is_async else await _call_in_thread(function, arguments, self._announce)
-        if not inspect.isawaitable(result):
-            return result
-        self._awaited = asyncio.ensure_future(_guard(result, self._announce))
+        awaitable = function(*arguments) if is_async else await self._call_in_thread(function, arguments)
+        if awaitable is None:
+            return
+        self._awaited = asyncio.ensure_future(self._await(awaitable))
         if self._stop is not None:
             self._awaited.cancel()
-        value, error = await self._awaited
-        if error is not None:
-            raise error
-        return value
+        await self._awaited
+
+    async def _call_in_thread(self, function: Callable[..., Any], arguments: list[object]) -> Awaitable[object] | None:
+        """A lambda may block, or return a coroutine, and only calling it shows which. Returns that coroutine."""
+        done, variables = Future[Awaitable[object] | None](), contextvars.copy_context()
+        done.set_running_or_notify_cancel()
+
+        def call() -> None:
+            awaitable: Awaitable[object] | None = None
+            try:
+                self._announce()
+                result = function(*arguments)
+                if inspect.isawaitable(result):
+                    awaitable = result
+                else:
+                    self._end(result, None)
+            except BaseException as error:
+                self._end(None, _explain_thread_error(error))
+            finally:
+                close_django_connections()
+                done.set_result(awaitable)
+
+        _threads.start(lambda: variables.run(call))
+        return await asyncio.wrap_future(done)
+
+    async def _await(self, awaitable: Awaitable[object]) -> None:
+        """A task that ends with SystemExit would stop the event loop."""
+        try:
+            self._announce()
+            self._end(await awaitable, None)
+        except BaseException as error:
+            self._end(None, error)
+
+    def _end(self, result: object, error: BaseException | None) -> None:
+        """Called where the function ends, because a timely result could time out behind a blocked event loop."""
+        end = self._describe_result(result) if error is None else describe_step_error(error)
+        with self._lock:
+            if self._has_ended:
+                return
+            self._has_ended = True
+            if self._stop is not None:
+                end = describe_stopped_try(self._stop)
+            self._link.post({"type": "try", "id": self.id, "writes": self.log.take(), "end": self.misuse or end})
 
     def _announce(self) -> None:
         """Called just before the function's code runs. A try that blocking code has kept from it does not count."""
@@ -141,15 +177,6 @@ class Try:
         return {} if data is None else {"result": data}
 
 
-async def _guard(awaitable: Any, announce: Callable[[], None]) -> tuple[object, BaseException | None]:
-    """A task that ends with SystemExit would stop the event loop."""
-    try:
-        announce()
-        return await awaitable, None
-    except BaseException as error:
-        return None, error
-
-
 def _count_arguments(function: Callable[..., Any]) -> int:
     """A parameter with a default binds a loop variable, as in `lambda item=item: send(item)`."""
     try:
@@ -159,27 +186,10 @@ def _count_arguments(function: Callable[..., Any]) -> int:
     return sum(one.default is one.empty and one.kind <= one.POSITIONAL_OR_KEYWORD for one in parameters)
 
 
-async def _call_in_thread(
-    function: Callable[..., Any], arguments: list[object], announce: Callable[[], None]
-) -> object:
-    """A lambda may block, or return a coroutine, and only calling it shows which."""
-    done, variables = Future[tuple[object, BaseException | None]](), contextvars.copy_context()
-    done.set_running_or_notify_cancel()
-
-    def call() -> None:
-        try:
-            announce()
-            end = variables.run(function, *arguments), None
-        except BaseException as error:
-            end = None, error
-        close_django_connections()
-        done.set_result(end)
-
-    _threads.start(call)
-    result, error = await asyncio.wrap_future(done)
-    if error is None:
-        return result
-    if isinstance(error, RuntimeError) and "event loop" in str(error):
-        advice = "A lambda or `def` function of a step runs in a thread. Declare it with `async def`."
-        raise RuntimeError(f"{error}. {advice}") from error
-    raise error
+def _explain_thread_error(error: BaseException) -> BaseException:
+    if not isinstance(error, RuntimeError) or "event loop" not in str(error):
+        return error
+    advice = "A lambda or `def` function of a step runs in a thread. Declare it with `async def`."
+    explained = RuntimeError(f"{error}. {advice}")
+    explained.__cause__ = error
+    return explained

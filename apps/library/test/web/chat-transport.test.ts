@@ -256,7 +256,9 @@ test.each(['regenerate', 'edit'])('a new task for a request to %s gets the finis
 test('a transport that is not attached says so, also in the log, before it submits', async () => {
   const log = jest.spyOn(console, 'error').mockImplementation(() => {});
   const send = jest.fn(async () => toToken(1));
-  const chat = new Chat({ transport: new ReeveChatTransport({ console: CONSOLE, send, resume: send }) });
+  const chat = new Chat({
+    transport: new ReeveChatTransport({ console: CONSOLE, send, resume: async () => undefined }),
+  });
   await chat.sendMessage({ text: 'Hi' });
   expect([chat.error?.message, send.mock.calls]).toEqual([expect.stringContaining('transport.attach('), []]);
   expect(log.mock.calls).toEqual([[chat.error]]);

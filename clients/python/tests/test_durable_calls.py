@@ -72,10 +72,11 @@ def test_exchange_times_out_only_a_try_that_is_still_running() -> None:
     exchange = Exchange(lambda: now)
     poll(exchange, {"tries": [{"id": id, "call": 1, "timeoutMs": 2000} for id in ("timely", "late")]})
     assert exchange.stop_overdue() == ([], 12)
-    now = 11
+    now = 20
+    assert exchange.stop_overdue() == ([], 22)
     for id in ("timely", "late"):
         exchange.post({"type": "begin", "id": id})
-    assert exchange.stop_overdue() == ([], 13)
+    assert exchange.stop_overdue() == ([], 22)
     exchange.post({"type": "try", "id": "timely", "writes": [], "end": {"result": 1}})
     now = 60
     assert exchange.stop_overdue() == ([{"type": "stop", "id": "late", "stop": "timed_out"}], float("inf"))

@@ -155,7 +155,8 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
     assert raised.value.code == "task_not_finished"
     task.cancel()
     task.finished()
-    assert task.retry(fresh=True) == {"taskId": task.id, "cleanUps": []}
+    retried = task.retry(fresh=True)
+    assert (retried["taskId"], retried["awaitedAgain"][0]["step"]) == (task.id, "approve")
     task.send_signal("approve", 3)
     assert task.result() == 3
 

@@ -26,8 +26,8 @@ _Sized = tuple[Json, int]
 @dataclass
 class _Try:
     timeout: float
-    began: float
-    """When its function was called, or else when it was requested."""
+    began: float = math.inf
+    """When its function was called. Before that, it cannot time out."""
     writes: list[_Sized] = field(default_factory=list[_Sized])
     end: _Sized | None = None
     sent: int = 0
@@ -107,7 +107,7 @@ class Exchange:
         for id, state in self._tries.items():
             if state.end is not None or state.stop is not None or self.is_hung:
                 continue
-            if (due_at := state.began + state.timeout) > now:
+            if (due_at := min(state.began, now) + state.timeout) > now:
                 next_at = min(next_at, due_at)
             else:
                 state.stop, state.stopped_at, state.has_timed_out = "timed_out", now, True
@@ -192,7 +192,7 @@ class Exchange:
         state = self._tries.get(request["id"])
         if state is None:
             timeout = request.get("timeoutMs", math.inf) / 1000
-            state = self._tries[request["id"]] = _Try(timeout, self._clock(), is_pending="stop" not in request)
+            state = self._tries[request["id"]] = _Try(timeout, is_pending="stop" not in request)
             messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})

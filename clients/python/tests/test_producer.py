@@ -156,7 +156,7 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
     task.cancel()
     task.finished()
     retried = task.retry(fresh=True)
-    assert (retried["taskId"], retried["awaitedAgain"][0]["step"]) == (task.id, "approve")
+    assert (retried["taskId"], retried["cleanUps"]) == (task.id, [])
     task.send_signal("approve", 3)
     assert task.result() == 3
 

@@ -22,7 +22,7 @@ export interface ApprovalDecision {
 }
 
 /** From here on, the tool call may take effect. */
-export interface ToolStart {
+interface ToolStart {
   readonly type: 'tool-start';
   readonly toolCallId: string;
 }

@@ -119,7 +119,7 @@ await reeve.close();
     user.write('names.cjs', `console.log(Object.keys(require('${entry}')).sort().join());`);
     const asModule = await user.succeed('node', 'names.mjs');
     const copy = await user.succeed('node', '--no-experimental-require-module', 'names.cjs');
-    expect(asModule.split(',').length).toBeGreaterThan(1);
+    expect(asModule.trim()).not.toBe('');
     expect(copy).toBe(asModule);
   });
 

@@ -6,6 +6,7 @@ import { combineSignals } from './ai-context.ts';
 import { buildParts, ChatAnswer } from './chat-answer.ts';
 import type { ChatTurn } from './chat-turn.ts';
 import { MessageBuilder } from './message-builder.ts';
+import { Resumption } from './resumption.ts';
 import { closeToolCalls, keepPageOutcomes, keepToolCalls, type Part } from './tool-outcomes.ts';
 
 /** How long a new turn waits for the end of the previous answer. */
@@ -60,6 +61,7 @@ export class ChatSession {
   #opened: Promise<unknown> = Promise.resolve();
   /** The answer that the next `resume()` continues, because its message is being rebuilt. */
   #rebuilt: ChatAnswer | undefined;
+  #resumption: Resumption | undefined;
   #stops = 0;
   /** The requests for a new turn that have no task yet. */
   #starting = 0;
@@ -101,12 +103,15 @@ export class ChatSession {
   }
 
   async resume(
-    find: () => Promise<LatestTurn | undefined>,
+    find: (signal: AbortSignal) => Promise<LatestTurn | undefined>,
     options: ReadOptions,
   ): Promise<ReadableStream<UIMessageChunk> | null> {
     const rebuilt = this.#rebuilt;
     this.#rebuilt = undefined;
-    const answer = await this.#open(async () => rebuilt ?? this.#load(await find()), options.abortSignal);
+    const resumption = new Resumption(options.abortSignal);
+    this.#resumption = resumption;
+    const load = async () => rebuilt ?? this.#load(await find(resumption.signal));
+    const answer = await resumption.until(this.#open(load, options.abortSignal));
     if (answer === undefined) return null;
     // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
     const clear = <Message extends UIMessage>(message: Message) =>
@@ -131,16 +136,28 @@ export class ChatSession {
   }
 
   readonly regenerate = async (...request: never[]): Promise<void> => {
+    this.#endResumption();
     if (this.#stopping !== undefined) await this.#stopping;
     return this.#rewind(() => this.#chat.regenerate(...request));
   };
 
   /** With a `messageId`, it replaces a question and removes the later messages. */
   readonly sendMessage = async (...request: never[]): Promise<void> => {
+    this.#endResumption();
     if (this.#stopping !== undefined) await this.#stopping;
     const send = () => this.#chat.sendMessage(...request);
     return Reflect.get(Object(request[0]), 'messageId') == null ? send() : this.#rewind(send);
   };
+
+  #endResumption(): void {
+    if (this.#resumption === undefined) return;
+    this.#resumption.supersede();
+    this.#resumption = undefined;
+    const stopping = Promise.all([this.#stopping, this.#chat.stop()]).then(() => {
+      if (this.#stopping === stopping) this.#stopping = undefined;
+    });
+    this.#stopping = stopping;
+  }
 
   /** Ignores a double click, whose second request would know nothing of the removed answer. */
   async #rewind(request: () => Promise<void>): Promise<void> {

@@ -106,10 +106,10 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     readonly chatId: string;
     readonly abortSignal?: AbortSignal | undefined;
   }): Promise<ReadableStream<UIMessageChunk> | null> {
-    return this.#getSession(chatId).resume(() => this.#findLatest(chatId, abortSignal), { abortSignal });
+    return this.#getSession(chatId).resume((signal) => this.#findLatest(chatId, signal), { abortSignal });
   }
 
-  async #findLatest(chatId: string, signal: AbortSignal | undefined): Promise<LatestTurn | undefined> {
+  async #findLatest(chatId: string, signal: AbortSignal): Promise<LatestTurn | undefined> {
     for (let failures = 1; ; failures += 1) {
       let found: ResumedChat<Message> | null | undefined;
       try {

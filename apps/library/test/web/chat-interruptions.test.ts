@@ -66,6 +66,7 @@ function createApp() {
     losesResponse: false,
     serial: 0,
     loading: Promise.resolve(),
+    sending: Promise.resolve(),
     retried: undefined as FakeConsole | undefined,
   };
   const options = {
@@ -75,6 +76,7 @@ function createApp() {
       return (isFirst ? (network.retried ?? server) : later).fetch(input, init);
     }) as typeof fetch,
     async send({ messages }: ChatRequest) {
+      await network.sending;
       requests.push(messages);
       if (network.losesResponse && requests.length === 1) throw new TypeError('502');
       return toToken(requests.length);
@@ -279,6 +281,28 @@ describe.each(ACTIONS)('a request to %s', (action) => {
     loading.resolve();
     await pass(1_000);
     expect([requests.length, restored.errors.at(-1)]).toMatchObject([2, { code: 'key_taken' }]);
+  });
+
+  test.each(['lookup', 'stream'])('stays submitted if it is made during the %s of a resuming page', async (phase) => {
+    const { open, server, requests, network } = await openFailedChat();
+    const [loading, reading, sending] = [deferred(), deferred(), deferred()];
+    const { fetch } = server;
+    Object.assign(network, { loading: loading.promise, sending: sending.promise });
+    Object.assign(server, {
+      fetch: (...request: Parameters<typeof fetch>) => reading.promise.then(() => fetch(...request)),
+    });
+    const reloaded = open(requests[0]);
+    void reloaded.chat.resumeStream();
+    if (phase === 'stream') loading.resolve();
+    await pass();
+    await act(reloaded, action);
+    for (const next of [loading, reading, sending]) {
+      expect(reloaded.chat.status).toBe('submitted');
+      next.resolve();
+      await pass(1_000);
+    }
+    expect([reloaded.chat.status, reloaded.errors, requests.length]).toEqual(['ready', [], 2]);
+    if (action === 'send') expect(describeAnswers(requests[1] ?? [])).toEqual(['denied']);
   });
 
   test('is refused after a lost response, until the page is loaded again', async () => {

@@ -230,4 +230,6 @@ def test_no_task_is_lost_or_doubled_when_a_console_is_killed(reeve: Reeve, clust
 def test_a_large_value_round_trips(reeve: Reeve, cluster: Cluster) -> None:
     cluster.start_history()
     order = Order(ORDER.price, ORDER.at, "é" * 10_000_000)
-    assert reeve.submit(echo, order).result() == order
+    task = reeve.submit(echo, order)
+    assert task.result() == order
+    assert "é" * 10_000_000 in task.payload().values()

@@ -5,13 +5,11 @@ import { cookies } from 'next/headers';
 import { redirect } from 'next/navigation';
 import { connect, ReeveError } from 'reeve';
 import type { ChatLookup, ChatRequest, ResumedChat } from 'reeve/ai';
-import { chat } from '../agent/handlers';
+import { chat, type Turn } from '../agent/handlers';
 import type { ChatMessage } from '../agent/tools';
-import { findTurn, readMessages, requireTenant, toChatKey } from './turns';
+import { findTurn, requireTenant, toChatKey } from './turns';
 
 const GRANT = { streams: ['chat'], signals: ['approve', 'reject'], cancel: true };
-/** The page reads a conversation with `describe()`, which leaves out a payload that is in the blob store. */
-const CONVERSATION_BYTES_MAX = 100_000;
 
 export async function signIn(form: FormData): Promise<void> {
   (await cookies()).set('tenant', String(form.get('tenant')), { httpOnly: true, sameSite: 'lax' });
@@ -21,8 +19,6 @@ export async function signIn(form: FormData): Promise<void> {
 export async function send(request: ChatRequest): Promise<string> {
   const tenant = await requireTenant();
   const messages = await validateUIMessages<ChatMessage>({ messages: request.messages });
-  if (Buffer.byteLength(JSON.stringify(messages)) > CONVERSATION_BYTES_MAX)
-    throw new RangeError('The conversation is too long. Start a new chat.');
   const reeve = await connect();
   // biome-ignore lint/suspicious/noThenProperty: it is an option of `unique`.
   const unique = { key: toChatKey(tenant, request.chatId), then: 'refuse', latestOnly: true } as const;
@@ -47,5 +43,6 @@ export async function retry({ chatId, taskId }: ChatLookup): Promise<string | un
 export async function resume({ chatId }: ChatLookup): Promise<ResumedChat<ChatMessage> | undefined> {
   const task = await findTurn(chatId);
   if (task === undefined) return undefined;
-  return { token: await task.createToken({ ...GRANT, by: await requireTenant() }), messages: await readMessages(task) };
+  const { tenant, messages } = await task.payload<Turn>();
+  return { token: await task.createToken({ ...GRANT, by: tenant }), messages };
 }

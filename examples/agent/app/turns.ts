@@ -1,7 +1,6 @@
 import { cookies } from 'next/headers';
 import { redirect } from 'next/navigation';
-import { connect, type TaskHandle } from 'reeve';
-import type { Turn } from '../agent/handlers';
+import { connect } from 'reeve';
 
 const TENANT = /^[a-z0-9-]{1,30}$/;
 
@@ -16,15 +15,9 @@ export function toChatKey(tenant: string, chatId: string): string {
   return `${tenant}/${chatId}`;
 }
 
-/** Returns the task of the chat's latest answer. */
+/** Returns the task of the chat's latest answer. Its payload has the conversation up to its question. */
 export async function findTurn(chatId: string) {
   const unique = toChatKey(await requireTenant(), chatId);
   const reeve = await connect();
   return reeve.find({ handler: 'chat', unique });
-}
-
-/** A turn's payload has the conversation up to its question. */
-export async function readMessages(task: Pick<TaskHandle, 'describe'>): Promise<Turn['messages']> {
-  const { work } = (await task.describe()).spec;
-  return work.kind === 'handler' ? (work.payload as Turn).messages : [];
 }

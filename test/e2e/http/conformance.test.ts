@@ -85,7 +85,9 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
 
   test('large payloads, results and signals arrive whole', async () => {
     const large = 'ü'.repeat(1_200_000);
-    expect((await (await reeve.submit(echo, large)).result()) === large).toBe(true);
+    const echoed = await reeve.submit(echo, large);
+    expect([(await echoed.result()) === large, (await echoed.payload()) === large]).toEqual([true, true]);
+    expect(await (await reeve.submit(echo, { small: 1 })).payload()).toEqual({ small: 1 });
     const { task } = await startChat();
     await task.sendSignal('approve', large);
     const last = (await readUntil<FollowedEvent>(task.events())).at(-1);

@@ -308,6 +308,7 @@ export class Reeve {
           ...((await retry.call(handle, options)) as unknown as object),
         }) as unknown as Awaited<RetryPromise>,
       sendSignal: task.sendSignal.bind(task),
+      payload: task.payload.bind(task),
       steps: task.steps.bind(task),
       rerun: task.rerun.bind(task),
       stream: task.stream.bind(task),

@@ -46,6 +46,10 @@ class Task(_Handle, Generic[R]):
         """Returns the state, options, attempts and progress, as the HTTP API has them."""
         return run_blocking(self._calls.describe())
 
+    def payload(self) -> Any:
+        """Returns the whole payload as JSON data. `describe()` has only a reference to a large one."""
+        return run_blocking(self._calls.payload())
+
     def cancel(
         self, reason: str | None = None, *, by: str | None = None, force: bool = False, cascade: bool = False
     ) -> None:
@@ -154,6 +158,10 @@ class AsyncTask(_Handle, Generic[R]):
     async def describe(self) -> dict[str, Any]:
         """Returns the state, options, attempts and progress, as the HTTP API has them."""
         return await self._calls.describe()
+
+    async def payload(self) -> Any:
+        """Returns the whole payload as JSON data. `describe()` has only a reference to a large one."""
+        return await self._calls.payload()
 
     async def cancel(
         self, reason: str | None = None, *, by: str | None = None, force: bool = False, cascade: bool = False

@@ -42,6 +42,9 @@ class TaskCalls:
     async def describe(self) -> dict[str, Any]:
         return await self._transport.call(Request("GET", self._path))
 
+    async def payload(self) -> Any:
+        return (await self._transport.call(Request("GET", f"{self._path}/value?of=payload")))["value"]
+
     async def finished(self, timeout: Duration | None) -> dict[str, Any]:
         deadline, grace_end = _to_deadline(timeout), time.monotonic() + self._grace
         while True:

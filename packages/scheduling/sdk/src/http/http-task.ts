@@ -62,6 +62,11 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     return transport.call({ path }, options);
   }
 
+  async payload<Payload = unknown>(options?: CallOptions): Promise<Payload> {
+    const { transport, path } = this.#routes;
+    return (await transport.call<{ readonly value: Payload }>({ path: `${path}/value?of=payload` }, options)).value;
+  }
+
   async finished(options: CallOptions = {}): Promise<TaskStatus> {
     const { transport, path } = this.#routes;
     const deadline = new Deadline(options);

@@ -59,6 +59,7 @@ import type { Submitter } from '../submit/submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
 import { LargeValues } from '../values/large-values.ts';
+import { readPayload } from '../values/read-payload.ts';
 import { type Uploads, withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import { explainUnknownRow } from './outbox-rows.ts';
@@ -124,6 +125,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const waits = reason?.code === 'awaiting_blob' && open.length > 0 ? await this.#omitAnswered(open, options) : open;
     const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
     return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
+  }
+
+  async payload<Payload = unknown>(options?: CallOptions): Promise<Payload> {
+    const values = LargeValues.of(this.#context);
+    return (await readPayload(await this.#describe(options), (blob) => values.load(blob, options))) as Payload;
   }
 
   /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */

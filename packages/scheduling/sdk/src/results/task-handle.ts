@@ -234,6 +234,8 @@ export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHand
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
   /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: StateEventOptions): Response;
+  /** Returns the whole payload as it was submitted, or `null`. `describe()` has only a reference to a large one. */
+  payload<Payload = unknown>(options?: CallOptions): Promise<Payload>;
   /**
    * Returns a token with which a browser can follow this task through a console, and do only what the options list.
    * Check the user's access first. Rejects with `task_unknown`.

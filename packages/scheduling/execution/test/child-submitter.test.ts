@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { newTaskId } from '@reeve/sdk';
+import { toCascadeReason } from '@reeve/tasks/canceller';
 import { ChildSubmitter } from '../src/handler/child-submitter.ts';
 
 /** A submitter whose worker answers only when the test calls `reply`. */
@@ -28,6 +30,15 @@ test('aborting the attempt rejects pending and later submits and waits, but stil
   expect(outcomes).toMatchObject(outcomes.map(() => ({ reason: { code: 'aborted' } })));
   reply(undefined);
   await cancelling;
+});
+
+test('a parent learns of its own cancellation, although the cascade has reached its child first', async () => {
+  const { attempt, reply, submit } = createSubmitter();
+  const waiting = (await submit()).result().catch((error) => error.code);
+  reply({ outcome: 'cancelled', cancellation: { reason: toCascadeReason(newTaskId()) } });
+  await setImmediate();
+  attempt.abort();
+  expect(await waiting).toBe('aborted');
 });
 
 test('waits for one child share a request, and the signal of one wait does not end the others', async () => {

@@ -17,9 +17,6 @@ export { isInterrupted } from '@reeve/tasks/journal';
 /** The error of an entry that a cancellation interrupted. */
 export const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as const;
 
-/** How long a parent waits to learn of its own cancellation, after that cancellation has ended one of its children. */
-export const CANCELLATION_NOTICE_MS = 2_000;
-
 export function toInterrupted(entry: JournalEntry, finishedAt: number): JournalEntry {
   return { ...entry, state: 'failed', error: ABORTED, finishedAt };
 }

@@ -14,9 +14,11 @@ import {
   warnIfEmptied,
 } from '@reeve/sdk/in-handler';
 import { submitTraced, tracing } from '@reeve/sdk/tracing';
+import type { TaskStatus } from '@reeve/tasks';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
+import { awaitCancellationNotice } from './cancellation-notice.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
 
 export interface SubmittingAttempt {
@@ -69,7 +71,18 @@ export class ChildSubmitter implements ChildCalls {
     // The copy of the options through JSON would drop the function.
     if ((options as { readonly undo?: unknown }).undo !== undefined)
       throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
-    return new ChildTask(await this.place({ handler, payload, options }), this);
+    return new ChildTask(await this.place({ handler, payload, options }), this.#plainCalls);
+  };
+
+  /** For the children of a plain handler, whose only abortable call is the wait for a status. */
+  readonly #plainCalls: ChildCalls = {
+    call: (request, limits) => this.call(request, limits),
+    callUntilAborted: async (request) => {
+      const status = (await this.callUntilAborted(request)) as TaskStatus;
+      await awaitCancellationNotice(status, this.#attempt.signal);
+      if (this.#attempt.signal.aborted) throw parentStoppedError();
+      return status;
+    },
   };
 
   /** @throws ReeveError `invalid_task`, synchronously or as a rejection */

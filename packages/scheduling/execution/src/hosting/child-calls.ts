@@ -1,6 +1,7 @@
 import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-handler';
 import { ReeveError, unwrapResult } from '@reeve/sdk/in-handler';
 import { estimateJsonSize, type TaskStatus } from '@reeve/tasks';
+import { awaitCancellationNotice } from '../handler/cancellation-notice.ts';
 import { toCallError } from './call-errors.ts';
 import type { Call, CallAnswer, ExchangeAnswer, ExchangeHost, ExchangeReport, SubmitCall } from './exchange.ts';
 
@@ -36,7 +37,7 @@ export class ChildCalls implements ExchangeHost {
   readonly #postponed = new Map<OpenCall, { readonly call: Call; readonly answerBytes: number }>();
   #callBytes = 0;
   #answerBytes = 0;
-  #isClosed = false;
+  readonly #closed = new AbortController();
 
   constructor(options: ChildCallsOptions) {
     this.#options = options;
@@ -75,7 +76,7 @@ export class ChildCalls implements ExchangeHost {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.#open.clear();
     this.#postponed.clear();
   }
@@ -122,7 +123,7 @@ export class ChildCalls implements ExchangeHost {
       (error: unknown) => ({ id, error: toCallError(error) }),
     );
     open.isServing = false;
-    if (this.#isClosed) return;
+    if (this.#closed.signal.aborted) return;
     if (this.#open.get(id) !== open) return this.#count(open, { callBytes: 0 });
     const answerBytes = estimateJsonSize(answer);
     const mayBeLarge = call.do === 'result' || call.do === 'finished';
@@ -142,6 +143,7 @@ export class ChildCalls implements ExchangeHost {
     if (call.do === 'cancel') return this.#ask({ ...call.options, do: 'cancel', taskId });
     const how = child.how === 'joined' ? 'joined' : 'submitted';
     const status = (await this.#ask({ do: 'finished', taskId, how })) as TaskStatus;
+    await awaitCancellationNotice(status, this.#closed.signal);
     return call.do === 'result' ? unwrapResult(taskId, status) : status;
   }
 

@@ -16,7 +16,7 @@ import {
   withOpenUndo,
 } from '@reeve/tasks';
 import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
-import { CANCELLATION_NOTICE_MS } from '../durable/durable-waits.ts';
+import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 import type { RunLog } from './run-log.ts';

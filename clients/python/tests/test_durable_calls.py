@@ -19,8 +19,10 @@ from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
 from reeve_tasks._durable.tries import Try, Work
+from reeve_tasks._worker.run import Run
 
 ROOM = 1_000_000
+REQUEST = {"id": "1 pay", "idempotencyKey": "key", "attempt": 1}
 
 
 def poll(
@@ -158,20 +160,61 @@ def test_a_hung_handler_is_charged_only_for_the_stopped_tries_that_have_run(can_
     exchange.post({"type": "try", "id": "hung", "writes": []})
     assert exchange.find_hang_time(can_kill=can_kill) == (11 if can_kill else float("inf"))
     exchange.answered(None, {"tries": [{"id": "unbegun", "stop": "timed_out"}]})
+    if not can_kill:
+        assert exchange.find_hang_time(can_kill=False) == float("inf")
+        exchange.post({"type": "try", "id": "parallel", "writes": [], "end": {}})
     assert exchange.find_hang_time(can_kill=can_kill) == 11
     exchange.give_up()
     report = exchange.report(10_000) or {}
-    assert (report["hung"], [one["id"] for one in report["tries"] if "end" in one]) == (True, ["hung"])
+    assert (report["hung"], [one["id"] for one in report["tries"] if one.get("end")]) == (True, ["hung"])
+
+
+def test_a_request_to_stop_an_unknown_try_needs_no_event_loop() -> None:
+    exchange = Exchange()
+    assert exchange.answered(None, {"tries": [{"id": "abandoned", "stop": "timed_out"}]}) == []
+    assert exchange.find_hang_time(can_kill=True) == float("inf")
+    assert (exchange.report(ROOM) or {})["tries"][0]["end"]["error"]["code"] == "timed_out"
+
+
+def test_the_timeout_of_a_lambda_pauses_until_its_coroutine_begins() -> None:
+    now = 10.0
+    exchange = Exchange(lambda: now)
+    poll(exchange, {"tries": [{"id": "pay", "timeoutMs": 3000}]})
+    for kind, seconds in (("begin", 1), ("pause", 50), ("begin", 1)):
+        exchange.post({"type": kind, "id": "pay"})
+        now += seconds
+        assert exchange.stop_overdue()[0] == []
+    assert exchange.stop_overdue() == ([], now + 1)
+
+
+@pytest.mark.parametrize("kind", ["def", "async def", "lambda"])
+def test_a_step_does_not_begin_once_its_attempt_is_stopped(kind: str) -> None:
+    posted: list[dict[str, Any]] = []
+    link: Any = SimpleNamespace(post=posted.append)
+    run, calls = Run({}, link), list[str]()
+
+    async def pay() -> None:
+        calls.append(kind)
+
+    def stop_before_coroutine() -> object:
+        run.kill()
+        return pay()
+
+    functions = {"def": lambda: calls.append(kind), "async def": pay, "lambda": stop_before_coroutine}
+    if kind != "lambda":
+        run.kill()
+    asyncio.run(Try(REQUEST, Work("pay", Any, functions[kind], None), run).run())
+    assert (calls, posted[-1]["end"]["error"]["code"]) == ([], "aborted")
 
 
 def test_a_step_in_a_thread_reports_its_end_while_the_event_loop_is_blocked() -> None:
     posted = queue.Queue[dict[str, Any]]()
     link: Any = SimpleNamespace(post=posted.put)
     is_blocking = threading.Event()
-    request = {"id": "1 pay", "idempotencyKey": "key", "attempt": 1}
+    one = Try(REQUEST, Work("pay", Any, lambda: is_blocking.wait(), None), Run({}, link))
 
     async def block_beside_step() -> list[dict[str, Any]]:
-        running = asyncio.ensure_future(Try(request, Work("pay", Any, lambda: is_blocking.wait(), None), link).run())
+        running = asyncio.ensure_future(one.run())
         await asyncio.sleep(0)
         is_blocking.set()
         messages = [posted.get(timeout=30) for _ in range(2)]

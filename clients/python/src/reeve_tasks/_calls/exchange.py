@@ -1,6 +1,7 @@
 """The poller's side of an attempt's calls. It keeps whatever the next console would need to continue.
 
-The handler's side posts `start`, `calls`, `forget`, `begin` and `try`, and receives `answer`, `run` and `stop`.
+The handler's side posts `start`, `calls`, `forget`, `begin`, `pause` and `try`.
+It receives `answer`, `run` and `stop`.
 """
 
 from __future__ import annotations
@@ -19,6 +20,8 @@ OPEN_CALLS_MAX, OPEN_BYTES_MAX = 5_000, 16 * 1024 * 1024
 """Further calls of a plain handler are sent when earlier ones have their answers."""
 HANG_SECONDS = 1.0
 """How long a stopped try has to react. A console abandons it after two seconds, and asks for the next one."""
+CLOCK_MESSAGES = ("begin", "pause")
+"""They start and stop the clock of a try's timeout, and need no poll."""
 
 _Sized = tuple[Json, int]
 
@@ -27,7 +30,7 @@ _Sized = tuple[Json, int]
 class _Try:
     timeout: float
     began: float = math.inf
-    """When its function was called. Before that, it cannot time out."""
+    """Since when its code has been running. While it waits for its first turn on the event loop, it cannot time out."""
     writes: list[_Sized] = field(default_factory=list[_Sized])
     end: _Sized | None = None
     sent: int = 0
@@ -38,6 +41,10 @@ class _Try:
     is_pending: bool = True
     """Its function is due, and has not been called."""
     has_timed_out: bool = False
+
+    def set_clock(self, now: float, *, is_running: bool) -> None:
+        self.timeout -= now - min(self.began, now)
+        self.is_pending, self.began = False, now if is_running else math.inf
 
 
 class _Room:
@@ -78,9 +85,9 @@ class Exchange:
     def post(self, message: Json) -> None:
         if self.is_hung:
             return
-        if message["type"] == "begin":
+        if message["type"] in CLOCK_MESSAGES:
             if (state := self._tries.get(message["id"])) is not None:
-                state.is_pending, state.began = False, self._clock()
+                state.set_clock(self._clock(), is_running=message["type"] == "begin")
             return
         self.has_news = True
         if message["type"] == "start":
@@ -117,9 +124,12 @@ class Exchange:
     def find_hang_time(self, *, can_kill: bool) -> float:
         """When the handler's side has to be given up, unless its stopped tries react.
 
-        A thread that cannot be killed is left running, as long as the event loop can begin the next try.
+        A thread that cannot be killed is left running, as long as the event loop can begin the next try. A parallel
+        step ends first, because it would otherwise run beside its own repeat.
         """
-        open_tries = (state for state in self._tries.values() if state.end is None and not self.is_hung)
+        open_tries = [state for state in self._tries.values() if state.end is None and not self.is_hung]
+        if not can_kill and any(state.stop is None and not state.is_pending for state in open_tries):
+            return math.inf
         times = (state.stopped_at for state in open_tries if can_kill or not state.has_noticed_stop)
         return min(times, default=math.inf) + HANG_SECONDS
 
@@ -191,9 +201,11 @@ class Exchange:
         messages: list[Json] = []
         state = self._tries.get(request["id"])
         if state is None:
-            timeout = request.get("timeoutMs", math.inf) / 1000
-            state = self._tries[request["id"]] = _Try(timeout, is_pending="stop" not in request)
-            messages.append({"type": "run", **request})
+            state = self._tries[request["id"]] = _Try(request.get("timeoutMs", math.inf) / 1000)
+            if "stop" in request:  # It will not begin, or it was abandoned during an earlier call.
+                state.end, self.has_news = _measure(describe_stopped_try(request["stop"])), True
+            else:
+                messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
             messages.append({"type": "stop", **request})
         if "stop" in request and state.stop is None:

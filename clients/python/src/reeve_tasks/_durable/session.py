@@ -36,7 +36,7 @@ class Session:
         self.end: Json | None = None
         self.is_over = False
         """No further call is made. The console may still ask for functions."""
-        self._link = run.link
+        self._run, self._link = run, run.link
         self._loop = loop = asyncio.get_running_loop()
         self._count = 0
         self._unposted: list[Json] = []
@@ -187,7 +187,7 @@ class Session:
         if self._is_closed:
             return
         if message["type"] == "run":
-            self._start(Try(message, self._work.get(message["call"]), self._link))
+            self._start(Try(message, self._work.get(message["call"]), self._run))
         elif message["type"] == "stop":
             if (running := self._tries.get(message["id"])) is not None:
                 running.stop(message["stop"])

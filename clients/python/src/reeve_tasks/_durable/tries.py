@@ -16,7 +16,8 @@ from .._codec import decode
 from .._errors import ReeveError, quote
 from .._json import InvalidValueError
 from .._worker.django_connections import close_django_connections, own_django_connections
-from .._worker.link import Json, Link
+from .._worker.link import Json
+from .._worker.run import Run
 from .._worker.task_log import current_log, log
 from .._worker.threads import Threads
 from .ends import LogTail, describe_step_error, to_misuse, to_unreadable
@@ -52,17 +53,17 @@ class Work:
 
 
 class Try:
-    def __init__(self, request: Json, work: Work | None, link: Link) -> None:
+    def __init__(self, request: Json, work: Work | None, run: Run) -> None:
         self.id: str = request["id"]
         self.name = "" if work is None else work.name
         self.log = LogTail()
         self.misuse: Json | None = None
-        self._request, self._work, self._link = request, work, link
+        self._request, self._work, self._run, self._link = request, work, run, run.link
         self._step = Step(request["idempotencyKey"], request["attempt"])
-        self._stop: str | None = request.get("stop")
+        self._stop: str | None = None
         self._awaited: asyncio.Future[Any] | None = None
         self._written = 0
-        self._is_announced = self._has_ended = False
+        self._has_ended = False
         self._lock = threading.Lock()
 
     async def run(self) -> None:
@@ -100,7 +101,7 @@ class Try:
         work, undo = self._work, self._request.get("undo")
         function = work and (work.function if undo is None else work.undo)
         if work is None or function is None or self._stop is not None:
-            raise ReeveError("aborted", "The handler no longer waits for this step.")
+            raise _no_longer_awaited()
         arguments: list[object] = [self._step]
         if undo is not None:
             try:
@@ -115,8 +116,7 @@ class Try:
         if awaitable is None:
             return
         self._awaited = asyncio.ensure_future(self._await(awaitable))
-        if self._stop is not None:
-            self._awaited.cancel()
+        self._awaited.add_done_callback(lambda _: _discard(awaitable))
         await self._awaited
 
     async def _call_in_thread(self, function: Callable[..., Any], arguments: list[object]) -> Awaitable[object] | None:
@@ -127,10 +127,11 @@ class Try:
         def call() -> None:
             awaitable: Awaitable[object] | None = None
             try:
-                self._announce()
+                self._begin()
                 result = function(*arguments)
                 if inspect.isawaitable(result):
                     awaitable = result
+                    self._link.post({"type": "pause", "id": self.id})
                 else:
                     self._end(result, None)
             except BaseException as error:
@@ -145,7 +146,7 @@ class Try:
     async def _await(self, awaitable: Awaitable[object]) -> None:
         """A task that ends with SystemExit would stop the event loop."""
         try:
-            self._announce()
+            self._begin()
             self._end(await awaitable, None)
         except BaseException as error:
             self._end(None, error)
@@ -161,11 +162,14 @@ class Try:
                 end = describe_stopped_try(self._stop)
             self._link.post({"type": "try", "id": self.id, "writes": self.log.take(), "end": self.misuse or end})
 
-    def _announce(self) -> None:
-        """Called just before the function's code runs. A try that blocking code has kept from it does not count."""
-        if not self._is_announced:
-            self._is_announced = True
-            self._link.post({"type": "begin", "id": self.id})
+    def _begin(self) -> None:
+        """Called just before the function's code runs, because blocking code can delay that beyond the attempt."""
+        self._link.post({"type": "begin", "id": self.id})
+        with self._lock:
+            if self._stop is None and self._run.stop_reason is not None:
+                self._stop = "cancelled"
+            if self._stop is not None:
+                raise _no_longer_awaited()
 
     def _describe_result(self, result: object) -> Json:
         if self._work is None or "undo" in self._request:
@@ -175,6 +179,18 @@ class Try:
         except (InvalidValueError, RecursionError) as error:
             return to_misuse("step_result_invalid", f"Invalid result of step {quote(self.name)}: {error}.")
         return {} if data is None else {"result": data}
+
+
+def _no_longer_awaited() -> ReeveError:
+    return ReeveError("aborted", "The handler no longer waits for this step.")
+
+
+def _discard(awaitable: Awaitable[object]) -> None:
+    """Python warns about a coroutine that has neither begun nor been closed."""
+    if inspect.iscoroutine(awaitable):
+        awaitable.close()
+    elif asyncio.isfuture(awaitable):
+        awaitable.cancel()
 
 
 def _count_arguments(function: Callable[..., Any]) -> int:

@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from .._calls.exchange import Exchange
+from .._calls.exchange import CLOCK_MESSAGES, Exchange
 from .._json import dumps
 from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
@@ -97,7 +97,7 @@ class Attempt:
             if self._is_open():
                 self._exchange = self._exchange or Exchange()
                 self._exchange.post(message)
-        if message["type"] != "begin":
+        if message["type"] not in CLOCK_MESSAGES:
             self._wake()
 
     def finish(self, outcome: Outcome) -> None:
@@ -199,9 +199,10 @@ class Attempt:
             if (hang_at := exchange.find_hang_time(can_kill=control.can_kill)) > now:
                 return hang_at
             exchange.give_up()
+            # Under the lock, so that a step either has announced its begin, or finds the attempt stopped.
+            control.kill()
         cause = "its process is killed" if control.can_kill else "the event loop is blocked"
         log.warning("a step of task %s has not stopped in time, and %s; the task continues by a replay", self.id, cause)
-        control.kill()
         return math.inf
 
     def report_calls(self, room: int) -> Json | None:

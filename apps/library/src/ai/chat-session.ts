@@ -5,6 +5,7 @@ import type { UIMessage, UIMessageChunk } from 'ai';
 import { combineSignals } from './ai-context.ts';
 import { buildParts, ChatAnswer } from './chat-answer.ts';
 import type { ChatTurn } from './chat-turn.ts';
+import { hasUnseenQuestion, type LatestTurn, rebaseMessages } from './latest-turn.ts';
 import { MessageBuilder } from './message-builder.ts';
 import { Resumption } from './resumption.ts';
 import { closeToolCalls, keepPageOutcomes, keepToolCalls, type Part } from './tool-outcomes.ts';
@@ -35,19 +36,12 @@ interface ReadOptions {
   readonly isContinuation?: boolean;
 }
 
-/** The chat's latest task, and the messages that its answer follows. */
-export interface LatestTurn {
-  readonly turn: ChatTurn;
-  readonly messages: UIMessage[];
-}
-
 /** The ways to get a task for an answer. */
 interface TurnSource<Message> {
   send(messages: Message[]): Promise<ChatTurn>;
   /** Returns nothing if the application does not retry the task. */
   retry(taskId: string): Promise<ChatTurn | undefined>;
-  /** Returns the chat's latest task. */
-  find(signal: AbortSignal): Promise<ChatTurn | undefined>;
+  find(signal: AbortSignal): Promise<LatestTurn | undefined>;
 }
 
 /**
@@ -62,6 +56,8 @@ export class ChatSession {
   /** The answer that the next `resume()` continues, because its message is being rebuilt. */
   #rebuilt: ChatAnswer | undefined;
   #resumption: Resumption | undefined;
+  /** The ids of the messages with which the page began to resume, until it has loaded the latest task. */
+  #cached: ReadonlySet<string> | undefined;
   #stops = 0;
   /** The requests for a new turn that have no task yet. */
   #starting = 0;
@@ -80,13 +76,18 @@ export class ChatSession {
     { abortSignal }: ReadOptions,
   ): Promise<ReadableStream<UIMessageChunk>> {
     const last = messages.at(-1);
-    const isRewind = this.#before !== undefined;
+    const seen = this.#before;
+    const isRewind = seen !== undefined;
     const open = async (previous: Promise<unknown>) => {
       this.#starting += 1;
       try {
         await withinDeadline((signal) => this.#settlePrevious(previous, source, signal), abortSignal);
         const settled = (this.#before ?? this.#getMessages()) as Message[];
         const count = settled.findLastIndex(({ id }) => id === last?.id) + 1;
+        const wouldDropTurns = isRewind
+          ? hasUnseenQuestion(settled, seen)
+          : settled.slice(count).some(({ role }) => role === 'assistant');
+        if (wouldDropTurns) throw outdated('The chat had changed before this page had loaded it. Try again.');
         if (!isRewind) return await this.#send(settled.slice(0, count), source);
         return await this.#replace([...settled.slice(0, count - 1), ...messages.slice(-1)], source);
       } catch (error) {
@@ -110,7 +111,12 @@ export class ChatSession {
     this.#rebuilt = undefined;
     const resumption = new Resumption(options.abortSignal);
     this.#resumption = resumption;
-    const load = async () => rebuilt ?? this.#load(await find(resumption.signal));
+    const load = async () => {
+      if (rebuilt !== undefined) return rebuilt;
+      const cached = this.#cached ?? new Set(this.#getMessages().map(({ id }) => id));
+      this.#cached = cached;
+      return this.#load(await find(resumption.signal), cached);
+    };
     const answer = await resumption.until(this.#open(load, options.abortSignal));
     if (answer === undefined) return null;
     // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
@@ -121,17 +127,11 @@ export class ChatSession {
   }
 
   /** Replaces the page's messages, which may come from a cache, with those of the latest task. */
-  #load(latest: LatestTurn | undefined): ChatAnswer | undefined {
+  #load(latest: LatestTurn | undefined, cached: ReadonlySet<string>): ChatAnswer | undefined {
+    this.#cached = undefined;
     if (latest === undefined) return undefined;
-    const { turn, messages } = latest;
-    const shown = (this.#before ?? this.#getMessages()).slice(0, messages.length);
-    if (this.#starting === 0) this.#chat.setMessages((current) => messages as typeof current);
-    else if (JSON.stringify(shown) !== JSON.stringify(messages)) {
-      // The user has already made a request on the outdated messages.
-      turn.close();
-      throw outdated();
-    }
-    this.#current = new ChatAnswer(turn, messages.at(-1)?.id);
+    this.#update((page) => rebaseMessages(page, latest, cached));
+    this.#current = new ChatAnswer(latest.turn, latest.messages.at(-1)?.id);
     return this.#current;
   }
 
@@ -166,7 +166,9 @@ export class ChatSession {
     this.#before = this.#getMessages();
     await request().finally(() => {
       // The AI SDK has refused the request before it reached `start()`.
-      if (this.#opened === opened) this.#before = undefined;
+      if (this.#opened !== opened) return;
+      this.#before = undefined;
+      void this.#recover();
     });
   }
 
@@ -178,9 +180,10 @@ export class ChatSession {
     await previous;
     signal.throwIfAborted();
     const latest = await source.find(signal);
-    latest?.close();
+    latest?.turn.close();
     signal.throwIfAborted();
-    if (latest !== undefined) this.#follow(latest);
+    if (this.#cached !== undefined) this.#load(latest, this.#cached);
+    else if (latest !== undefined) this.#follow(latest.turn);
     const answer = this.#current;
     if (answer === undefined || answer.isSettled) return;
     let isEnding = answer.isStopped;
@@ -199,7 +202,8 @@ export class ChatSession {
   /** Makes the chat's latest task the current answer. If that had ended, it may have been retried since. */
   #follow(latest: ChatTurn): void {
     const lastAnswer = (this.#before ?? this.#getMessages()).findLast(({ role }) => role === 'assistant');
-    if (latest.taskId !== (this.#current?.turn.taskId ?? lastAnswer?.id)) throw outdated();
+    if (latest.taskId !== (this.#current?.turn.taskId ?? lastAnswer?.id))
+      throw outdated('The chat has an answer that this page does not show. Reload the page.');
     this.#current ??= new ChatAnswer(latest, undefined);
     if (this.#current.isSettled || this.#current.turn.hasFinished) this.#current.reopen(latest);
   }
@@ -217,8 +221,13 @@ export class ChatSession {
   #complete(answer: ChatAnswer, change: (parts: Part[]) => Part[]): void {
     if (answer.isSettled) return;
     answer.isSettled = true;
-    if (this.#before !== undefined) this.#before = answer.change(this.#before, change);
-    else this.#chat.setMessages((messages) => answer.change(messages, change) as typeof messages);
+    this.#update((messages) => answer.change(messages, change));
+  }
+
+  /** Changes the whole conversation, which the page does not show during a regeneration or an edit. */
+  #update(change: (messages: UIMessage[]) => UIMessage[]): void {
+    if (this.#before !== undefined) this.#before = change(this.#before);
+    else this.#chat.setMessages((messages) => change(messages) as typeof messages);
   }
 
   /** Continues the task of a failed answer. Otherwise the tool calls of the removed answers stay in the conversation. */
@@ -275,8 +284,10 @@ export class ChatSession {
     // The AI SDK first reports the failure.
     await sleep(0);
     const answer = this.#current;
-    if (answer === undefined || answer.isSettled || answer.isStopped || answer.turn.end !== undefined) return;
-    if (stops === this.#stops && opened === this.#opened) await this.#rebuild(answer);
+    if (answer === undefined || answer.isSettled || answer.isStopped) return;
+    if (stops !== this.#stops || opened !== this.#opened) return;
+    // The next turn reads the answer again, and reports the error.
+    await (answer.turn.end === undefined ? this.#rebuild(answer) : this.#settle(answer, answer.turn).catch(() => {}));
   }
 
   /** `useChat()` also stops its chat when it unmounts, so an abort alone must not cancel the task. */
@@ -384,9 +395,9 @@ export class ChatSession {
   }
 }
 
-function outdated(): ReeveError {
+function outdated(message: string): ReeveError {
   const facts = { code: 'key_taken', reason: 'superseded', advice: 'Load chats with `resume: true`.' } as const;
-  return new ReeveError(facts, 'The chat has an answer that this page does not show. Reload the page.');
+  return new ReeveError(facts, message);
 }
 
 /** Rejects at the deadline or at an abort, even if `settle` is in a call of the application that takes no signal. */

@@ -3,8 +3,9 @@ import { sleep } from '@reeve/base/timers';
 import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
 import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
 import { CHAT_STREAM } from './chat-chunks.ts';
-import { type AttachableChat, ChatSession, type LatestTurn } from './chat-session.ts';
+import { type AttachableChat, ChatSession } from './chat-session.ts';
 import { ChatTurn } from './chat-turn.ts';
+import type { LatestTurn } from './latest-turn.ts';
 
 /** A request for the next answer of a chat. It includes the options of `sendMessage()`, such as `body`. */
 export interface ChatRequest<Message extends UIMessage = UIMessage> extends ChatRequestOptions {
@@ -94,7 +95,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
       const token = await this.#options.retry?.({ chatId, taskId });
       return token ? this.#openTurn(chatId, token) : undefined;
     };
-    const find = async (signal: AbortSignal) => (await this.#findLatest(chatId, signal))?.turn;
+    const find = (signal: AbortSignal) => this.#findLatest(chatId, signal);
     return session.start(request.messages, { send, retry, find }, { abortSignal });
   }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
-import { deferred } from '@reeve/base';
+import { codeOf, deferred } from '@reeve/base';
 import { convertToModelMessages, type UIMessage, validateUIMessages } from 'ai';
 import fc from 'fast-check';
 import type { ChatLookup, ChatRequest } from '../../src/ai.ts';
@@ -270,7 +270,7 @@ describe.each(ACTIONS)('a request to %s', (action) => {
     expect([requests.length, restored.errors]).toEqual([3, []]);
   });
 
-  test('is refused in such a page before it has resumed', async () => {
+  test('drops no turn in such a page before it has resumed, and needs no reload', async () => {
     const { page, open, requests, network } = await openFailedChat();
     await act(page, 'send');
     const restored = open(requests[0]);
@@ -280,7 +280,12 @@ describe.each(ACTIONS)('a request to %s', (action) => {
     await act(restored, action);
     loading.resolve();
     await pass(1_000);
-    expect([requests.length, restored.errors.at(-1)]).toMatchObject([2, { code: 'key_taken' }]);
+    const codes = restored.errors.map(codeOf);
+    expect([requests.length, codes]).toEqual(action === 'send' ? [3, []] : [2, ['key_taken']]);
+    expect(restored.chat.messages.slice(0, 4)).toEqual(page.chat.messages);
+    if (action === 'send') expect(requests[2]?.slice(0, -1)).toEqual(page.chat.messages);
+    await act(restored, action);
+    expect([requests.length, restored.chat.error]).toEqual([action === 'send' ? 4 : 3, undefined]);
   });
 
   test.each(['lookup', 'stream'])('stays submitted if it is made during the %s of a resuming page', async (phase) => {
@@ -317,5 +322,66 @@ describe.each(ACTIONS)('a request to %s', (action) => {
     await reloaded.chat.resumeStream();
     await act(reloaded, action);
     expect(describeAnswers(requests[1] ?? [])).toEqual(['done']);
+  });
+});
+
+describe('a page that is still loading', () => {
+  /** The chat's only task waits for an approval, or has failed after its tool call. */
+  async function openLoadingPage(phase: 'waiting' | 'ended', messages?: 'stored') {
+    const app = createApp();
+    const waiting = [...toEvents('approved').slice(0, 4), { type: 'state', state: 'waiting' }];
+    app.server.send(...(phase === 'waiting' ? waiting : [...toEvents('plain'), FAILED]));
+    app.requests.push([{ id: 'one', role: 'user', parts: [{ type: 'text', text: 'One' }] }]);
+    const loading = deferred();
+    app.network.loading = loading.promise;
+    const page = app.open(messages && app.requests[0]);
+    void page.chat.resumeStream();
+    await pass();
+    const load = async () => {
+      loading.resolve();
+      await pass(1_000);
+    };
+    return { ...app, page, loading, load };
+  }
+
+  test.each([undefined, 'stored'] as const)('with %s messages keeps a refused question last', async (messages) => {
+    const { page, load } = await openLoadingPage('waiting', messages);
+    await act(page, 'send');
+    await load();
+    expect([page.show(), page.errors.map(codeOf)]).toEqual(['One / approval-requested / Two', ['task_duplicate']]);
+    await page.chat.stop();
+  });
+
+  test.each([undefined, 'stored'] as const)('with %s messages adds a question to the chat', async (messages) => {
+    const { page, load, requests } = await openLoadingPage('ended', messages);
+    await act(page, 'send');
+    await load();
+    expect([page.errors, requests[1]?.length, describeAnswers(requests[1] ?? [])]).toEqual([[], 3, ['done']]);
+  });
+
+  test('is loaded by its next question if it could not resume', async () => {
+    const { page, loading, network, requests } = await openLoadingPage('ended');
+    loading.reject(new TypeError('502'));
+    await pass(120_000);
+    network.loading = Promise.resolve();
+    await act(page, 'send');
+    expect([page.errors.length, requests[1]?.length, describeAnswers(requests[1] ?? [])]).toEqual([1, 3, ['done']]);
+  });
+
+  test.each(['waiting', 'ended'] as const)('shows its %s answer after a request that was invalid', async (phase) => {
+    const { page, load } = await openLoadingPage(phase);
+    await expect(page.attached.regenerate()).rejects.toThrow('not found');
+    await load();
+    expect(page.show()).toBe(`One / ${phase === 'waiting' ? 'approval-requested' : 'output-available'}`);
+    await page.chat.stop();
+  });
+
+  test('keeps a question that was stopped', async () => {
+    const { page, load, requests } = await openLoadingPage('ended');
+    await act(page, 'send');
+    const stopping = page.attached.stop();
+    await load();
+    await stopping;
+    expect([page.show(), requests.length]).toEqual(['One / output-available / Two', 1]);
   });
 });

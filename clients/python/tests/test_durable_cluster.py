@@ -127,7 +127,7 @@ class Trap(http.server.ThreadingHTTPServer):
             before = len(self.seen)
             for task in json.loads(body).get("running", ()):
                 exchange = task.get("exchange", {})
-                self.seen.update(f"{call['do']} {call['id']}" for call in exchange.get("calls", ()))
+                self.seen.update(f"{call['do']} {call.get('name')}" for call in exchange.get("calls", ()))
                 self.seen.update(one["id"] for one in exchange.get("tries", ()) if "end" in one)
             return before < self.nth <= len(self.seen)
 
@@ -165,8 +165,8 @@ class _Relay(http.server.BaseHTTPRequestHandler):
         pass
 
 
-ORDER_EVENTS = 11
-"""The eight calls of `order`, the ends of its two steps, and that of its undo."""
+ORDER_EVENTS = 12
+"""The record of its payload, the eight calls of `order`, the ends of its two steps, and that of its undo."""
 
 
 def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Callable[[Task[None]], object]) -> list[str]:

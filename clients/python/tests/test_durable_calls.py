@@ -169,6 +169,15 @@ def test_a_hung_handler_is_charged_only_for_the_stopped_tries_that_have_run(can_
     assert (report["hung"], [one["id"] for one in report["tries"] if one.get("end")]) == (True, ["hung"])
 
 
+def test_the_output_of_a_hung_try_is_reported() -> None:
+    exchange = Exchange()
+    poll(exchange, {"tries": [{"id": "pay"}]})
+    exchange.post({"type": "log", "id": "pay", "line": "calling the bank"})
+    assert not exchange.has_news
+    exchange.give_up()
+    assert (exchange.report(ROOM) or {})["tries"][0]["writes"] == [{"log": "calling the bank\n"}]
+
+
 def test_a_request_to_stop_an_unknown_try_needs_no_event_loop() -> None:
     exchange = Exchange()
     assert exchange.answered(None, {"tries": [{"id": "abandoned", "stop": "timed_out"}]}) == []

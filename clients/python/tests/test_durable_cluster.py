@@ -255,6 +255,7 @@ def test_hands_over_in_the_middle_of_a_step(cluster: Cluster, reeve: Reeve, tmp_
     if then != "cancel":
         assert (task.result(WAIT), read_text(task)) == (["held", "next"], ["a", "b"])
     assert read_effects(path) == ["hold", "undo" if then == "cancel" else "next"]
+    assert cluster.cli("tasks", "logs", task.id).count("has moved to another console") == 1
     worker.kill()
     console.kill()
 

@@ -1,6 +1,6 @@
 """The poller's side of an attempt's calls. It keeps whatever the next console would need to continue.
 
-The handler's side posts `start`, `calls`, `forget`, `begin`, `pause` and `try`.
+The handler's side posts `start`, `calls`, `forget`, `begin`, `pause`, `log` and `try`.
 It receives `answer`, `run` and `stop`.
 """
 
@@ -14,14 +14,15 @@ from dataclasses import dataclass, field
 
 from .._json import dumps
 from .._worker.link import Json
+from .log_tail import LogTail
 
 START_CALL = 0
 OPEN_CALLS_MAX, OPEN_BYTES_MAX = 5_000, 16 * 1024 * 1024
 """Further calls of a plain handler are sent when earlier ones have their answers."""
 HANG_SECONDS = 1.0
 """How long a stopped try has to react. A console abandons it after two seconds, and asks for the next one."""
-CLOCK_MESSAGES = ("begin", "pause")
-"""They start and stop the clock of a try's timeout, and need no poll."""
+QUIET_MESSAGES = ("begin", "pause", "log")
+"""They need no poll. The first two start and stop the clock of a try's timeout."""
 
 _Sized = tuple[Json, int]
 
@@ -32,6 +33,7 @@ class _Try:
     began: float = math.inf
     """Since when its code has been running. While it waits for its first turn on the event loop, it cannot time out."""
     writes: list[_Sized] = field(default_factory=list[_Sized])
+    log: LogTail = field(default_factory=LogTail)
     end: _Sized | None = None
     sent: int = 0
     is_end_sent: bool = False
@@ -85,8 +87,12 @@ class Exchange:
     def post(self, message: Json) -> None:
         if self.is_hung:
             return
-        if message["type"] in CLOCK_MESSAGES:
-            if (state := self._tries.get(message["id"])) is not None:
+        if message["type"] in QUIET_MESSAGES:
+            if (state := self._tries.get(message["id"])) is None:
+                return
+            if message["type"] == "log":
+                state.log.add(message["line"])
+            else:
                 state.set_clock(self._clock(), is_running=message["type"] == "begin")
             return
         self.has_news = True
@@ -100,7 +106,8 @@ class Exchange:
         elif message["type"] == "forget":
             self._settle(message["id"])
         elif (state := self._tries.get(message["id"])) is not None and state.end is None:
-            state.writes += map(_measure, message["writes"])
+            # A message without a write is its end, or the answer to its stop.
+            state.writes += map(_measure, message["writes"] or state.log.take())
             if state.is_pending and state.stop == "timed_out":
                 state.stopped_at = -math.inf  # Blocking code has used up its time.
                 return
@@ -137,6 +144,8 @@ class Exchange:
         """Ends the tries that have run and were stopped. The console repeats the others without counting them."""
         self.is_hung = self.has_news = True
         for state in self._tries.values():
+            if state.end is None:
+                state.writes += map(_measure, state.log.take())
             if state.end is None and state.stop is not None and not state.is_pending:
                 state.end = _measure(describe_stopped_try(state.stop))
 

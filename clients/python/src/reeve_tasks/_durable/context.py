@@ -291,7 +291,8 @@ class DurableContext(TaskContext):
 
     def log(self, *values: object) -> None:
         """Writes a line to the task's log, like `print`. The log shows it once, however often a replay repeats it."""
-        (current_try.get() or self._session).log.add(" ".join(map(str, values)))
+        step = current_try.get()
+        (self._session.log.add if step is None else step.log)(" ".join(map(str, values)))
 
     def stream(self, name: str) -> StepStream:
         """Returns the stream with this name. When a step runs again, the chunks of its earlier tries are void."""

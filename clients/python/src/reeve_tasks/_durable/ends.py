@@ -12,7 +12,6 @@ from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_ex
 
 CAUSES_MAX = 100
 SUBJECT_LENGTH_MAX = 150
-LOG_LENGTH_MAX = 16 * 1024
 
 
 class Suspended(BaseException):
@@ -71,17 +70,3 @@ def _read(error: BaseException, path: str) -> str | int | None:
             return str.__str__(value)[:100]
         return int(value) if isinstance(value, int) and abs(value) < 2**31 else None
     return None
-
-
-class LogTail:
-    """The latest output, until it travels with the next message."""
-
-    def __init__(self) -> None:
-        self._text = ""
-
-    def add(self, line: str) -> None:
-        self._text = f"{self._text}{line}\n"[-LOG_LENGTH_MAX:]
-
-    def take(self) -> list[Json]:
-        text, self._text = self._text, ""
-        return [{"log": text}] if text else []

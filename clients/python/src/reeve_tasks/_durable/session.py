@@ -9,12 +9,13 @@ from collections.abc import Generator, Sequence
 from typing import Any, NoReturn
 
 from .._calls.exchange import START_CALL
+from .._calls.log_tail import LogTail
 from .._calls.wire import to_error
 from .._errors import quote
 from .._json import InvalidValueError
 from .._worker.link import Json
 from .._worker.run import Run
-from .ends import LogTail, Suspended, to_misuse, to_unreadable
+from .ends import Suspended, to_misuse, to_unreadable
 from .tries import Try, Work, current_try
 
 CALLS_MAX = 500_000

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._calls.exchange import describe_stopped_try
+from .._calls.log_tail import LOG_LENGTH_MAX
 from .._codec import decode
 from .._errors import ReeveError, quote
 from .._json import InvalidValueError
@@ -20,7 +21,7 @@ from .._worker.link import Json
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
 from .._worker.threads import Threads
-from .ends import LogTail, describe_step_error, to_misuse, to_unreadable
+from .ends import describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 
 STREAM_BYTES_MAX = 8 * 1024 * 1024
@@ -56,7 +57,6 @@ class Try:
     def __init__(self, request: Json, work: Work | None, run: Run) -> None:
         self.id: str = request["id"]
         self.name = "" if work is None else work.name
-        self.log = LogTail()
         self.misuse: Json | None = None
         self._request, self._work, self._run, self._link = request, work, run, run.link
         self._step = Step(request["idempotencyKey"], request["attempt"])
@@ -69,7 +69,7 @@ class Try:
     async def run(self) -> None:
         """Never raises."""
         current_try.set(self)
-        current_log.set(self.log.add)
+        current_log.set(self.log)
         try:
             with own_django_connections():
                 await self._call()
@@ -85,7 +85,7 @@ class Try:
             if self._awaited is not None:
                 self._awaited.cancel()
             # The function may never end.
-            self._link.post({"type": "try", "id": self.id, "writes": self.log.take()})
+            self._link.post({"type": "try", "id": self.id, "writes": []})
 
     def write(self, write: Json, size: int) -> None:
         self._written += size
@@ -96,6 +96,10 @@ class Try:
         if self._written > STREAM_BYTES_MAX:
             raise ReeveError("stream_limit", f"Step {quote(self.name)} has written more than {STREAM_BYTES_MAX} bytes.")
         self._link.post({"type": "try", "id": self.id, "writes": [write]})
+
+    def log(self, line: str) -> None:
+        """The poller's side keeps the output, because a step that hangs could not send it later."""
+        self._link.post({"type": "log", "id": self.id, "line": line[-LOG_LENGTH_MAX:]})
 
     async def _call(self) -> None:
         work, undo = self._work, self._request.get("undo")
@@ -160,7 +164,7 @@ class Try:
             self._has_ended = True
             if self._stop is not None:
                 end = describe_stopped_try(self._stop)
-            self._link.post({"type": "try", "id": self.id, "writes": self.log.take(), "end": self.misuse or end})
+            self._link.post({"type": "try", "id": self.id, "writes": [], "end": self.misuse or end})
 
     def _begin(self) -> None:
         """Called just before the function's code runs, because blocking code can delay that beyond the attempt."""

@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from .._calls.exchange import CLOCK_MESSAGES, Exchange
+from .._calls.exchange import QUIET_MESSAGES, Exchange
 from .._json import dumps
 from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
@@ -97,7 +97,7 @@ class Attempt:
             if self._is_open():
                 self._exchange = self._exchange or Exchange()
                 self._exchange.post(message)
-        if message["type"] not in CLOCK_MESSAGES:
+        if message["type"] not in QUIET_MESSAGES:
             self._wake()
 
     def finish(self, outcome: Outcome) -> None:

@@ -93,5 +93,7 @@ class VirtualAttempt:
     def _receive(self, message: Json) -> None:
         if message["type"] == "try":
             self._tries[message["id"]].put_nowait(message)
+        elif message["type"] == "log":
+            self._tries[message["id"]].put_nowait({"writes": [{"log": f"{message['line']}\n"}]})
         for call in [{"do": "start", "id": 0}] if message["type"] == "start" else message.get("calls", ()):
             self._calls.put_nowait(call)

@@ -35,6 +35,7 @@ const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 const CALL_BYTES = 500;
 /** The time to replay the worker's calls after a hand-over. A timeout before that would fail the attempt, not its step. */
 const CATCH_UP_MS = 5_000;
+const TAKE_OVER_NOTE = '[The task has moved to another console. Output may be missing here; each step keeps its own.]\n';
 
 export interface HostedAttemptOptions {
   readonly spec: AttemptSpec;
@@ -64,6 +65,7 @@ export class HostedAttempt implements ExchangeHost {
   #replay: Replay | undefined;
   #start: CallAnswer | undefined;
   #graceTimer: NodeJS.Timeout | undefined;
+  #isTakenOver = false;
   #isClosed = false;
 
   constructor(options: HostedAttemptOptions) {
@@ -137,7 +139,10 @@ export class HostedAttempt implements ExchangeHost {
   answer({ calls, waiting, tries: reported, hung }: ExchangeReport): ExchangeAnswer | undefined {
     if (this.#attempt.ended || hung) return undefined;
     const { received, lastAnswer } = this.#proxy;
-    if ((calls.at(-1)?.id ?? 0) > received || waiting.some((id) => id > received)) return { resend: true };
+    if ((calls.at(-1)?.id ?? 0) > received || waiting.some((id) => id > received)) {
+      if (received === 0) this.#noteTakeOver();
+      return { resend: true };
+    }
     const answers = [this.#start, lastAnswer].flatMap((answer) =>
       answer && waiting.includes(answer.id) ? answer : [],
     );
@@ -148,6 +153,11 @@ export class HostedAttempt implements ExchangeHost {
   /** Suspends the task before its next step. A step that has begun under another console is recorded first. */
   handOver(): void {
     if (!this.#tries.listUnrequested().some(({ id, name }) => id === this.#findNextTry(name))) this.#attempt.handOver();
+  }
+
+  #noteTakeOver(): void {
+    if (!this.#isTakenOver) this.#attempt.output.write('log', TAKE_OVER_NOTE);
+    this.#isTakenOver = true;
   }
 
   /** Records the tries that have ended, and leaves the rest to a replay. */

@@ -22,6 +22,8 @@ interface ApprovalResponse {
 /** The members of the result of `useChat()` that the transport uses. */
 export interface AttachableChat {
   readonly id: string;
+  readonly error: Error | undefined;
+  clearError(): void;
   stop(): Promise<void>;
   resumeStream(): Promise<void>;
   sendMessage(...request: never[]): Promise<void>;
@@ -58,7 +60,8 @@ export class ChatSession {
   #resumption: Resumption | undefined;
   /** The ids of the messages with which the page began to resume, until it has loaded the latest task. */
   #cached: ReadonlySet<string> | undefined;
-  #stops = 0;
+  /** Replaced by each `stop()`. The AI SDK's own signal also fires at an unmount, which must not drop a question. */
+  #untilStop = new AbortController();
   /** The requests for a new turn that have no task yet. */
   #starting = 0;
   /** Until it resolves, the AI SDK's stopped request would overwrite the status and the error of a new one. */
@@ -66,9 +69,19 @@ export class ChatSession {
   /** The messages before a regeneration or an edit, until its request has a task. The AI SDK removes answers first. */
   #before: UIMessage[] | undefined;
 
+  /** Why the latest request has failed. The AI SDK forgets its own error when the running answer is shown again. */
+  error: Error | undefined;
+
   constructor(chat: AttachableChat) {
     this.#chat = chat;
   }
+
+  readonly clearError = (): void => {
+    this.error = undefined;
+    this.#chat.clearError();
+    // Renders the chat again.
+    this.#chat.setMessages((messages) => [...messages]);
+  };
 
   async start<Message extends UIMessage>(
     messages: Message[],
@@ -80,8 +93,9 @@ export class ChatSession {
     const isRewind = seen !== undefined;
     const open = async (previous: Promise<unknown>) => {
       this.#starting += 1;
+      this.error = undefined;
       try {
-        await withinDeadline((signal) => this.#settlePrevious(previous, source, signal), abortSignal);
+        await withinDeadline((signal) => this.#settlePrevious(previous, source, signal), this.#untilStop.signal);
         const settled = (this.#before ?? this.#getMessages()) as Message[];
         const count = settled.findLastIndex(({ id }) => id === last?.id) + 1;
         const wouldDropTurns = isRewind
@@ -91,6 +105,7 @@ export class ChatSession {
         if (!isRewind) return await this.#send(settled.slice(0, count), source);
         return await this.#replace([...settled.slice(0, count - 1), ...messages.slice(-1)], source);
       } catch (error) {
+        if (!abortSignal?.aborted) this.error = error as Error;
         const before = this.#before;
         if (isRewind && before !== undefined) this.#chat.setMessages((current) => before as typeof current);
         throw error;
@@ -136,27 +151,27 @@ export class ChatSession {
   }
 
   readonly regenerate = async (...request: never[]): Promise<void> => {
-    this.#endResumption();
-    if (this.#stopping !== undefined) await this.#stopping;
+    while (this.#stopResuming()) await this.#stopping;
     return this.#rewind(() => this.#chat.regenerate(...request));
   };
 
   /** With a `messageId`, it replaces a question and removes the later messages. */
   readonly sendMessage = async (...request: never[]): Promise<void> => {
-    this.#endResumption();
-    if (this.#stopping !== undefined) await this.#stopping;
+    while (this.#stopResuming()) await this.#stopping;
     const send = () => this.#chat.sendMessage(...request);
     return Reflect.get(Object(request[0]), 'messageId') == null ? send() : this.#rewind(send);
   };
 
-  #endResumption(): void {
-    if (this.#resumption === undefined) return;
+  /** Returns whether a request of the AI SDK has yet to end. */
+  #stopResuming(): boolean {
+    if (this.#resumption === undefined) return this.#stopping !== undefined;
     this.#resumption.supersede();
     this.#resumption = undefined;
     const stopping = Promise.all([this.#stopping, this.#chat.stop()]).then(() => {
       if (this.#stopping === stopping) this.#stopping = undefined;
     });
     this.#stopping = stopping;
+    return true;
   }
 
   /** Ignores a double click, whose second request would know nothing of the removed answer. */
@@ -279,20 +294,21 @@ export class ChatSession {
 
   /** The AI SDK keeps only its latest request, so after a failed one it neither shows nor stops the running answer. */
   async #recover(): Promise<void> {
-    const [stops, opened] = [this.#stops, this.#opened];
+    const [{ signal }, opened] = [this.#untilStop, this.#opened];
     await opened;
     // The AI SDK first reports the failure.
     await sleep(0);
     const answer = this.#current;
     if (answer === undefined || answer.isSettled || answer.isStopped) return;
-    if (stops !== this.#stops || opened !== this.#opened) return;
+    if (signal.aborted || opened !== this.#opened) return;
     // The next turn reads the answer again, and reports the error.
     await (answer.turn.end === undefined ? this.#rebuild(answer) : this.#settle(answer, answer.turn).catch(() => {}));
   }
 
   /** `useChat()` also stops its chat when it unmounts, so an abort alone must not cancel the task. */
   readonly stop = async (): Promise<void> => {
-    this.#stops += 1;
+    this.#untilStop.abort();
+    this.#untilStop = new AbortController();
     const stopping = Promise.all([this.#opened, this.#chat.stop()]).then(() => {
       if (this.#stopping === stopping) this.#stopping = undefined;
       if (this.#current !== undefined) this.#stopReading(this.#current);
@@ -376,10 +392,10 @@ export class ChatSession {
 
   /** No chunk removes parts from a message in AI SDK 6, but a resumed stream replaces the message. It needs no request. */
   async #rebuild(answer: ChatAnswer): Promise<void> {
-    const stops = this.#stops;
+    const { signal } = this.#untilStop;
     answer.detach();
     await this.#chat.stop();
-    if (stops !== this.#stops) return answer.turn.close();
+    if (signal.aborted) return answer.turn.close();
     answer.turn = answer.turn.reopen();
     this.#rebuilt = answer;
     await this.#chat.resumeStream();

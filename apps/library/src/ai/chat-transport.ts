@@ -76,8 +76,9 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     const session = sessions.get(chat.stop) ?? new ChatSession(chat);
     sessions.set(chat.stop, session);
     this.#attached = { chatId: chat.id, session };
-    const { stop, addToolApprovalResponse, regenerate, sendMessage } = session;
-    return { ...chat, stop, addToolApprovalResponse, regenerate, sendMessage };
+    const { stop, addToolApprovalResponse, regenerate, sendMessage, clearError } = session;
+    const error = chat.error ?? session.error;
+    return { ...chat, stop, addToolApprovalResponse, regenerate, sendMessage, error, clearError };
   }
 
   /** Called by `useChat()`. */

@@ -349,6 +349,9 @@ describe('a page that is still loading', () => {
     await act(page, 'send');
     await load();
     expect([page.show(), page.errors.map(codeOf)]).toEqual(['One / approval-requested / Two', ['task_duplicate']]);
+    expect([page.chat.status, page.render().error]).toMatchObject(['streaming', { code: 'task_duplicate' }]);
+    page.attached.clearError();
+    expect(page.render().error).toBeUndefined();
     await page.chat.stop();
   });
 
@@ -374,6 +377,14 @@ describe('a page that is still loading', () => {
     await load();
     expect(page.show()).toBe(`One / ${phase === 'waiting' ? 'approval-requested' : 'output-available'}`);
     await page.chat.stop();
+  });
+
+  test('sends a question although it is unmounted right after it', async () => {
+    const { page, load, requests } = await openLoadingPage('ended');
+    await act(page, 'send');
+    void page.chat.stop();
+    await load();
+    expect([requests[1]?.length, describeAnswers(requests[1] ?? [])]).toEqual([3, ['done']]);
   });
 
   test('keeps a question that was stopped', async () => {

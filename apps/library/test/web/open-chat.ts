@@ -25,24 +25,19 @@ export function openChat(
   });
   const errors: Error[] = [];
   const chat: Chat<UIMessage> = new Chat({ id: 'chat', transport, messages, onError: (error) => errors.push(error) });
-  const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate } = chat;
+  const { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate, clearError } = chat;
   const setMessages = (update: (messages: UIMessage[]) => UIMessage[]) => {
     chat.messages = update(chat.messages);
   };
-  const attached = transport.attach({
-    id,
-    stop,
-    resumeStream,
-    addToolApprovalResponse,
-    sendMessage,
-    regenerate,
-    setMessages,
-  });
+  const members = { id, stop, resumeStream, addToolApprovalResponse, sendMessage, regenerate, clearError, setMessages };
+  const render = () => transport.attach({ ...members, error: chat.error });
+  const attached = render();
   const describe = (part: UIMessage['parts'][number]) =>
     'toolCallId' in part ? part.state : 'text' in part ? part.text : [];
   return {
     chat,
     attached,
+    render,
     errors,
     show: () => chat.messages.map(({ parts }) => parts.flatMap(describe).join('|')).join(' / '),
   };

@@ -31,6 +31,8 @@ class Unique:
     """With `then="replace"` and a delay: the latest start after the first task that was replaced."""
     latest_only: bool | None = None
     """Once a later task has taken the key, this one cannot be retried."""
+    expect_latest: str | None = None
+    """The id of the key's latest task, or `"none"`. The submit is a duplicate of any later task."""
 
 
 @dataclass(frozen=True)
@@ -217,6 +219,7 @@ def _convert_unique(value: object, name: str) -> Any:
         forMs=_convert_duration(value.for_, "unique.for_"),
         replaceWithinMs=_convert_duration(value.replace_within, "unique.replace_within"),
         latestOnly=value.latest_only,
+        expectLatest=value.expect_latest,
         **{"while": value.while_},
     )
     return _convert_plain(fields, name)

@@ -277,6 +277,7 @@ describe('a task with a deduplication key', () => {
     [{ key: 'a', forMs: -1 }, '`unique.forMs` must be an integer'],
     [{ key: 'a', while: 'running' as 'waiting' }, '`unique.while` must be one of'],
     [{ key: 'a', latestOnly: 'yes' as never }, '`unique.latestOnly` must be true or false'],
+    [{ key: 'a', expectLatest: 'latest' }, '`unique.expectLatest` must be a task id'],
     [{ key: 'a', replaceWithinMs: 5 }, 'applies only to tasks that replace others'],
     [42 as unknown as UniqueOptions, '`unique` must be a string or an object'],
   ])('rejects %j', async (unique, message) => {
@@ -295,6 +296,19 @@ async function give(task: Awaited<ReturnType<Reeve['submit']>>): Promise<void> {
 }
 
 describe('a submit with a deduplication key', () => {
+  test('and expectLatest is a duplicate of any task that the submitter has not seen', async () => {
+    const key = freshKey();
+    const follow = (expectLatest: string) => submit({ key, expectLatest });
+    const first = await follow('none');
+    await stage.finish([first.taskId]);
+    expect(await follow('none')).toMatchObject({ taskId: first.taskId, joined: true });
+    const [one, other] = await Promise.all([follow(first.taskId), follow(first.taskId)]);
+    expect([one.taskId === first.taskId, other.taskId]).toEqual([false, one.taskId]);
+    await stage.finish([one.taskId]);
+    expect(await follow(first.taskId)).toMatchObject({ taskId: one.taskId, joined: true });
+    expect(await follow(one.taskId)).toMatchObject({ joined: false });
+  });
+
   test('is idempotent by id, even after the task has finished and another holds the key', async () => {
     const key = freshKey();
     const id = newTaskId();

@@ -145,6 +145,7 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
             forMs: milliseconds(z).exactOptional(),
             replaceWithinMs: milliseconds(z).exactOptional(),
             latestOnly: z.boolean().exactOptional(),
+            expectLatest: z.string().exactOptional(),
           }),
         ],
         'must be a key, or an object with one',

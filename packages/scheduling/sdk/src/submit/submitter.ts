@@ -471,7 +471,10 @@ function idTakenError(taskId: TaskId): ReeveError {
 }
 
 function duplicateError({ spec }: NewTask, taskId: TaskId): ReeveError {
-  const advice = 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".';
+  const advice =
+    (spec.unique?.expectLatest ?? taskId) === taskId
+      ? 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".'
+      : 'It is later than the task in `unique.expectLatest`. Take its outcome into account, and submit again.';
   const message = `The deduplication key ${quoteValue(spec.unique?.key)} is held by task ${taskId}.`;
   return new ReeveError({ code: 'task_duplicate', taskId, advice }, message);
 }

@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
+import { isTaskId, isUniqueKey, type TaskId, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 
@@ -38,6 +38,11 @@ export interface UniqueOptions {
    * on the one before, like the turns of a chat. Defaults to false.
    */
   readonly latestOnly?: boolean;
+  /**
+   * The id of the key's latest task as the submitter has seen it, or `none`. If another task has taken the key since, the
+   * submit is a duplicate of that task, even if it has finished.
+   */
+  readonly expectLatest?: string;
 }
 
 /** What a submit does if its deduplication key is held. */
@@ -59,6 +64,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
     forMs = 0,
     replaceWithinMs,
     latestOnly = false,
+    expectLatest,
   } = normalize(given);
   if (!isUniqueKey(key))
     throw invalid(`Invalid deduplication key ${quoteValue(key)}.`, `A deduplication key is ${UNIQUE_KEY_RULE}.`);
@@ -73,6 +79,8 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
     if (!isReplacing)
       throw invalid('`unique.replaceWithinMs` applies only to tasks that replace others.', 'Add then: "replace".');
   }
+  if (expectLatest !== undefined && isReplacing)
+    throw invalid('`unique.expectLatest` cannot be combined with then: "replace".', 'Use "refuse" or "join".');
   return {
     unique: {
       key,
@@ -84,6 +92,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
       ...(until === 'waiting' ? { while: until } : {}),
       ...(forMs === 0 ? {} : { forMs }),
       ...(latestOnly ? { latestOnly } : {}),
+      ...(expectLatest === undefined ? {} : { expectLatest: parseExpected(expectLatest) }),
       ...(isReplacing ? { ifTaken: 'replace' } : {}),
       ...(replaceWithinMs === undefined ? {} : { replaceWithinMs }),
     },
@@ -94,6 +103,11 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
 export function parseUniqueThen(given: UniqueOptions | string | undefined): UniqueThen {
   const options = given === undefined ? undefined : normalize(given);
   return requireOneOf(options?.then ?? 'join', { name: 'unique.then', allowed: THENS });
+}
+
+function parseExpected(given: unknown): TaskId | 'none' {
+  if (given === 'none' || (typeof given === 'string' && isTaskId(given))) return given;
+  throw invalid(`\`unique.expectLatest\` must be a task id or "none"; got ${quoteValue(given)}.`);
 }
 
 function normalize(given: UniqueOptions | string): UniqueOptions {

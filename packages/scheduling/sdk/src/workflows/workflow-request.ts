@@ -20,6 +20,7 @@ const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = [
   'then',
   'replaceWithinMs',
   'latestOnly',
+  'expectLatest',
 ];
 
 /** The task of a step, with placeholders for the values that are known only when it starts. */

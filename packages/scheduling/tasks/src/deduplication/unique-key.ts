@@ -27,6 +27,8 @@ export interface UniqueKey {
   readonly forMs?: number;
   /** Once another task has taken the key, this one is superseded, and cannot be retried. */
   readonly latestOnly?: true;
+  /** The submit takes the key only from this task. Any other that still exists counts as its holder. */
+  readonly expectLatest?: TaskId | 'none';
   /** `replace`: this task replaces a holder that was never assigned (debounce). */
   readonly ifTaken?: 'replace';
   /** The maximum debounce wait in milliseconds, counted from the first of the replaced tasks. */
@@ -126,11 +128,12 @@ export function isSuperseded(taskId: TaskId, unique: UniqueKey, holder: UniqueRe
 
 /** Decides whether a submit at `now` may take the key, replace its holder, or neither. */
 export function decideClaim(
-  { key, ifTaken }: Partial<Pick<UniqueKey, 'key' | 'ifTaken'>>,
+  { key, ifTaken, expectLatest }: Partial<Pick<UniqueKey, 'key' | 'ifTaken' | 'expectLatest'>>,
   holder: KeyHolder | undefined,
   now: number,
 ): 'take' | 'replace' | 'taken' {
   if (holder === undefined) return 'take';
+  if (expectLatest !== undefined && holder.task !== 'gone' && holder.taskId !== expectLatest) return 'taken';
   if (holder.task === 'waiting' && ifTaken === 'replace' && holder.isCancelled !== true) return 'replace';
   if (isAbandoned(holder) && key?.startsWith(IDEMPOTENCY_KEY_PREFIX) !== true) return 'take';
   return isHolding(holder) || (holder.isThrottled ?? now < findThrottleEnd(holder)) ? 'taken' : 'take';

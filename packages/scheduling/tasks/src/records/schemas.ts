@@ -87,6 +87,7 @@ const spec = z.object({
       while: z.literal('waiting').exactOptional(),
       forMs: count.exactOptional(),
       latestOnly: z.literal(true).exactOptional(),
+      expectLatest: z.union([z.literal('none'), z.string().refine(isTaskId)]).exactOptional(),
       ifTaken: z.literal('replace').exactOptional(),
       replaceWithinMs: count.exactOptional(),
       debounceMs: count.exactOptional(),

@@ -16,12 +16,12 @@ export async function signIn(form: FormData): Promise<void> {
   redirect(`/chats/${crypto.randomUUID()}`);
 }
 
-export async function send(request: ChatRequest): Promise<string> {
+export async function send({ chatId, expectLatest, ...request }: ChatRequest): Promise<string> {
   const tenant = await requireTenant();
   const messages = await validateUIMessages<ChatMessage>({ messages: request.messages });
   const reeve = await connect();
   // biome-ignore lint/suspicious/noThenProperty: it is an option of `unique`.
-  const unique = { key: toChatKey(tenant, request.chatId), then: 'refuse', latestOnly: true } as const;
+  const unique = { key: toChatKey(tenant, chatId), then: 'refuse', latestOnly: true, expectLatest } as const;
   const task = await reeve.submit(chat, { tenant, messages }, { unique });
   return task.createToken({ ...GRANT, by: tenant });
 }

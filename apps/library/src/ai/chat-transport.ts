@@ -13,6 +13,8 @@ export interface ChatRequest<Message extends UIMessage = UIMessage> extends Chat
   readonly messages: Message[];
   readonly trigger: 'submit-message' | 'regenerate-message';
   readonly messageId: string | undefined;
+  /** The latest task that `messages` include, or `none`. As `unique.expectLatest`, it refuses a question that has missed a turn. */
+  readonly expectLatest: string;
 }
 
 /** A request for a new token, or for a retry. */
@@ -50,6 +52,8 @@ const RESUME_TRIES = 8;
 
 /** By the chat's `stop` function, which outlives the renders that may each create a transport. */
 const sessions = new WeakMap<object, ChatSession>();
+/** By chat id, the request that has no task yet. It outlives its page, and a page that returns meanwhile must show its turn. */
+const requests = new Map<string, Promise<void>>();
 
 /**
  * A transport for the AI SDK's `useChat()`, in which each answer is a task. The id of the answer's message is the task's.
@@ -85,19 +89,29 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
   async sendMessages({
     abortSignal,
     ...request
-  }: ChatRequest<Message> & { readonly abortSignal: AbortSignal | undefined }): Promise<
+  }: Omit<ChatRequest<Message>, 'expectLatest'> & { readonly abortSignal: AbortSignal | undefined }): Promise<
     ReadableStream<UIMessageChunk>
   > {
     const { chatId } = request;
     const session = this.#getSession(chatId);
+    let expectLatest = 'none';
     const send = async (messages: Message[]) =>
-      this.#openTurn(chatId, await this.#options.send({ ...request, messages }));
+      this.#openTurn(chatId, await this.#options.send({ ...request, messages, expectLatest }));
     const retry = async (taskId: string) => {
       const token = await this.#options.retry?.({ chatId, taskId });
       return token ? this.#openTurn(chatId, token) : undefined;
     };
-    const find = (signal: AbortSignal) => this.#findLatest(chatId, signal);
-    return session.start(request.messages, { send, retry, find }, { abortSignal });
+    const find = async (signal: AbortSignal) => {
+      const latest = await this.#findLatest(chatId, signal);
+      expectLatest = latest?.turn.taskId ?? 'none';
+      return latest;
+    };
+    const starting = session.start(request.messages, { send, retry, find }, { abortSignal });
+    const settled = Promise.allSettled([starting]).then(() => {
+      if (requests.get(chatId) === settled) requests.delete(chatId);
+    });
+    requests.set(chatId, settled);
+    return starting;
   }
 
   /** Called by `useChat()`. */
@@ -108,7 +122,12 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     readonly chatId: string;
     readonly abortSignal?: AbortSignal | undefined;
   }): Promise<ReadableStream<UIMessageChunk> | null> {
-    return this.#getSession(chatId).resume((signal) => this.#findLatest(chatId, signal), { abortSignal });
+    const request = requests.get(chatId);
+    const find = async (signal: AbortSignal) => {
+      if (request !== undefined) await request;
+      return this.#findLatest(chatId, signal);
+    };
+    return this.#getSession(chatId).resume(find, { abortSignal });
   }
 
   async #findLatest(chatId: string, signal: AbortSignal): Promise<LatestTurn | undefined> {

@@ -75,8 +75,9 @@ function createApp() {
       const isFirst = new Headers(init?.headers).get('authorization')?.includes(toTaskId(1));
       return (isFirst ? (network.retried ?? server) : later).fetch(input, init);
     }) as typeof fetch,
-    async send({ messages }: ChatRequest) {
+    async send({ messages, expectLatest }: ChatRequest) {
       await network.sending;
+      if (expectLatest !== (requests.length === 0 ? 'none' : toTaskId(requests.length))) throw new Error('duplicate');
       requests.push(messages);
       if (network.losesResponse && requests.length === 1) throw new TypeError('502');
       return toToken(requests.length);
@@ -258,6 +259,35 @@ describe.each(ACTIONS)('a request to %s', (action) => {
       await act(page, action);
       expect([requests.length, page.chat.error]).toMatchObject([2, { code: 'key_taken' }]);
     }
+  });
+
+  test('is refused if another turn has run between its lookup and its submit', async () => {
+    const { page, open, requests, network } = await openFailedChat();
+    const [other, sending] = [open(page.chat.messages), deferred()];
+    network.sending = sending.promise;
+    await act(page, action);
+    network.sending = Promise.resolve();
+    await act(other, 'send');
+    sending.resolve();
+    await pass(1_000);
+    expect([requests.length, page.chat.error?.message]).toEqual([2, 'duplicate']);
+  });
+
+  test('is shown by a page that returns while the request is on its way', async () => {
+    const { page, open, requests, network } = await openFailedChat();
+    const sending = deferred();
+    network.sending = sending.promise;
+    await act(page, action);
+    void page.chat.stop();
+    const returned = open(requests[0]);
+    void returned.chat.resumeStream();
+    await pass(1_000);
+    sending.resolve();
+    await pass(1_000);
+    expect(returned.chat.messages.map(({ id }) => id)).toEqual([
+      ...(requests[1] ?? []).map(({ id }) => id),
+      toTaskId(2),
+    ]);
   });
 
   test('continues the whole conversation in a page that was restored from a cache', async () => {

@@ -306,7 +306,9 @@ describe('a submit with a deduplication key', () => {
     expect([one.taskId === first.taskId, other.taskId]).toEqual([false, one.taskId]);
     await stage.finish([one.taskId]);
     expect(await follow(first.taskId)).toMatchObject({ taskId: one.taskId, joined: true });
-    expect(await follow(one.taskId)).toMatchObject({ joined: false });
+    const { finishedAt } = await one.finished();
+    expect(await follow(`${one.taskId}@${finishedAt - 1}`)).toMatchObject({ taskId: one.taskId, joined: true });
+    expect(await follow(`${one.taskId}@${finishedAt}`)).toMatchObject({ joined: false });
   });
 
   test('is idempotent by id, even after the task has finished and another holds the key', async () => {

@@ -5,6 +5,7 @@ import {
   buildClaimParts,
   type Claim,
   decideClaim,
+  decodeStatus,
   decodeUnique,
   type FoundKey,
   hasSerialKey,
@@ -25,6 +26,7 @@ import {
 import { toFenceParts } from './families/record-pages.ts';
 import { readKeys } from './key-holders.ts';
 import { writeMulti } from './multi-write.ts';
+import { readOutlines } from './read-pages.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { type Receipt, readReceipts, toReceiptParts } from './receipts.ts';
 import { isRerunOf, type RerunTask } from './rerun-throttles.ts';
@@ -173,6 +175,14 @@ export class UniqueStore {
       if (found === undefined || isHolding(found) || decideClaim(task.spec.unique, found, now) !== 'taken') continue;
       if (await isRerunOf(target, { task, holder: found.taskId }, options))
         keys.set(keyHash(task), { ...found, isCancelled: true });
+    }
+    // A retry after this read changes the version of the key, so the claim fails.
+    for (const task of tasks.filter(({ spec }) => spec.unique.expectLatest?.includes('@'))) {
+      const found = keys.get(keyHash(task));
+      if (found?.task !== 'finished') continue;
+      const [result] = await readOutlines(this.#client, [this.#layout.status(found.taskId)], options);
+      const status = toRecordResult('status', result, decodeStatus);
+      if (status.kind === 'found') keys.set(keyHash(task), { ...found, finishedAt: status.value.finishedAt });
     }
     return keys;
   }

@@ -179,7 +179,9 @@ export class StreamReader {
       if (json !== this.#stateJson) events.push({ type: 'published', id, value: value ?? null });
       this.#stateJson = json;
     }
-    if (snapshot.status !== undefined) events.push(toFinishedEvent(snapshot.status, id));
+    const { status } = snapshot;
+    if (status !== undefined)
+      events.push({ ...toFinishedEvent(status, id), ...(this.#state && { finishedAt: status.finishedAt }) });
     return events;
   }
 

@@ -18,6 +18,8 @@ export interface FinishedEvent<Result = unknown> {
   readonly outcome: Outcome;
   readonly result?: Result;
   readonly error?: { readonly code: string };
+  /** For a reader with `state: true`, in milliseconds since the epoch. */
+  readonly finishedAt?: number;
 }
 
 /** The open signal waits of a task. A reader with `waits: true` gets the current list first, and then each change. */

@@ -470,13 +470,17 @@ function idTakenError(taskId: TaskId): ReeveError {
   );
 }
 
-function duplicateError({ spec }: NewTask, taskId: TaskId): ReeveError {
-  const advice =
-    (spec.unique?.expectLatest ?? taskId) === taskId
-      ? 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".'
-      : 'It is later than the task in `unique.expectLatest`. Take its outcome into account, and submit again.';
-  const message = `The deduplication key ${quoteValue(spec.unique?.key)} is held by task ${taskId}.`;
-  return new ReeveError({ code: 'task_duplicate', taskId, advice }, message);
+function duplicateError({ spec: { unique } }: NewTask, taskId: TaskId): ReeveError {
+  const key = `The deduplication key ${quoteValue(unique?.key)}`;
+  if ((unique?.expectLatest ?? taskId) !== taskId) {
+    const advice = 'Take the outcome of that task into account, and submit again.';
+    return new ReeveError(
+      { code: 'task_duplicate', taskId, advice },
+      `${key} has a later run than expected, of task ${taskId}.`,
+    );
+  }
+  const advice = 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".';
+  return new ReeveError({ code: 'task_duplicate', taskId, advice }, `${key} is held by task ${taskId}.`);
 }
 
 /** Splits a stream into batches. If it throws, the error is yielded last. */

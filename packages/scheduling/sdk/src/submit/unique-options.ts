@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { isTaskId, isUniqueKey, type TaskId, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
+import { isExpectation, isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 
@@ -40,7 +40,7 @@ export interface UniqueOptions {
   readonly latestOnly?: boolean;
   /**
    * The id of the key's latest task as the submitter has seen it, or `none`. If another task has taken the key since, the
-   * submit is a duplicate of that task, even if it has finished.
+   * submit is a duplicate of that task, even if it has finished. With `@` and its `finishedAt`, a manual retry counts too.
    */
   readonly expectLatest?: string;
 }
@@ -79,6 +79,10 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
     if (!isReplacing)
       throw invalid('`unique.replaceWithinMs` applies only to tasks that replace others.', 'Add then: "replace".');
   }
+  if (expectLatest !== undefined && !isExpectation(expectLatest))
+    throw invalid(
+      `\`unique.expectLatest\` must be a task id, ID@FINISHED_AT or "none"; got ${quoteValue(expectLatest)}.`,
+    );
   if (expectLatest !== undefined && isReplacing)
     throw invalid('`unique.expectLatest` cannot be combined with then: "replace".', 'Use "refuse" or "join".');
   return {
@@ -92,7 +96,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
       ...(until === 'waiting' ? { while: until } : {}),
       ...(forMs === 0 ? {} : { forMs }),
       ...(latestOnly ? { latestOnly } : {}),
-      ...(expectLatest === undefined ? {} : { expectLatest: parseExpected(expectLatest) }),
+      ...(expectLatest === undefined ? {} : { expectLatest }),
       ...(isReplacing ? { ifTaken: 'replace' } : {}),
       ...(replaceWithinMs === undefined ? {} : { replaceWithinMs }),
     },
@@ -103,11 +107,6 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
 export function parseUniqueThen(given: UniqueOptions | string | undefined): UniqueThen {
   const options = given === undefined ? undefined : normalize(given);
   return requireOneOf(options?.then ?? 'join', { name: 'unique.then', allowed: THENS });
-}
-
-function parseExpected(given: unknown): TaskId | 'none' {
-  if (given === 'none' || (typeof given === 'string' && isTaskId(given))) return given;
-  throw invalid(`\`unique.expectLatest\` must be a task id or "none"; got ${quoteValue(given)}.`);
 }
 
 function normalize(given: UniqueOptions | string): UniqueOptions {

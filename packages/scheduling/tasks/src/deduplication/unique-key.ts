@@ -1,4 +1,4 @@
-import type { TaskId } from '../records/task-id.ts';
+import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Maximum size of a deduplication key in UTF-8. */
 export const UNIQUE_KEY_BYTES_MAX = 512;
@@ -27,8 +27,8 @@ export interface UniqueKey {
   readonly forMs?: number;
   /** Once another task has taken the key, this one is superseded, and cannot be retried. */
   readonly latestOnly?: true;
-  /** The submit takes the key only from this task. Any other that still exists counts as its holder. */
-  readonly expectLatest?: TaskId | 'none';
+  /** `none`, `ID` or `ID@FINISHED_AT`. Any other task or run that still exists counts as the key's holder. */
+  readonly expectLatest?: string;
   /** `replace`: this task replaces a holder that was never assigned (debounce). */
   readonly ifTaken?: 'replace';
   /** The maximum debounce wait in milliseconds, counted from the first of the replaced tasks. */
@@ -87,6 +87,17 @@ export interface KeyHolder extends UniqueRecord {
   readonly isOverdue?: boolean;
   /** Whether `storedUntil` lies ahead, if the reader has checked that on the coordinators' clock. */
   readonly isThrottled?: boolean;
+  /** Of its status, if the reader has read that for `expectLatest`. A manual retry changes it. */
+  readonly finishedAt?: number;
+}
+
+export function isExpectation(text: unknown): text is string {
+  return typeof text === 'string' && (text === 'none' || isTaskId(text.replace(/@\d{1,16}$/, '')));
+}
+
+function isExpected({ task, taskId, finishedAt }: KeyHolder, expectLatest: string): boolean {
+  const [id, at] = expectLatest.split('@');
+  return task === 'gone' || (taskId === id && (at === undefined || (finishedAt ?? Number(at)) === Number(at)));
 }
 
 export function isUniqueKey(text: unknown): text is string {
@@ -133,7 +144,7 @@ export function decideClaim(
   now: number,
 ): 'take' | 'replace' | 'taken' {
   if (holder === undefined) return 'take';
-  if (expectLatest !== undefined && holder.task !== 'gone' && holder.taskId !== expectLatest) return 'taken';
+  if (expectLatest !== undefined && !isExpected(holder, expectLatest)) return 'taken';
   if (holder.task === 'waiting' && ifTaken === 'replace' && holder.isCancelled !== true) return 'replace';
   if (isAbandoned(holder) && key?.startsWith(IDEMPOTENCY_KEY_PREFIX) !== true) return 'take';
   return isHolding(holder) || (holder.isThrottled ?? now < findThrottleEnd(holder)) ? 'taken' : 'take';

@@ -1,5 +1,11 @@
 import * as z from 'zod';
-import { isUniqueKey, UNIQUE_HASH, UNIQUE_KEY_RULE, type UniqueRecord } from '../deduplication/unique-key.ts';
+import {
+  isExpectation,
+  isUniqueKey,
+  UNIQUE_HASH,
+  UNIQUE_KEY_RULE,
+  type UniqueRecord,
+} from '../deduplication/unique-key.ts';
 import { isLimitKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/limit-key.ts';
 import { QUEUE_NAME, QUEUE_NAME_RULE } from '../names/queue-name.ts';
 import { isLabel, LABEL_RULE, LABELS_MAX } from '../placement/worker-demands.ts';
@@ -87,7 +93,7 @@ const spec = z.object({
       while: z.literal('waiting').exactOptional(),
       forMs: count.exactOptional(),
       latestOnly: z.literal(true).exactOptional(),
-      expectLatest: z.union([z.literal('none'), z.string().refine(isTaskId)]).exactOptional(),
+      expectLatest: z.string().refine(isExpectation).exactOptional(),
       ifTaken: z.literal('replace').exactOptional(),
       replaceWithinMs: count.exactOptional(),
       debounceMs: count.exactOptional(),

@@ -181,7 +181,7 @@ test('the port with the API alone serves no pages, sign-in or administration, ev
   for (const route of [...listRoutes('ID'), 'GET /', 'GET /clients/reeve_worker.py'])
     if (!/"(not_found|method_not_allowed)"/.test((await send('', route, { body: [] })).text)) served.push(route);
   const tasks = ['POST ', 'GET /ID', 'PUT /ID', 'GET /find', 'POST /batch', 'GET /ID/value', 'GET /ID/steps'];
-  const more = ['GET /ID/stream', 'POST /ID/cancel', 'POST /ID/signals/approve', 'POST /ID/tokens'];
+  const more = ['GET /ID/stream', 'POST /ID/cancel', 'POST /ID/retry', 'POST /ID/signals/approve', 'POST /ID/tokens'];
   const takenForIds = ['GET /groups', 'GET /counts', 'GET /previews'];
   const expected = [...tasks, ...more, ...takenForIds].map((route) => route.replace(' ', ' /api/v1/tasks'));
   expect(served.filter((route) => !route.includes('/workers')).sort()).toEqual(expected.sort());

@@ -7,6 +7,7 @@ import { buildParts, ChatAnswer } from './chat-answer.ts';
 import type { ChatTurn } from './chat-turn.ts';
 import { hasUnseenQuestion, type LatestTurn, rebaseMessages } from './latest-turn.ts';
 import { MessageBuilder } from './message-builder.ts';
+import type { OpenRequest } from './open-requests.ts';
 import { Resumption } from './resumption.ts';
 import { closeToolCalls, keepPageOutcomes, keepToolCalls, type Part } from './tool-outcomes.ts';
 
@@ -40,7 +41,7 @@ interface ReadOptions {
 
 /** The ways to get a task for an answer. */
 interface TurnSource<Message> {
-  send(messages: Message[]): Promise<ChatTurn>;
+  send(messages: Message[], expectLatest: string): Promise<ChatTurn>;
   /** Returns nothing if the application does not retry the task. */
   retry(taskId: string): Promise<ChatTurn | undefined>;
   find(signal: AbortSignal): Promise<LatestTurn | undefined>;
@@ -57,6 +58,8 @@ export class ChatSession {
   #opened: Promise<unknown> = Promise.resolve();
   /** The answer that the next `resume()` continues, because its message is being rebuilt. */
   #rebuilt: ChatAnswer | undefined;
+  /** The run with which the messages of the next turn end. */
+  #latestRun = 'none';
   #resumption: Resumption | undefined;
   /** The ids of the messages with which the page began to resume, until it has loaded the latest task. */
   #cached: ReadonlySet<string> | undefined;
@@ -82,6 +85,15 @@ export class ChatSession {
     // Renders the chat again.
     this.#chat.setMessages((messages) => [...messages]);
   };
+
+  /** Shows the question of an earlier page of this chat, and its error. Resolves when it has a task, or has failed. */
+  async adopt({ question, failure }: OpenRequest): Promise<void> {
+    if (question?.role === 'user')
+      this.#update((messages) => (messages.some(({ id }) => id === question.id) ? messages : [...messages, question]));
+    this.error = (await failure) ?? this.error;
+    // Renders the error.
+    this.#update((messages) => [...messages]);
+  }
 
   async start<Message extends UIMessage>(
     messages: Message[],
@@ -197,6 +209,7 @@ export class ChatSession {
     const latest = await source.find(signal);
     latest?.turn.close();
     signal.throwIfAborted();
+    this.#latestRun = latest?.turn.taskId ?? 'none';
     if (this.#cached !== undefined) this.#load(latest, this.#cached);
     else if (latest !== undefined) this.#follow(latest.turn);
     const answer = this.#current;
@@ -209,6 +222,7 @@ export class ChatSession {
       const message = 'The previous answer is still running. Wait for its end, or stop it.';
       throw new ReeveError({ code: 'task_duplicate' }, message);
     }
+    if (latest !== undefined) this.#latestRun = turn.runId;
     if (answer.keepIfUnchanged(turn)) return;
     await this.#settle(answer, turn);
     if (!turn.hasFinished && turn.end.kind === 'failed') throw turn.end.error;
@@ -262,7 +276,7 @@ export class ChatSession {
   }
 
   #send<Message extends UIMessage>(messages: Message[], source: TurnSource<Message>): Promise<ChatAnswer> {
-    return this.#request(() => source.send(messages), messages.at(-1)?.id) as Promise<ChatAnswer>;
+    return this.#request(() => source.send(messages, this.#latestRun), messages.at(-1)?.id) as Promise<ChatAnswer>;
   }
 
   /** Makes the requested task the current answer. If there is none, the previous answer stays. */
@@ -385,6 +399,8 @@ export class ChatSession {
   #finish(answer: ChatAnswer, controller: ReadableStreamDefaultController<UIMessageChunk>): void {
     const { turn } = answer;
     if (turn.hasFinished || turn.isGone) this.#complete(answer, (parts) => closeToolCalls(parts, turn));
+    // The failure of a running answer is later than the refusal of a question.
+    if (turn.isLive && turn.end?.kind === 'failed') this.error = undefined;
     if (turn.end?.kind === 'failed') return controller.error(turn.end.error);
     controller.enqueue({ type: turn.end?.kind === 'cancelled' ? 'abort' : 'finish' });
     controller.close();

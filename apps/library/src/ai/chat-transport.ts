@@ -6,6 +6,7 @@ import { CHAT_STREAM } from './chat-chunks.ts';
 import { type AttachableChat, ChatSession } from './chat-session.ts';
 import { ChatTurn } from './chat-turn.ts';
 import type { LatestTurn } from './latest-turn.ts';
+import { OpenRequests } from './open-requests.ts';
 
 /** A request for the next answer of a chat. It includes the options of `sendMessage()`, such as `body`. */
 export interface ChatRequest<Message extends UIMessage = UIMessage> extends ChatRequestOptions {
@@ -13,7 +14,7 @@ export interface ChatRequest<Message extends UIMessage = UIMessage> extends Chat
   readonly messages: Message[];
   readonly trigger: 'submit-message' | 'regenerate-message';
   readonly messageId: string | undefined;
-  /** The latest task that `messages` include, or `none`. As `unique.expectLatest`, it refuses a question that has missed a turn. */
+  /** Names the latest run that `messages` include. As `unique.expectLatest`, it refuses a question that has missed a turn. */
   readonly expectLatest: string;
 }
 
@@ -52,8 +53,7 @@ const RESUME_TRIES = 8;
 
 /** By the chat's `stop` function, which outlives the renders that may each create a transport. */
 const sessions = new WeakMap<object, ChatSession>();
-/** By chat id, the request that has no task yet. It outlives its page, and a page that returns meanwhile must show its turn. */
-const requests = new Map<string, Promise<void>>();
+const requests = new OpenRequests();
 
 /**
  * A transport for the AI SDK's `useChat()`, in which each answer is a task. The id of the answer's message is the task's.
@@ -81,7 +81,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     sessions.set(chat.stop, session);
     this.#attached = { chatId: chat.id, session };
     const { stop, addToolApprovalResponse, regenerate, sendMessage, clearError } = session;
-    const error = chat.error ?? session.error;
+    const error = session.error ?? chat.error;
     return { ...chat, stop, addToolApprovalResponse, regenerate, sendMessage, error, clearError };
   }
 
@@ -94,24 +94,16 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
   > {
     const { chatId } = request;
     const session = this.#getSession(chatId);
-    let expectLatest = 'none';
-    const send = async (messages: Message[]) =>
+    const send = async (messages: Message[], expectLatest: string) =>
       this.#openTurn(chatId, await this.#options.send({ ...request, messages, expectLatest }));
     const retry = async (taskId: string) => {
       const token = await this.#options.retry?.({ chatId, taskId });
       return token ? this.#openTurn(chatId, token) : undefined;
     };
-    const find = async (signal: AbortSignal) => {
-      const latest = await this.#findLatest(chatId, signal);
-      expectLatest = latest?.turn.taskId ?? 'none';
-      return latest;
-    };
-    const starting = session.start(request.messages, { send, retry, find }, { abortSignal });
-    const settled = Promise.allSettled([starting]).then(() => {
-      if (requests.get(chatId) === settled) requests.delete(chatId);
-    });
-    requests.set(chatId, settled);
-    return starting;
+    const find = (signal: AbortSignal) => this.#findLatest(chatId, signal);
+    const started = session.start(request.messages, { send, retry, find }, { abortSignal });
+    requests.add(chatId, { question: request.messages.at(-1), started, left: abortSignal });
+    return started;
   }
 
   /** Called by `useChat()`. */
@@ -122,12 +114,14 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     readonly chatId: string;
     readonly abortSignal?: AbortSignal | undefined;
   }): Promise<ReadableStream<UIMessageChunk> | null> {
-    const request = requests.get(chatId);
+    const [session, request] = [this.#getSession(chatId), requests.find(chatId)];
     const find = async (signal: AbortSignal) => {
-      if (request !== undefined) await request;
+      if (request !== undefined) await session.adopt(request);
+      // If this page has gone too, the next one shows the error.
+      if (request !== undefined && !signal.aborted) requests.remove(chatId, request);
       return this.#findLatest(chatId, signal);
     };
-    return this.#getSession(chatId).resume(find, { abortSignal });
+    return session.resume(find, { abortSignal });
   }
 
   async #findLatest(chatId: string, signal: AbortSignal): Promise<LatestTurn | undefined> {

@@ -28,6 +28,8 @@ export class ChatTurn {
   end: TurnEnd | undefined;
   /** Differs after a retry that has changed the stream or the outcome. */
   endId: string | undefined;
+  /** Names the run that was read, for `unique.expectLatest`. */
+  runId: string;
   /** Whether the console has sent the backlog, and found the task unfinished. */
   isLive = false;
   readonly #stream: string;
@@ -39,6 +41,7 @@ export class ChatTurn {
   constructor({ task, taskId, stream }: ChatTurnOptions) {
     this.task = task;
     this.taskId = taskId;
+    this.runId = taskId;
     this.#stream = stream;
     void this.#follow();
   }
@@ -100,6 +103,7 @@ export class ChatTurn {
     else if (event.type === 'finished') {
       this.end = this.#toEnd(event);
       this.endId = `${event.id} ${event.outcome}`;
+      if (event.finishedAt !== undefined) this.runId = `${this.taskId}@${event.finishedAt}`;
     } else if (event.type === 'chunk' && event.stream === this.#stream) this.#add(event.step, event.value as ChatChunk);
     else if (event.type === 'reset' && event.stream === undefined) {
       this.entries = [];

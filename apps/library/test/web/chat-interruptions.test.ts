@@ -65,6 +65,7 @@ function createApp() {
     isOffline: false,
     losesResponse: false,
     serial: 0,
+    expected: '',
     loading: Promise.resolve(),
     sending: Promise.resolve(),
     retried: undefined as FakeConsole | undefined,
@@ -77,7 +78,9 @@ function createApp() {
     }) as typeof fetch,
     async send({ messages, expectLatest }: ChatRequest) {
       await network.sending;
-      if (expectLatest !== (requests.length === 0 ? 'none' : toTaskId(requests.length))) throw new Error('duplicate');
+      network.expected = expectLatest;
+      if (expectLatest.split('@')[0] !== (requests.length === 0 ? 'none' : toTaskId(requests.length)))
+        throw new Error('duplicate');
       requests.push(messages);
       if (network.losesResponse && requests.length === 1) throw new TypeError('502');
       return toToken(requests.length);
@@ -237,8 +240,9 @@ describe.each(ACTIONS)('a request to %s', (action) => {
     const { page, network, requests } = await openFailedChat();
     const events = toEvents('approved');
     network.retried = new FakeConsole();
-    network.retried.send(...events.slice(0, events.length - missing), FAILED);
+    network.retried.send(...events.slice(0, events.length - missing), { ...FAILED, finishedAt: 7 });
     await act(page, action);
+    expect(network.expected).toBe(`${toTaskId(1)}@7`);
     expect(describeAnswers(requests[1] ?? [])).toEqual([told]);
   });
 
@@ -288,6 +292,23 @@ describe.each(ACTIONS)('a request to %s', (action) => {
       ...(requests[1] ?? []).map(({ id }) => id),
       toTaskId(2),
     ]);
+  });
+
+  test.each(['before', 'after'])('that fails %s its page returns shows its error there', async (when) => {
+    const { page, open, requests, network } = await openFailedChat();
+    const sending = deferred();
+    network.sending = sending.promise;
+    await act(page, action);
+    void page.chat.stop();
+    if (when === 'before') sending.reject(new Error('502'));
+    await pass(1_000);
+    const returned = open();
+    void returned.chat.resumeStream();
+    await pass(1_000);
+    sending.reject(new Error('502'));
+    await pass(1_000);
+    expect([requests.length, returned.render().error?.message]).toEqual([1, '502']);
+    expect(returned.show()).toBe(`One / output-denied${action === 'send' ? ' / Two' : ''}`);
   });
 
   test('continues the whole conversation in a page that was restored from a cache', async () => {

@@ -13,6 +13,30 @@ const ABOUT_MAX = 2_000;
 /** Maximum entries per batch. */
 const BATCH_MAX = 50;
 
+/** The name of a client without valid credentials. */
+export const ANONYMOUS = 'anonymous';
+
+export interface Actor {
+  readonly name: string;
+  readonly address?: string | undefined;
+}
+
+/** An event to record. No field may contain a payload, a secret or an error message. */
+export interface AuditNote {
+  readonly caller: Actor;
+  /** Such as `key.create`. */
+  readonly action: string;
+  /** Such as `key:ci`. */
+  readonly object?: string | undefined;
+  /** Default: `ok`. */
+  readonly outcome?: 'ok' | 'refused' | 'failed';
+  /** The route, such as `POST /tokens`. */
+  readonly call: string;
+  /** The error code of a refusal or failure. */
+  readonly reason?: string | undefined;
+  readonly about?: AuditEntry['about'];
+}
+
 /** Records changes made over HTTP, in the process log and in the coordinator. */
 export class Audit {
   readonly #reeve: Reeve;
@@ -32,8 +56,8 @@ export class Audit {
   }
 
   /** Records a change. Resolves when it is stored and never rejects. Concurrent changes share a write. */
-  note({ by, call, about }: Pick<AuditEntry, 'by' | 'call' | 'about'>, now: number): Promise<void> {
-    const entry = { by, call, about: truncateDetails(about), firstAt: now, lastAt: now, times: 1 };
+  note({ caller, call, about = {} }: AuditNote, now = Date.now()): Promise<void> {
+    const entry = { by: caller.name, call, about: truncateDetails(about), firstAt: now, lastAt: now, times: 1 };
     this.#waiting.push(...mergeRepeats([entry, ...this.#waiting.splice(-1)]).toReversed());
     this.#next ??= this.#writing.then(() => {
       this.#next = undefined;

@@ -107,7 +107,8 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       const task = await openTask(context, 'task_unknown');
       await task.cancel({ signal, by: formatHolder(context), ...(body.reason && { reason: body.reason }) });
       const about = { id: task.taskId };
-      await state.audit.note({ by: formatIssuer(context), call: 'POST /tasks/{id}/cancel', about }, Date.now());
+      const caller = { name: formatIssuer(context) };
+      await state.audit.note({ caller, action: 'task.cancel', call: 'POST /tasks/{id}/cancel', about });
       state.shared.forget('audit');
       return { taskId: task.taskId, done: 'cancelled' };
     },

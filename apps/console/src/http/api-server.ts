@@ -258,7 +258,7 @@ async function auditRequest(route: ApiRoute, context: RequestContext<unknown, un
   const about = route.about === undefined ? context.params : route.about(context as RequestContext<never, never>);
   if (about === undefined) return;
   const { state, caller } = context;
-  await state.audit.note({ by: caller.name, call: `${route.method} ${route.path}`, about }, Date.now());
+  await state.audit.note({ caller, action: route.operationId, call: `${route.method} ${route.path}`, about });
   state.shared.forget('audit');
 }
 

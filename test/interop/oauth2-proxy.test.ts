@@ -45,7 +45,7 @@ describeWith('oauth2-proxy', PROGRAM)('behind oauth2-proxy', () => {
   test('a login grants read access, a link grants write access, and events stream through', async () => {
     const { behind, ask } = await logIn();
     const pretended = { headers: { 'x-forwarded-user': 'eve' } };
-    expect(await (await ask('/session', pretended)).json()).toEqual({ name: 'ada', may: ['read', 'payloads'] });
+    expect(await (await ask('/session', pretended)).json()).toMatchObject({ name: 'ada', may: ['read', 'payloads'] });
     const task = { method: 'POST', body: JSON.stringify({ argv: ['true'] }) };
     expect((await ask('/tasks', task)).status).toBe(403);
     const key = behind.link.split('#key=')[1];

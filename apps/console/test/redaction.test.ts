@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Caller } from '../src/auth/caller.ts';
 import { redactSteps } from '../src/auth/redaction.ts';
+import { type Right, toRights } from '../src/auth/rights.ts';
 
 test('redactSteps() shows the details of a failed try only with the "payloads" right', () => {
   const brief = { attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'refused' } };
@@ -12,8 +13,8 @@ test('redactSteps() shows the details of a failed try only with the "payloads" r
     fields: { body: 'x' },
   };
   const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
-  const show = (may: Caller['may']) =>
-    redactSteps({ may } as Caller, { entries: [{ ...step, failedTries: [tried] }], signals: [] });
+  const show = (may: readonly Right[]) =>
+    redactSteps({ rights: toRights(may) } as Caller, { entries: [{ ...step, failedTries: [tried] }], signals: [] });
   expect(show(['read'])).toHaveProperty('steps', [{ ...step, failedTries: [brief] }]);
   expect(show(['read', 'payloads'])).toHaveProperty('steps', [{ ...step, failedTries: [tried] }]);
 });
@@ -22,7 +23,7 @@ test('redactSteps() shows the output of the last try only with the "payloads" ri
   const times = { startedAt: 300, waitedMs: 200 };
   const step = { name: 'model', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
   const entries = [{ ...step, lastTry: { ...times, log: 'secret' } }];
-  const show = (may: Caller['may']) => redactSteps({ may } as Caller, { entries, signals: [] });
+  const show = (may: readonly Right[]) => redactSteps({ rights: toRights(may) } as Caller, { entries, signals: [] });
   expect(show(['read'])).toHaveProperty('steps', [{ ...step, lastTry: times }]);
   expect(show(['read', 'payloads'])).toHaveProperty('steps', entries);
 });

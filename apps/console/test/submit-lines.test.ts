@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { ReeveError, type TaskHandle, type TaskRequest } from '@reeve/sdk';
 import { type LineResponse, submitLines } from '../src/api/tasks/submit-lines.ts';
-import { RIGHTS } from '../src/auth/rights.ts';
+import { RIGHTS, toRights } from '../src/auth/rights.ts';
 
 const TAKEN = '01989d2e-6f00-7abc-8def-0123456789ab';
 const FREE = '01989d2e-6f00-7abc-8def-0123456789ac';
@@ -26,7 +26,7 @@ function submit(tasks: Tasks) {
     {
       reeve: tasks,
       signal: new AbortController().signal,
-      caller: { name: 'test', may: RIGHTS },
+      caller: { kind: 'key', id: 'test', name: 'test', rights: toRights(RIGHTS) },
       prepare: async (request) => request,
       findForeignIds: async () => new Set(),
       checkDuplicate: async () => {},

@@ -185,7 +185,7 @@ test('a proxy user can read, and their changes are audited under their name', as
   const behind = await startConsole(connect, { proxy });
   const ada = { 'x-forwarded-email': 'ada@example.com', 'sec-fetch-site': 'same-origin' };
   const session = await behind.send('/api/v1/session', { headers: ada });
-  expect(JSON.parse(session.body)).toEqual({ name: 'ada@example.com', may: ['read', 'payloads'] });
+  expect(JSON.parse(session.body)).toMatchObject({ name: 'ada@example.com', may: ['read', 'payloads'] });
   expect(codeOf(await behind.send('/api/v1/tasks', json('POST', TASK, ada)))).toBe('not_allowed');
   const entered = await behind.send('/api/v1/session', json('POST', { key: behind.key }, ada));
   const own = entered.headers['set-cookie']?.[0]?.split(';')[0] ?? '';

@@ -2,48 +2,86 @@ import type { IndexFilter } from '@reeve/task-index';
 import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { READ_ONLY_RIGHTS, type Right } from './rights.ts';
+import { coversQueue, listRights, READ_ONLY_RIGHTS, type Right, type Rights } from './rights.ts';
 
 /** Name of a user who signed in with the full-access link. It is stored in the audit log. */
 export const LINK_USER_NAME = 'the console';
 
 /** The authenticated client of a request. */
 export interface Caller {
+  /** An API key, a sign-in link, or a user whom an identity provider or a proxy has authenticated. */
+  readonly kind: 'key' | 'link' | 'user';
+  /** Stable and unique across kinds: the name of an API key or a link, `oidc:SUBJECT` or `proxy:NAME`. */
+  readonly id: string;
   /** Recorded in the audit log and on tasks. */
   readonly name: string;
-  readonly may: readonly Right[];
-  /** Restricts the caller to these queues. Absent means all queues. */
+  /** Test them with `hasRight`. */
+  readonly rights: Rights;
+  /** The queues that this request can reach: those in which the caller holds the route's right. Absent means all. */
   readonly queues?: readonly string[];
+  /** The client's IP address. Only a trusted proxy can report it. */
+  readonly address?: string;
   /** When the credentials expire. */
   readonly expiresAt?: number;
 }
 
-/** @throws ApiError `not_allowed`, naming the missing right */
-export function requireRight({ may }: Caller, right: Right): void {
-  if (may.includes(right)) return;
-  const advice = `Sign in with a full-access link, or create an API key with: reeve token create NAME --may ${right}`;
-  const isReadOnly = may.every((one) => READ_ONLY_RIGHTS.includes(one));
-  const subject = isReadOnly ? 'This API key is read-only and' : 'This API key';
-  throw new ApiError({ code: 'not_allowed', advice }, `${subject} lacks the "${right}" right.`);
+/** Whether the caller holds a right in `queue`. Without one: in every queue that the request can reach. */
+export function hasRight({ rights, queues }: Caller, right: Right, queue?: string): boolean {
+  const scope = rights[right];
+  if (scope === undefined || scope === 'all') return scope === 'all';
+  return (queue === undefined ? queues : [queue])?.every((one) => scope.includes(one)) === true;
+}
+
+/** @throws ApiError `not_allowed` unless `hasRight` */
+export function requireRight(caller: Caller, right: Right, queue?: string): void {
+  if (!hasRight(caller, right, queue)) throw missingRightError(caller, right);
+}
+
+/** Restricts a request to the queues in which the caller holds a right. @throws ApiError `not_allowed` if there are none */
+export function narrowTo(caller: Caller, right: Right): Caller {
+  const scope = caller.rights[right];
+  if (scope === 'all') return caller;
+  const queues = caller.queues?.filter((queue) => coversQueue(scope, queue)) ?? scope ?? [];
+  if (queues.length === 0) throw missingRightError(caller, right);
+  return { ...caller, queues };
+}
+
+function missingRightError(caller: Caller, right: Right): ApiError {
+  const scope = caller.rights[right];
+  const isReadOnly = caller.kind !== 'user' && listRights(caller.rights).every((one) => READ_ONLY_RIGHTS.includes(one));
+  const fact =
+    typeof scope === 'object'
+      ? `has the "${right}" right only for: ${scope.join(', ')}`
+      : `${isReadOnly ? 'is read-only and ' : ''}lacks the "${right}" right`;
+  const advice =
+    caller.kind === 'user'
+      ? `Ask an administrator of the console for a grant with the "${right}" right.`
+      : `Sign in with a full-access link, or create an API key with: reeve token create NAME --may ${right}`;
+  return new ApiError({ code: 'not_allowed', advice }, `${describeCaller(caller)} ${fact}.`);
+}
+
+/** The subject of an error message. */
+export function describeCaller({ kind, name }: Caller): string {
+  return kind === 'user' ? `User "${excerpt(name)}"` : 'This API key';
 }
 
 /** @throws ApiError `not_allowed` if the caller is restricted to some queues */
-export function requireAllQueues({ queues }: Caller): void {
+export function requireAllQueues(caller: Caller): void {
+  const { kind, name, queues } = caller;
   if (queues === undefined) return;
-  const advice = 'Use an API key without a queue restriction.';
+  const [subject, advice] =
+    kind === 'user'
+      ? [`user "${excerpt(name)}"`, 'Ask an administrator of the console for a grant without a queue restriction.']
+      : ['the API key', 'Use an API key without a queue restriction.'];
   throw new ApiError(
     { code: 'not_allowed', advice },
-    `This request needs access to all queues, but the API key is restricted to: ${queues.join(', ')}.`,
+    `This request needs access to all queues, but ${subject} is restricted to: ${queues.join(', ')}.`,
   );
 }
 
 /** @throws ApiError `not_allowed` if the caller is restricted to other queues */
-export function requireQueue({ queues }: Caller, queue: string): void {
-  if (queues === undefined || queues.includes(queue)) return;
-  throw new ApiError(
-    { code: 'not_allowed' },
-    `This API key cannot access queue "${excerpt(queue)}". It is restricted to: ${queues.join(', ')}.`,
-  );
+export function requireQueue(caller: Caller, queue: string): void {
+  if (caller.queues?.includes(queue) === false) throw foreignQueueError(caller, `queue "${excerpt(queue)}"`);
 }
 
 /** Like `requireQueue`, but does not reveal the name of the task's queue. @throws ApiError `not_allowed` */
@@ -51,11 +89,17 @@ export function requireQueueOfTask(caller: Caller, { queue }: { readonly queue: 
   if (caller.queues?.includes(queue) === false) throw foreignTaskError(caller);
 }
 
-export function foreignTaskError({ queues = [] }: Caller): ApiError {
-  return new ApiError(
-    { code: 'not_allowed' },
-    `This API key cannot access the queue of that task. It is restricted to: ${queues.join(', ')}.`,
-  );
+export function foreignTaskError(caller: Caller): ApiError {
+  return foreignQueueError(caller, 'the queue of that task');
+}
+
+function foreignQueueError(caller: Caller, queue: string): ApiError {
+  const allowed = caller.queues?.join(', ');
+  const message =
+    caller.kind === 'user'
+      ? `${describeCaller(caller)} may not do this in ${queue}, only in: ${allowed}.`
+      : `This API key cannot access ${queue}. It is restricted to: ${allowed}.`;
+  return new ApiError({ code: 'not_allowed' }, message);
 }
 
 /** @throws ApiError `not_allowed` for the notification queue, whose messages Reeve signs as its own */
@@ -66,19 +110,18 @@ export function rejectReservedQueue(queue: string): void {
 }
 
 /**
- * Restricts a filter to the caller's queues.
+ * Restricts a filter to the caller's queues, and a text search to those whose payloads the caller may see.
  *
  * @throws ApiError `not_allowed` for a text search without the "payloads" right, which would reveal payloads
  */
 export function restrictFilter<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Caller, filter: T): T {
-  if (filter.text !== undefined) requireRight(caller, 'payloads');
-  const { queues } = caller;
+  const { queues } = filter.text === undefined ? caller : narrowTo(caller, 'payloads');
   if (queues === undefined) return filter;
   return { ...filter, queue: filter.queue?.filter((queue) => queues.includes(queue)) ?? queues };
 }
 
 /** Returns the name to record for a change. A link user may give any name; other callers are always named too. */
-export function formatAuthor({ name }: Caller, claimed?: string): string {
+export function formatAuthor({ kind, name }: Caller, claimed?: string): string {
   if (claimed === undefined) return name;
-  return name === LINK_USER_NAME ? claimed : `${claimed}, by ${name}`;
+  return kind === 'link' && name === LINK_USER_NAME ? claimed : `${claimed}, by ${name}`;
 }

@@ -1,14 +1,14 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type Caller, LINK_USER_NAME } from './caller.ts';
 import type { LinkKind } from './links/links.ts';
-import { READ_ONLY_RIGHTS, RIGHTS } from './rights.ts';
+import { READ_ONLY_RIGHTS, RIGHTS, toRights } from './rights.ts';
 
 /** Lifetime of a session cookie. */
 const COOKIE_MS = 30 * 24 * 3_600_000;
 /** The callers for link sessions, by cookie claim. The names are stored in the audit log. */
 const LINK_CALLERS: Readonly<Record<LinkKind, Caller>> = {
-  read: { name: 'a visitor', may: READ_ONLY_RIGHTS },
-  operate: { name: LINK_USER_NAME, may: RIGHTS },
+  read: { kind: 'link', id: 'a visitor', name: 'a visitor', rights: toRights(READ_ONLY_RIGHTS) },
+  operate: { kind: 'link', id: LINK_USER_NAME, name: LINK_USER_NAME, rights: toRights(RIGHTS) },
 };
 
 /** An authenticated caller and its cookie claim. */

@@ -3,11 +3,13 @@ import { isIP } from 'node:net';
 import { readTokenTaskId } from '@reeve/sdk/following';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { type Caller, requireRight } from './caller.ts';
+import { Networks } from '../http/networks.ts';
+import { type Caller, narrowTo } from './caller.ts';
+import { findClientAddress } from './client-address.ts';
 import { type Cookies, findLinkCaller, type Principal } from './cookies.ts';
 import { isLinkKey, type Redemption } from './links/links.ts';
 import { ProxyLogin, type ProxyOptions } from './proxy-login.ts';
-import { READ_ONLY_RIGHTS, RIGHTS, type Right } from './rights.ts';
+import { mergeRights, READ_ONLY_RIGHTS, type Right, toRights } from './rights.ts';
 
 /** Host names that a web page cannot take over by DNS rebinding. */
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
@@ -55,11 +57,13 @@ export interface GuardOptions {
 export class Guard {
   readonly #options: GuardOptions;
   readonly #proxyLogin: ProxyLogin | undefined;
+  readonly #proxies: Networks | undefined;
   #invalidKeyTimes: readonly number[] = [];
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#proxyLogin = options.proxy && new ProxyLogin(options.proxy);
+    this.#proxies = options.proxy && new Networks(options.proxy.addresses);
   }
 
   /** Guards against DNS rebinding. @throws ApiError `host_refused` for an unknown `Host` header */
@@ -111,8 +115,12 @@ export class Guard {
     this.checkHost(request);
     if (this.otherOrigin(request) === undefined) this.checkOrigin(request);
     const caller = await this.#authenticate(request, now);
-    requireRight(caller, may);
-    return caller;
+    return narrowTo({ ...caller, address: this.findAddress(request) }, may);
+  }
+
+  /** Returns the client's IP address. */
+  findAddress(request: Request): string {
+    return findClientAddress(request, this.#proxies);
   }
 
   /** Exchanges a link key or API key for a session cookie. @throws ApiError as for `admit` */
@@ -123,7 +131,10 @@ export class Guard {
   ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
     this.checkOrigin(request);
     const holder = isLinkKey(key) ? await this.#openLink(key, now) : await this.#authenticateKey(key, now);
-    return { caller: holder.caller, cookie: this.#options.cookies.issue(holder, now) };
+    return {
+      caller: { ...holder.caller, address: this.findAddress(request) },
+      cookie: this.#options.cookies.issue(holder, now),
+    };
   }
 
   /** A `Set-Cookie` header that ends the session. */
@@ -207,12 +218,8 @@ export function readBearer({ authorization = '' }: IncomingHttpHeaders): string 
 
 /** A user authenticated by the proxy has read access. A session cookie adds its rights, under the user's name. */
 function asProxyUser(name: string, caller: Caller | undefined): Caller {
-  if (caller === undefined) return { name, may: READ_ONLY_RIGHTS };
-  return {
-    ...caller,
-    name,
-    may: RIGHTS.filter((right) => READ_ONLY_RIGHTS.includes(right) || caller.may.includes(right)),
-  };
+  const rights = mergeRights([toRights(READ_ONLY_RIGHTS), caller?.rights ?? {}]);
+  return { ...caller, kind: 'user', id: `proxy:${name}`, name, rights };
 }
 
 function unauthenticated(message: string): ApiError {

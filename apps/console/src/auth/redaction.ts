@@ -2,7 +2,7 @@ import type { FailedTry, ScheduleReport, TaskChange, TaskReport, TaskSteps } fro
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { programName, type TaskSpec } from '@reeve/tasks';
 import type { StepTry } from '@reeve/tasks/task';
-import type { Caller } from './caller.ts';
+import { type Caller, hasRight } from './caller.ts';
 
 type Status = NonNullable<TaskReport['status']>;
 type TaskError = NonNullable<Status['error']>;
@@ -10,8 +10,8 @@ type TaskError = NonNullable<Status['error']>;
 /** Fields that require the "payloads" right. */
 const REDACTED_FIELDS = ['payload', 'result', 'log'];
 
-export function redactTask({ may }: Caller, report: TaskReport): object {
-  if (may.includes('payloads')) return report;
+export function redactTask(caller: Caller, report: TaskReport): object {
+  if (hasRight(caller, 'payloads', report.spec.queue)) return report;
   const { spec, status, retry, published, ...rest } = report;
   return {
     ...rest,
@@ -26,8 +26,9 @@ export function redactTask({ may }: Caller, report: TaskReport): object {
   };
 }
 
-export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): object {
-  if (may.includes('payloads')) return { steps: entries, signals };
+/** @param queue the task's queue, if it is known */
+export function redactSteps(caller: Caller, { entries, signals }: TaskSteps, queue?: string): object {
+  if (hasRight(caller, 'payloads', queue)) return { steps: entries, signals };
   const withoutPayload = <Signal extends { readonly payload?: unknown; readonly payloadBlob?: unknown }>({
     payload: _,
     payloadBlob: __,
@@ -43,8 +44,8 @@ export function redactSteps({ may }: Caller, { entries, signals }: TaskSteps): o
   return { steps, signals: signals.map(withoutPayload), omitted: ['value', 'payload'] };
 }
 
-export function redactSchedule({ may }: Caller, report: ScheduleReport): ScheduleReport | object {
-  if (may.includes('payloads')) return report;
+export function redactSchedule(caller: Caller, report: ScheduleReport): ScheduleReport | object {
+  if (hasRight(caller, 'payloads', report.task.queue)) return report;
   const omitted = report.task.notify === undefined ? ['payload'] : ['payload', 'notify'];
   return { ...report, task: withoutInput(report.task), omitted };
 }
@@ -52,8 +53,8 @@ export function redactSchedule({ may }: Caller, report: ScheduleReport): Schedul
 type FleetSpec = StoredFleet['record']['revisions'][number]['spec'];
 
 /** Redacts a fleet's environment variables, which often contain passwords. */
-export function redactFleetSpec({ may }: Caller, spec: FleetSpec): object {
-  if (may.includes('payloads')) return spec;
+export function redactFleetSpec(caller: Caller, spec: FleetSpec): object {
+  if (hasRight(caller, 'payloads')) return spec;
   const { env: _, ...rest } = spec;
   return { ...rest, omitted: ['env'] };
 }

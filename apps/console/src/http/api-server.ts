@@ -172,7 +172,7 @@ function addRoute(
     onRequest: async (request, reply) => {
       const caller = await guard.admit(request, route.may, Date.now());
       if (route.enforcesQueues !== true) requireAllQueues(caller);
-      const slot = new RequestSlot(working.of(caller.name), waiting);
+      const slot = new RequestSlot(working.of(caller.id), waiting);
       admitted.set(request, { caller, slot });
       closeOnRevocation(reply, () => guard.admit(request, route.may, Date.now()));
       // The client may have disconnected during authentication.

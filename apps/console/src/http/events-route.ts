@@ -2,7 +2,7 @@ import { taskIdOf } from '@reeve/sdk';
 import type { FastifyInstance } from 'fastify';
 import * as z from 'zod';
 import { validate } from '../api/schemas/validate.ts';
-import { requireAllQueues } from '../auth/caller.ts';
+import { hasRight, requireAllQueues } from '../auth/caller.ts';
 import { closeOnRevocation } from './close-on-revocation.ts';
 import { acquireAll, ConcurrencyLimiter, KeyedLimiter } from './concurrency-limiter.ts';
 import { TOPICS, type Topic } from './event-broadcaster.ts';
@@ -35,10 +35,10 @@ export function addEvents(app: FastifyInstance, { guard, live }: ServerOptions):
     requireAllQueues(caller);
     const { about: topics, task } = validate(query, request.query, Object.keys(query.shape));
     const taskIds = new Set([task].flat().map(taskIdOf));
-    const release = acquireAll([perKey.of(caller.name), all]);
+    const release = acquireAll([perKey.of(caller.id), all]);
     reply.hijack();
     closeOnRevocation(reply, () => guard.admit(request, 'read', Date.now()));
-    const seesPayloads = caller.may.includes('payloads');
+    const seesPayloads = hasRight(caller, 'payloads');
     live.add({ response: reply.raw, taskIds, about: topics, seesPayloads }, release);
   });
 }

@@ -50,7 +50,7 @@ export function withKey(context: Context, request: TaskRequest): TaskRequest {
       'A task with "unique" or "debounce" requires a UUIDv7 as its Idempotency-Key.',
     );
   }
-  return withDeduplicationKey(request, `${IDEMPOTENCY_KEY_PREFIX}of ${context.caller.name}: ${key}`);
+  return withDeduplicationKey(request, `${IDEMPOTENCY_KEY_PREFIX}of ${context.caller.id}: ${key}`);
 }
 
 /** Returns the function that applies the key to each line of a batch. @throws ApiError `invalid_argument` */
@@ -59,7 +59,7 @@ export function keyLines(context: Context): (request: TaskRequest, line: number)
   let firstUse: Promise<number> | undefined;
   return async (request, line) => {
     if (key === undefined || request.id !== undefined) return request;
-    const lineKey = `${IDEMPOTENCY_KEY_PREFIX}line ${line} of ${context.caller.name}: ${key}`;
+    const lineKey = `${IDEMPOTENCY_KEY_PREFIX}line ${line} of ${context.caller.id}: ${key}`;
     if (!hasOwnKey(request)) return withDeduplicationKey(request, lineKey);
     // A task has only one deduplication key, so this line gets a reproducible id instead.
     firstUse ??= readFirstUse({ ...context, body: undefined });
@@ -123,7 +123,7 @@ export function deriveApiKey(context: Context, createdAt: number): string | unde
 /** Identifies a key together with its caller and its target. */
 export function scopedKey(context: Context): string | undefined {
   const key = readKey(context);
-  return key && JSON.stringify([context.caller.name, context.operationId, context.params, key]);
+  return key && JSON.stringify([context.caller.id, context.operationId, context.params, key]);
 }
 
 /** Whether the task's one deduplication key is in use. */

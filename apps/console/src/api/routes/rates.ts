@@ -1,7 +1,7 @@
 import { checkRate, checkRateTarget, getSession, removeRateLimit, setRateLimit } from '@reeve/sdk/following';
 import type { RateTarget } from '@reeve/tasks';
 import * as z from 'zod';
-import { type Caller, formatAuthor, requireQueue } from '../../auth/caller.ts';
+import { type Caller, describeCaller, formatAuthor, requireQueue } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
@@ -105,6 +105,9 @@ function toTarget({ kind = '', name = '' }: Readonly<Record<string, string>>, ca
     throw new ApiError({ code: 'invalid_argument' }, `Invalid kind "${excerpt(kind)}": must be queue, handler or key.`);
   if (kind === 'queue') requireQueue(caller, name);
   else if (caller.queues !== undefined)
-    throw new ApiError({ code: 'not_allowed' }, `This API key is restricted to queues, so it cannot limit a ${kind}.`);
+    throw new ApiError(
+      { code: 'not_allowed' },
+      `${describeCaller(caller)} is restricted to queues, so it cannot limit a ${kind}.`,
+    );
   return checkRateTarget({ kind, name });
 }

@@ -1,7 +1,6 @@
 import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
 import { findSubmitOnlyOption, listOptions } from '@reeve/sdk/options';
 import * as z from 'zod';
-import { requireRight } from '../../auth/caller.ts';
 import { redactSchedule } from '../../auth/redaction.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
@@ -201,7 +200,6 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task) }),
     run: async (context) => {
       const { state, caller, params, body, signal } = context;
-      requireRight(caller, 'submit');
       await authorizeSubmit(context, body.task as TaskRequest);
       const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
       state.caches.schedules.expire();

@@ -24,7 +24,10 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     headers: SHARED_HEADER,
     response: taskSteps,
     run: async (context) => {
-      return redactSteps(context.caller, await readRequestedSteps(context));
+      const { caller } = context;
+      const queue =
+        typeof caller.rights.payloads === 'object' ? (await readRequestedTask(context)).spec.queue : undefined;
+      return redactSteps(caller, await readRequestedSteps(context), queue);
     },
   }),
   route({

@@ -1,6 +1,7 @@
 import type { TaskReport } from '@reeve/sdk';
 import { readTaskValue } from '@reeve/sdk/following';
 import * as z from 'zod';
+import { hasRight } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { ApiError } from '../api-error.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
@@ -37,7 +38,8 @@ export async function withResult(
   { state, caller, signal }: RequestContext<unknown, unknown>,
   report: TaskReport,
 ): Promise<object> {
-  if (report.status?.resultBlob === undefined || !caller.may.includes('payloads')) return redactTask(caller, report);
+  if (report.status?.resultBlob === undefined || !hasRight(caller, 'payloads', report.spec.queue))
+    return redactTask(caller, report);
   const { resultBlob, ...status } = report.status;
   return { ...report, status: { ...status, result: await state.reeve.tasks.readValue(resultBlob, { signal }) } };
 }

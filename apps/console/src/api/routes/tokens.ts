@@ -19,7 +19,10 @@ const newToken = z
       .string()
       .refine(isTokenName, `must be ${TOKEN_NAME_RULE}`)
       .describe('Unique name, recorded in the audit log.'),
-    may: z.array(z.enum(RIGHTS)).min(1).describe('Rights to grant. The caller must hold each of them.'),
+    may: z
+      .array(z.enum(RIGHTS))
+      .min(1)
+      .describe('Rights to grant. The caller must hold each of them, in all queues of the key.'),
     queues: z
       .array(z.string().refine(isQueueName, `must be ${QUEUE_NAME_RULE}`))
       .min(1)
@@ -66,7 +69,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
       const { state, caller } = context;
       const { expiresInMs, queues, ...rest } = context.body;
       // Prevent privilege escalation.
-      for (const right of rest.may) requireRight(caller, right);
+      for (const right of rest.may) for (const queue of queues ?? [undefined]) requireRight(caller, right, queue);
       const createdAt = Date.now();
       const key = deriveApiKey(context, createdAt) ?? newKey();
       const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: createdAt + expiresInMs }) };

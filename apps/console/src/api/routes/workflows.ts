@@ -4,7 +4,7 @@ import { omitOptions } from '@reeve/sdk/options';
 import { checkedWorkflow } from '@reeve/sdk/requests';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
-import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
+import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
 import { findWorkflowTasks, listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
@@ -168,7 +168,6 @@ async function authorizeCorrection(
   const { work, queue } = (await readRequestedTask(context)).spec;
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
   const workflow = await checkedWorkflow(name, given);
-  requireRight(context.caller, 'submit');
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
   return workflow;
 }

@@ -8,9 +8,40 @@ const right = z.enum(RIGHTS).meta({ id: 'Right' });
 const allowedQueues = z.array(z.string()).optional().describe('Present when access is restricted to these queues.');
 
 export const session = z
-  .object({ name: z.string(), may: z.array(right), queues: allowedQueues, expiresAt: time.optional() })
+  .object({
+    name: z.string(),
+    kind: z.enum(['key', 'link', 'user']),
+    may: z.array(right).describe('The rights that apply in at least one queue.'),
+    rights: z
+      .partialRecord(right, z.union([z.literal('all'), z.array(z.string())]))
+      .describe('The queues in which each right applies.'),
+    queues: allowedQueues,
+    expiresAt: time.optional(),
+    user: z
+      .object({
+        via: z.enum(['oidc', 'proxy']),
+        email: z.string().optional().describe('Present if the address is verified.'),
+        groups: z.array(z.string()).describe('At most 50 of the groups.'),
+        grantee: z.string().describe('What names this user in a grant, such as "email:ada@example.com".'),
+        notes: z.array(z.string()).describe('Reasons why a grant may not have matched.'),
+        renew: z.literal(true).optional().describe('Present if a new sign-in may give more rights.'),
+      })
+      .optional()
+      .describe('Present for a user. A user without a grant has no rights.'),
+  })
   .meta({ id: 'Session' });
 export type Session = z.infer<typeof session>;
+
+export const signInMethods = z
+  .object({
+    oidc: z
+      .object({ provider: z.string().describe('Host name of the issuer.') })
+      .optional()
+      .describe('Present if a browser can sign in at /api/v1/oidc/start.'),
+    links: z.boolean().describe('Whether sign-in links work.'),
+  })
+  .meta({ id: 'SignInMethods' });
+export type SignInMethods = z.infer<typeof signInMethods>;
 
 const token = z
   .object({

@@ -16,11 +16,11 @@ import {
 } from '@reeve/tasks';
 import {
   type Caller,
+  narrowTo,
   rejectReservedQueue,
   requireAllQueues,
   requireQueue,
   requireQueueOfTask,
-  requireRight,
 } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
@@ -32,12 +32,13 @@ const DEPTH_MAX = 8;
 
 /** @throws ApiError `not_allowed` if the caller may not submit this task */
 export async function authorizeSubmit(context: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
-  const { caller } = context;
-  if ('argv' in request || 'shell' in request) requireRight(caller, 'commands');
+  // The route may have admitted the caller for another right, which applies in more queues.
+  const caller = narrowTo(context.caller, 'submit');
   const { queue = SPEC_DEFAULTS.queue } = request;
+  if ('argv' in request || 'shell' in request) requireQueue(narrowTo(caller, 'commands'), queue);
   rejectReservedQueue(queue);
   requireQueue(caller, queue);
-  if (caller.queues !== undefined) await checkReached(context, request);
+  if (caller.queues !== undefined) await checkReached({ ...context, caller }, request);
   const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
   if (name === undefined) return;
   // Submitting a workflow requires the rights to submit each of its steps.
@@ -74,7 +75,7 @@ function rejectSharedKey({ name, request }: StepRequest): void {
   const advice = 'Put the deduplication key on the workflow, set then: "refuse", or use an API key for all queues.';
   throw new ApiError(
     { code: 'not_allowed', advice },
-    `The deduplication key of step ${name} could join or replace a task in a queue that this API key cannot access.`,
+    `The deduplication key of step ${name} could join or replace a task in a queue that the caller cannot access.`,
   );
 }
 
@@ -92,8 +93,7 @@ async function listStepTasks(name: string, request: TaskRequest): Promise<readon
 
 /** An unknown task could be any command in any queue. */
 function requireUnrestricted(caller: Caller): void {
-  requireRight(caller, 'commands');
-  requireAllQueues(caller);
+  requireAllQueues(narrowTo(caller, 'commands'));
 }
 
 /** Ids and deduplication keys span all queues, so a submit can affect or reveal a task that the caller cannot access. */

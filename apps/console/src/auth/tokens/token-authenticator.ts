@@ -4,6 +4,7 @@ import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { CachedValue } from '../../cache/cached-value.ts';
 import type { Principal } from '../cookies.ts';
+import { toRights } from '../rights.ts';
 import { hashKey, type Token, TokenStore } from './token-store.ts';
 
 /** A revocation takes effect within this time. */
@@ -71,8 +72,8 @@ export class TokenAuthenticator {
     if (token === undefined || (token.expiresAt ?? Number.POSITIVE_INFINITY) <= now) return undefined;
     this.#recordUse(token, now);
     const { name, may, queues, expiresAt } = token;
-    const caller = { name, may, ...(queues && { queues }), ...(expiresAt !== undefined && { expiresAt }) };
-    return { caller, claim: hash };
+    const limits = { ...(queues && { queues }), ...(expiresAt !== undefined && { expiresAt }) };
+    return { caller: { kind: 'key', id: name, name, rights: toRights(may, queues), ...limits }, claim: hash };
   }
 
   /** The key may have just been created, so only a read that started after the request can prove it unknown. */

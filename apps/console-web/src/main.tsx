@@ -3,16 +3,17 @@ import { useEffect } from 'preact/hooks';
 import { QueueDialog } from './components/buttons/queue-buttons.tsx';
 import { Undo } from './components/buttons/undo.tsx';
 import { ChangeDialog } from './components/dialogs/change-dialog.tsx';
+import { Account } from './components/layout/account.tsx';
 import { listenToKeys, openHelp, ShortcutHelp } from './components/layout/keyboard.tsx';
 import { Search } from './components/layout/search.tsx';
-import { SignIn } from './components/layout/sign-in.tsx';
+import { NoAccess, SignIn } from './components/layout/sign-in.tsx';
 import { Theme } from './components/layout/theme.tsx';
 import { escapeDirectionControls } from './components/text/direction-controls.ts';
 import { Icon } from './components/text/icon.tsx';
 import { Time } from './components/text/text.tsx';
 import { address, followLinks } from './data/address.ts';
 import { liveState, overview, startLive, togglePause } from './data/live.ts';
-import { authState, startSession } from './data/session.ts';
+import { authState, may, mayOpen, startSession } from './data/session.ts';
 import { useStore } from './data/store.ts';
 import { formatHeadline } from './pages/overview.tsx';
 import { findSection, Page, SECTIONS } from './routes.tsx';
@@ -21,16 +22,15 @@ function App() {
   const auth = useStore(authState);
   const { path } = useStore(address);
   const section = findSection(path);
-  useTabTitle(section?.name);
+  useTabTitle(auth.is === 'signed-out' ? 'Sign in' : section?.name);
   // On a phone the navigation scrolls, so bring the current page's link into view.
   useEffect(() => {
     document.querySelector('.top [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [section, auth.is]);
-  useEffect(() => {
-    if (auth.is === 'signed-in') startLive();
-  }, [auth.is]);
-  if (auth.is === 'checking') return null;
-  if (auth.is === 'signed-out') return <SignIn errorText={auth.errorText} />;
+  if (auth.is === 'checking') return auth.errorText === undefined ? null : <Unreachable errorText={auth.errorText} />;
+  if (auth.is === 'signed-out') return <SignIn {...auth} />;
+  const { session } = auth;
+  if (!may('read', 'any')) return <NoAccess session={session} />;
   return (
     <>
       <a class="skip" href="#page">
@@ -42,7 +42,7 @@ function App() {
         </a>
         <Namespace />
         <nav aria-label="Main">
-          {SECTIONS.map(({ href, name, icon, startsGroup }) => (
+          {SECTIONS.filter(({ href }) => mayOpen(href)).map(({ href, name, icon, startsGroup }) => (
             <a
               key={href}
               href={href}
@@ -56,10 +56,12 @@ function App() {
         </nav>
         <Search />
         <LiveStatus />
+        <Account session={session} />
       </header>
       <OfflineBanner />
       <main id="page" tabIndex={-1}>
-        <Page path={path} />
+        {/* Other rights give other data, so the page starts again. */}
+        <Page key={JSON.stringify(session.rights)} path={path} />
       </main>
       <footer>
         <button type="button" class="quiet" onClick={openHelp}>
@@ -72,6 +74,15 @@ function App() {
       <QueueDialog />
       <ShortcutHelp />
     </>
+  );
+}
+
+function Unreachable({ errorText }: { readonly errorText: string }) {
+  return (
+    <main class="sign-in">
+      <h1>Reeve</h1>
+      <p class="error-text">{errorText} Reconnecting…</p>
+    </main>
   );
 }
 
@@ -153,4 +164,5 @@ if (root !== null) {
 }
 followLinks();
 listenToKeys();
+startLive();
 startSession();

@@ -1,7 +1,11 @@
 import type { FunctionComponent, VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { lazy } from './components/layout/lazy.tsx';
 import type { IconName } from './components/text/icon.tsx';
 import { Empty } from './components/text/text.tsx';
+import { navigate } from './data/address.ts';
+import { describeNeed, findPageNeed } from './data/page-access.ts';
+import { getRights, may } from './data/session.ts';
 import { AccessPage } from './pages/access.tsx';
 import { ApiPage } from './pages/api.tsx';
 import { FailuresPage } from './pages/failures.tsx';
@@ -88,6 +92,18 @@ export function findSection(path: string): Section | undefined {
 
 /** Renders the page at a path. */
 export function Page({ path }: { readonly path: string }) {
+  const need = findPageNeed(path);
+  const isAllowed = may(...need);
+  // A user who reads only some queues starts at the task list.
+  useEffect(() => void (path === '/' && !isAllowed && navigate('/tasks', 'replace')), [path, isAllowed]);
+  if (!isAllowed) {
+    return (
+      <>
+        <h1>{findSection(path)?.name}</h1>
+        <Empty title={describeNeed(getRights(), need)} />
+      </>
+    );
+  }
   const detail = findDetail(path);
   if (detail !== undefined) return detail.route.render(detail.name);
   const Found = findSection(path)?.page;

@@ -150,14 +150,13 @@ described('console pages', () => {
     await hold.click();
     await context.clearCookies();
     await hold.click();
-    await page.getByText('Your session has expired.').waitFor();
+    await page.getByText('Your session has ended.').waitFor();
   });
 
-  test('disable actions for read-only users and show the reason', async () => {
+  test('offer no actions to read-only users', async () => {
     const page = await open(`/tasks/${taskId}`, {}, it.readOnlyLink);
-    const button = page.getByRole('button', { name: 'Retry' });
-    expect(await button.getAttribute('aria-disabled')).toBe('true');
-    expect(await button.getAttribute('title')).toContain('Requires the "operate" right');
+    await expectCount(page.locator('.page-header button'), 0);
+    await expectCount(page.getByRole('link', { name: /^(Submit|Access)$/ }), 0);
   });
 
   test('give each sparkline a text alternative and a data table', async () => {

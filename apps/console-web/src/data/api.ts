@@ -1,5 +1,6 @@
 import type { ProblemDetails } from '@reeve/console/answers';
 import type { LogWindow } from './log-window.ts';
+import { Store } from './store.ts';
 
 /** An API error response, or a failure to reach the API. */
 export class RequestError extends Error {
@@ -16,6 +17,9 @@ const API = '/api/v1';
 const ACCEPT = 'application/json, */*';
 /** Whether any request has succeeded. Without this check, a 401 from a proxy would cause a reload loop. */
 let hasSucceeded = false;
+
+/** Counts the responses which suggest that the session has ended or has lost a right. */
+export const refusals = new Store(0);
 
 /** Marks a background refresh. The server shares one coordinator read among all such requests. */
 export const BACKGROUND_REFRESH: RequestInit = { headers: { 'cache-control': 'max-age=2' } };
@@ -91,6 +95,7 @@ async function send(path: string, init: RequestInit): Promise<Response> {
   const problem = (await response.json().catch(() => ({}))) as Partial<ProblemDetails>;
   // A 401 without a code comes from a proxy whose login has expired. Reloading starts its login flow.
   if (response.status === 401 && problem.code === undefined && hasSucceeded) location.reload();
+  else if ([401, 403].includes(response.status) && path !== '/session') refusals.set(refusals.value + 1);
   throw new RequestError(problem);
 }
 

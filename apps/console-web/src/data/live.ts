@@ -1,8 +1,8 @@
-import type { Overview } from '@reeve/console/answers';
+import type { Overview, QueueSummary } from '@reeve/console/answers';
 import { type OverviewChanges, withChanges } from '@reeve/console/overview-changes';
 import { request } from './api.ts';
 import { reconnectDelayMs } from './reconnect.ts';
-import { authState, checkKey } from './session.ts';
+import { authState, checkSession, may } from './session.ts';
 import { Store } from './store.ts';
 
 /** State of live updates. */
@@ -15,23 +15,37 @@ export type LiveState =
   | { readonly is: 'away'; readonly since: number };
 
 export const liveState = new Store<LiveState>({ is: 'connecting' });
+/** Stays empty for a user who reads only some queues. */
 export const overview = new Store<Overview | undefined>(undefined);
+/** The queues that the user may read. */
+export const queueSummaries = new Store<readonly QueueSummary[] | undefined>(undefined);
+overview.follow(() => queueSummaries.set(overview.value?.queues));
 /** Incremented whenever displayed data may be out of date. */
 export const updateCount = new Store(0);
 
 /** A hidden tab disconnects from the event stream after this delay. */
 const HIDDEN_MS = 30_000;
+/** The event stream covers all queues, so the page of a user who reads only some polls instead. */
+const POLL_MS = 3_000;
 
 let events: EventSource | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
 /** Failures since the console last responded. */
 let failures = 0;
+/** Changes with each disconnection, so that a late response is ignored. */
+let generation = 0;
 
-/** Subscribes to live updates while the tab is visible. */
+/** Subscribes to live updates while the user is signed in and the tab is visible. */
 export function startLive(): void {
-  // Adding the same listener after another sign-in has no effect.
   document.addEventListener('visibilitychange', followVisibility);
-  open();
+  authState.follow(() => {
+    if (!may('read')) {
+      overview.set(undefined);
+      queueSummaries.set(undefined);
+    }
+    liveState.set({ is: 'connecting' });
+    open();
+  });
 }
 
 function followVisibility(): void {
@@ -53,7 +67,12 @@ export function togglePause(): void {
 
 function open(): void {
   close();
-  if (liveState.value.is === 'held' || authState.value.is !== 'signed-in') return;
+  if (liveState.value.is === 'held' || !may('read', 'any')) return;
+  if (may('read')) subscribe();
+  else void pollQueues();
+}
+
+function subscribe(): void {
   const source = new EventSource('/api/v1/events');
   events = source;
   source.addEventListener('overview', (event) => {
@@ -72,6 +91,8 @@ function open(): void {
   let wasOpen = false;
   source.addEventListener('open', () => {
     wasOpen = true;
+    // The console may have restarted with other grants.
+    if (liveState.value.is === 'away') void checkSession();
     failures = 0;
   });
   source.addEventListener('error', () => {
@@ -79,8 +100,10 @@ function open(): void {
     close();
     timer = setTimeout(open, reconnectDelayMs(failures));
     failures += 1;
-    if (wasOpen) markOffline();
-    else void pollOverview();
+    if (!wasOpen) return void pollOverview();
+    markOffline();
+    // The server also closes the stream when the session ends.
+    void checkSession();
   });
 }
 
@@ -90,20 +113,31 @@ function markOffline(): void {
 
 /** Polls once instead. `EventSource` hides the cause of a failure, which may only be the limit on open streams. */
 async function pollOverview(): Promise<void> {
-  try {
-    const now = await request<Overview>('/overview');
-    failures = 0;
-    if (liveState.value.is === 'held') return;
-    liveState.set({ is: 'live' });
-    overview.set(now);
-    updateCount.set(updateCount.value + 1);
-  } catch {
-    if (liveState.value.is !== 'held') markOffline();
-    void checkKey();
-  }
+  const now = await poll<Overview>('/overview');
+  if (now !== undefined) overview.set(now);
+}
+
+async function pollQueues(): Promise<void> {
+  const started = generation;
+  const now = await poll<{ readonly queues: readonly QueueSummary[] }>('/queues');
+  if (generation !== started) return;
+  if (now !== undefined) queueSummaries.set(now.queues);
+  if (!document.hidden) timer = setTimeout(open, POLL_MS);
+}
+
+async function poll<T>(path: string): Promise<T | undefined> {
+  const session = authState.value;
+  const now = await request<T>(path).catch(() => undefined);
+  if (liveState.value.is === 'held' || authState.value !== session) return undefined;
+  if (now === undefined) return void markOffline();
+  failures = 0;
+  liveState.set({ is: 'live' });
+  updateCount.set(updateCount.value + 1);
+  return now;
 }
 
 function close(): void {
+  generation += 1;
   clearTimeout(timer);
   events?.close();
   events = undefined;

@@ -1,34 +1,69 @@
 import type { Session } from '@reeve/console/answers';
-import type { Right } from '@reeve/console/rights';
-import { post, RequestError, request } from './api.ts';
+import { type Right, type Rights, toRights } from '@reeve/console/rights';
+import { post, RequestError, refusals, remove, request } from './api.ts';
+import { allows, findPageNeed, type Queues } from './page-access.ts';
 import { Store } from './store.ts';
 
-export type { Right };
+export type { Queues, Right };
 
 /** The user's authentication state. */
 export type AuthState =
-  | { readonly is: 'checking' }
-  | { readonly is: 'signed-in'; readonly may: Session['may'] }
+  | { readonly is: 'checking'; readonly errorText?: string }
+  | { readonly is: 'signed-in'; readonly session: Session }
   | SignedOut;
 
-interface SignedOut {
+export interface SignedOut {
   readonly is: 'signed-out';
-  /** Why the key was rejected, if one was given. */
+  /** Why the previous session ended. */
+  readonly notice?: string;
+  /** Why a key was rejected. */
   readonly errorText?: string;
 }
 
+/** The whole page is rendered again when this changes, so components call `may` without subscribing. */
 export const authState = new Store<AuthState>({ is: 'checking' });
 
 const KEY = /^#key=(.+)$/;
+const RETRY_MS = 1_000;
+/** Notices the end of a session while live updates are paused. */
+const CHECK_MS = 60_000;
 
-/**
- * Signs in with the key in the URL fragment, including when a link is pasted over an open page, which does not reload
- * it.
- */
+let checking: Promise<void> | undefined;
+
+/** Whether the user holds a right. The server decides in the end; the pages use this to offer only what will work. */
+export function may(right: Right, queues: Queues = 'all'): boolean {
+  return allows(getRights(), [right, queues]);
+}
+
+export function mayOpen(href: string): boolean {
+  return may(...findPageNeed(href));
+}
+
+/** Returns the queues to which a right of the user is limited, if it is. */
+export function findLimit(right: Right): readonly string[] | undefined {
+  const scope = getRights()[right];
+  return scope === 'all' ? undefined : scope;
+}
+
+export function getRights(): Rights {
+  return authState.value.is === 'signed-in' ? authState.value.session.rights : {};
+}
+
+/** Loads the session, and keeps it current. */
 export function startSession(): void {
+  // Pasting a link over an open page does not reload it.
   addEventListener('hashchange', () => {
     if (KEY.test(location.hash)) void signInFromUrl();
   });
+  // The user may have signed in or out in another tab.
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden && authState.value.is !== 'checking') void checkSession();
+  });
+  const recheck = () => {
+    if (authState.value.is === 'signed-in') void checkSession();
+  };
+  refusals.follow(recheck);
+  setInterval(recheck, CHECK_MS);
   void signInFromUrl();
 }
 
@@ -36,44 +71,55 @@ export function startSession(): void {
 async function signInFromUrl(): Promise<void> {
   const [, key] = KEY.exec(location.hash) ?? [];
   if (key !== undefined) history.replaceState(null, '', location.pathname + location.search);
-  await (key === undefined ? loadSession() : signIn(decodeURIComponent(key)));
+  await (key === undefined ? checkSession() : signIn(decodeURIComponent(key)));
 }
 
 export async function signIn(key: string): Promise<void> {
   try {
-    const { may } = await post<Session>('/session', { key: key.replace(/^.*#key=/, '').trim() });
-    authState.set({ is: 'signed-in', may });
+    setSession(await post<Session>('/session', { key: key.replace(/^.*#key=/, '').trim() }));
   } catch (error) {
-    const errorText = (error as Error).message;
     // A link works only once, but this browser may still have the session from its first use.
-    const known = await request<Session>('/session').catch(() => undefined);
-    authState.set(known === undefined ? { is: 'signed-out', errorText } : { is: 'signed-in', may: known.may });
+    await request<Session>('/session').then(setSession, () =>
+      authState.set({ is: 'signed-out', errorText: (error as Error).message }),
+    );
   }
 }
 
-async function loadSession(): Promise<void> {
-  try {
-    authState.set({ is: 'signed-in', may: (await request<Session>('/session')).may });
-  } catch (error) {
-    if (isUnauthenticated(error)) authState.set({ is: 'signed-out' });
-    else setTimeout(() => void loadSession(), 1_000);
-  }
-}
-
-/** Signs the user out when the session is invalid, for example after the console restarted with new keys. */
-export async function checkKey(): Promise<void> {
-  await request<Session>('/session').catch((error: unknown) => {
-    if (isUnauthenticated(error))
-      authState.set({ is: 'signed-out', errorText: 'Your session has expired. Sign in again.' });
+/** @throws RequestError */
+export async function signOut(): Promise<void> {
+  await remove('/session').catch((error: RequestError) => {
+    if (error.problem.status !== 401) throw error;
   });
+  authState.set({ is: 'signed-out', notice: 'You have signed out.' });
 }
 
-function isUnauthenticated(error: unknown): boolean {
-  return error instanceof RequestError && error.problem.status === 401;
+/** Reads the session again, because it may have ended or have other rights. */
+export function checkSession(): Promise<void> {
+  checking ??= readSession().finally(() => {
+    checking = undefined;
+  });
+  return checking;
 }
 
-/** Returns the reason why the user lacks a right, or `undefined` when the user has it. */
-export function missingRight(current: AuthState, right: Right): string | undefined {
-  if (current.is === 'signed-in' && current.may.includes(right)) return undefined;
-  return `Requires the "${right}" right`;
+async function readSession(): Promise<void> {
+  const before = authState.value;
+  const answer = await request<Session>('/session').catch((error: Error) => error);
+  // A sign-in or a sign-out has overtaken this request.
+  if (authState.value !== before) return;
+  if (!(answer instanceof Error)) return setSession(answer);
+  const status = answer instanceof RequestError ? answer.problem.status : undefined;
+  if (status === 403) authState.set({ is: 'signed-out', errorText: answer.message });
+  else if (status === 401 && before.is === 'signed-in')
+    authState.set({ is: 'signed-out', notice: 'Your session has ended. Sign in again to return to this page.' });
+  else if (status === 401 && before.is === 'checking') authState.set({ is: 'signed-out' });
+  else if (before.is === 'checking') {
+    authState.set({ is: 'checking', errorText: answer.message });
+    setTimeout(() => void checkSession(), RETRY_MS);
+  }
+}
+
+function setSession(answer: Session): void {
+  // During a rolling upgrade, an older console may answer.
+  const next = { is: 'signed-in', session: { ...answer, rights: answer.rights ?? toRights(answer.may) } } as const;
+  if (JSON.stringify(next) !== JSON.stringify(authState.value)) authState.set(next);
 }

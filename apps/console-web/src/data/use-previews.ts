@@ -1,10 +1,11 @@
 import type { TaskPreviews } from '@reeve/console/run-answers';
 import { useEffect, useState } from 'preact/hooks';
 import { request } from './api.ts';
-import { authState, missingRight } from './session.ts';
+import { authState, may } from './session.ts';
 
 /** A payload never changes, so each preview is fetched once. */
 const previews = new Map<string, string>();
+authState.follow(() => previews.clear());
 const CACHE_SIZE_MAX = 5_000;
 /** The API's limit. */
 const IDS_PER_REQUEST = 50;
@@ -12,7 +13,7 @@ const IDS_PER_REQUEST = 50;
 /** Returns a lookup of payload previews, which arrive after the first render. Empty without the "payloads" right. */
 export function usePreviews(taskIds: readonly string[]): (taskId: string) => string | undefined {
   const [, rerender] = useState({});
-  const mayRead = missingRight(authState.value, 'payloads') === undefined;
+  const mayRead = may('payloads', 'any');
   const missing = mayRead ? taskIds.filter((taskId) => !previews.has(taskId)).slice(0, IDS_PER_REQUEST) : [];
   useEffect(() => {
     if (missing.length === 0) return;

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { BACKGROUND_REFRESH, RequestError, request } from './api.ts';
 import { updateCount } from './live.ts';
+import { authState, may } from './session.ts';
 
 /** The last successful response and the current error, if any. */
 export interface Answer<T> {
@@ -11,6 +12,7 @@ export interface Answer<T> {
 
 /** Caches responses, so that navigating back renders immediately. */
 const cache = new Map<string, unknown>();
+authState.follow(() => cache.clear());
 const CACHE_SIZE_MAX = 50;
 const REFETCH_INTERVAL_MS = 1_000;
 
@@ -68,6 +70,11 @@ export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 
     loadError,
     reload: () => load.current(),
   };
+}
+
+/** Like `useQuery`, for a route about the whole cluster. A user who reads only some queues gets no data and no error. */
+export function useClusterQuery<T>(path: string): Answer<T> {
+  return useQuery<T>(may('read') ? path : undefined);
 }
 
 function remember(path: string, answer: unknown): void {

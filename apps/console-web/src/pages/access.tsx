@@ -7,24 +7,15 @@ import { type Column, Rows } from '../components/tables/rows.tsx';
 import { StatusIcon } from '../components/text/status.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
 import { remove } from '../data/api.ts';
-import { authState, missingRight } from '../data/session.ts';
-import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** API keys and the audit log. */
 export function AccessPage() {
-  const disabledReason = missingRight(useStore(authState), 'admin');
   return (
     <>
       <h1>Access</h1>
-      {disabledReason === undefined ? (
-        <>
-          <Tokens />
-          <AuditTable />
-        </>
-      ) : (
-        <Empty title={disabledReason} />
-      )}
+      <Tokens />
+      <AuditTable />
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { Copyable, Loading } from '../components/text/text.tsx';
 import { type ApiDocument, buildCurlCommand, type Operation } from '../data/curl-examples.ts';
+import { mayOpen } from '../data/session.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** Lists the HTTP API operations, each with a curl example. */
@@ -14,7 +15,8 @@ export function ApiPage() {
       <h1>API</h1>
       <p class="cluster-summary">
         Everything in this console is available through the HTTP API. Set <code>$KEY</code> to an API key from the{' '}
-        <a href="/access">Access</a> page. The full specification is available as{' '}
+        {mayOpen('/access') ? <a href="/access">Access</a> : "administrators' Access"} page. The full specification is
+        available as{' '}
         <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">
           OpenAPI
         </a>

@@ -3,9 +3,9 @@ import { ChartsSection, useStatistics } from '../components/charts/statistics.ts
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { address, setQueryParameter } from '../data/address.ts';
-import { overview } from '../data/live.ts';
+import { queueSummaries } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { useClusterQuery } from '../data/use-query.ts';
 
 /** All charts, for any queue and handler. */
 export function ChartsPage() {
@@ -13,8 +13,8 @@ export function ChartsPage() {
   const [queue, handler] = [query.get('queue') ?? '', query.get('handler') ?? ''];
   const filter = { ...(queue && { queue }), ...(handler && { handler }) };
   const [byHandler, byQueue] = [useStatistics({ ...filter, by: 'handler' }), useStatistics({ ...filter, by: 'queue' })];
-  const queues = useStore(overview)?.queues.map((one) => one.queue) ?? [];
-  const offered = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers').data?.handlers ?? [];
+  const queues = useStore(queueSummaries)?.map((one) => one.queue) ?? [];
+  const offered = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers').data?.handlers ?? [];
   const handlers = [...offered, ...(byHandler.data?.groups ?? [])].flatMap((one) => one.handler ?? []);
   return (
     <>

@@ -7,9 +7,10 @@ import { Completeness } from '../components/panels/completeness.tsx';
 import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
 import { countText, durationText, holdText, numberText } from '../components/text/format.ts';
 import { Count, Empty, Loading, Span } from '../components/text/text.tsx';
-import { address, type Filter, navigate, tasksHref } from '../data/address.ts';
+import { address, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
+import { findLimit, mayOpen } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { useClusterQuery, useQuery } from '../data/use-query.ts';
 
 const PERIODS = [
   ['1h', 'Last hour'],
@@ -28,10 +29,10 @@ export function FailuresPage() {
   const since = query.get('since') ?? '24h';
   const includeRetrying = query.get('again') !== 'no';
   const states = includeRetrying ? '' : FINAL_FAILURES.map((state) => `&state=${state}`).join('');
-  const { data, loadError } = useQuery<Failures>(
-    `/failures?archived=true&finishedSince=${encodeURIComponent(since)}${states}`,
-  );
-  const { data: known } = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const path = `/failures?archived=true&finishedSince=${encodeURIComponent(since)}${states}`;
+  const { data, loadError } = useQuery<Failures>(path);
+  const countRetryable = useRetryable(path, data);
+  const { data: known } = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
   const [pausing, setPausing] = useState<string>();
   const handlers = known?.handlers ?? [];
   const shown = new Set(data?.causes.map(({ handler }) => handler));
@@ -75,8 +76,9 @@ export function FailuresPage() {
       <ul class="causes">
         {data?.causes.map((cause) => (
           <CauseLine
-            key={`${cause.error.cause} ${cause.handler} ${cause.command}`}
+            key={toKey(cause)}
             cause={cause}
+            retryable={countRetryable(cause)}
             since={data.since}
             until={data.at}
             paused={handlers.find(({ handler }) => handler === cause.handler)?.paused}
@@ -90,6 +92,20 @@ export function FailuresPage() {
   );
 }
 
+function toKey({ error, handler, command }: Cause): string {
+  return `${error.cause} ${handler} ${command}`;
+}
+
+/** Counts the tasks of a cause that the user may retry. A cause can span queues. */
+function useRetryable(path: string, all: Failures | undefined): (cause: Cause) => number {
+  const limit = findLimit('operate');
+  const { data: own } = useQuery<Failures>(limit && `${path}&${toQuery({ queue: limit })}`);
+  return (cause) => {
+    const { tasks = 0, archived = 0 } = (limit ? own : all)?.causes.find((one) => toKey(one) === toKey(cause)) ?? {};
+    return tasks - archived;
+  };
+}
+
 function failuresHref(since: string, { includeRetrying }: { readonly includeRetrying: boolean }): string {
   return `/failures?since=${encodeURIComponent(since)}${includeRetrying ? '' : '&again=no'}`;
 }
@@ -101,6 +117,7 @@ function formatTitle(tasks: number, causes: number): string {
 
 interface CauseProps {
   readonly cause: Cause;
+  readonly retryable: number;
   /** The displayed time range, in milliseconds since the epoch. */
   readonly since: number;
   readonly until: number;
@@ -109,7 +126,7 @@ interface CauseProps {
   readonly onPause: (handler: string) => void;
 }
 
-function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
+function CauseLine({ cause, retryable, since, until, paused, onPause }: CauseProps) {
   const { error, handler, command, tasks, again, archived = 0, firstAt, lastAt, latest, common, timeline } = cause;
   const stepMs = (until - since) / timeline.length;
   const work = handler === undefined ? `$ ${command}` : handler;
@@ -143,7 +160,7 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         </p>
         <p class="detail">
           {error.code}
-          {handler !== undefined && (
+          {handler !== undefined && mayOpen('/handlers') && (
             <>
               {' · '}
               <a href={`/handlers/${encodeURIComponent(handler)}`} aria-label={`View handler ${handler}`}>
@@ -176,14 +193,15 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
           View latest
         </a>
-        {tasks > archived && (
+        {retryable > 0 && (
           <GuardedButton
+            queues="any"
             look="primary"
             data-key="r"
-            label={`Retry ${numberText(tasks - archived)}: ${work}, ${error.message}`}
+            label={`Retry ${numberText(retryable)}: ${work}, ${error.message}`}
             onClick={() => pendingChange.set({ do: 'retry', filter })}
           >
-            Retry <Count of={tasks - archived} />…
+            Retry <Count of={retryable} />…
           </GuardedButton>
         )}
         {handler !== undefined && (

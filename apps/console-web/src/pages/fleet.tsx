@@ -14,8 +14,7 @@ import { NameLinks, QueueLink, WorkerLink } from '../components/text/name-links.
 import { StatusBadge } from '../components/text/status.tsx';
 import { Empty, TerminalText, Time } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
-import { authState, missingRight } from '../data/session.ts';
-import { useStore } from '../data/store.ts';
+import { may } from '../data/session.ts';
 import { useQuery } from '../data/use-query.ts';
 
 type Revision = FleetReport['revisions'][number];
@@ -183,7 +182,7 @@ function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => 
 /** The end of one worker's log. Starts with a failing worker, if there is one. */
 function Logs({ fleet: { name, workers } }: { readonly fleet: FleetReport }) {
   const [chosen, setChosen] = useState<string>();
-  const disabledReason = missingRight(useStore(authState), 'payloads');
+  const disabledReason = may('payloads') ? undefined : 'Requires the "payloads" right for all queues';
   const fallback = workers.find(({ phase }) => phase === 'failing') ?? workers[0];
   const worker = (workers.find((one) => one.name === chosen) ?? fallback)?.name ?? '';
   const path = `/fleets/${encodeURIComponent(name)}/logs?${toQuery({ worker })}`;

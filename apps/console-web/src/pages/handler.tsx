@@ -1,5 +1,6 @@
 import type { HandlerSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { PageButton } from '../components/buttons/page-button.tsx';
 import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
@@ -44,9 +45,9 @@ export function HandlerPage({ name }: { readonly name: string }) {
         parents={[workflow === undefined ? ['/handlers', 'Handlers'] : ['/workflows', 'Workflows']]}
         status={(workflow === undefined || handler.paused) && <HandlerStatus handler={handler} />}
       >
-        <a class="button" href={`/submit?${toQuery(workflow === undefined ? filter : { workflow })}`}>
+        <PageButton href={`/submit?${toQuery(workflow === undefined ? filter : { workflow })}`}>
           Submit {workflow === undefined ? 'task' : 'workflow'}
-        </a>
+        </PageButton>
         <PauseHandlerButton handler={handler} onConfirm={() => setPausing(true)} />
       </PageHeader>
       {handler.paused && <p class="message">{holdText('Paused', handler.paused)}</p>}

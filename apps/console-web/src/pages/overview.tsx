@@ -1,5 +1,6 @@
-import type { Overview, Problem, QueueSummary } from '@reeve/console/answers';
+import type { Overview, Problem, QueueSummary, TaskGroups } from '@reeve/console/answers';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { PageButton } from '../components/buttons/page-button.tsx';
 import { PauseButton } from '../components/buttons/queue-buttons.tsx';
 import { ChartsSection, useRange, useStatistics } from '../components/charts/statistics.tsx';
 import { pendingChange } from '../components/dialogs/change-dialog.tsx';
@@ -9,10 +10,13 @@ import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText, numberText, rateText } from '../components/text/format.ts';
 import { Icon } from '../components/text/icon.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
-import { type Filter, tasksHref } from '../data/address.ts';
+import { type Filter, tasksHref, toQuery } from '../data/address.ts';
 import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/dismissed-problems.ts';
 import { overview } from '../data/live.ts';
+import { listQueues, narrowToOperable } from '../data/operable.ts';
+import { findLimit, may } from '../data/session.ts';
 import { persistentStore, useStore } from '../data/store.ts';
+import { useQuery } from '../data/use-query.ts';
 
 const QUEUES_SHOWN = 20;
 
@@ -97,16 +101,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
             View details
           </a>
         )}
-        {retry && filter && (
-          <GuardedButton
-            look="primary"
-            label={`Retry ${numberText(tasks)}: ${message}`}
-            data-key="r"
-            onClick={() => pendingChange.set({ do: 'retry', filter: filter as Filter })}
-          >
-            Retry <Count of={tasks} />…
-          </GuardedButton>
-        )}
+        {retry && filter && <RetryButton filter={filter as Filter} tasks={tasks} message={message} />}
         {canDismiss(problem) && (
           <button type="button" class="quiet" onClick={dismiss} aria-label={`Dismiss: ${message}`}>
             Dismiss
@@ -114,6 +109,32 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         )}
       </div>
     </li>
+  );
+}
+
+interface RetryProps {
+  readonly filter: Filter;
+  readonly tasks: number;
+  readonly message: string;
+}
+
+/** Counts only the tasks that the user may retry. */
+function RetryButton({ filter, tasks: all, message }: RetryProps) {
+  const isLimited = findLimit('operate') !== undefined && may('operate', listQueues(filter));
+  const path = `/tasks/groups?by=queue&${toQuery(narrowToOperable(filter))}`;
+  const groups = useQuery<TaskGroups>(isLimited ? path : undefined).data?.groups ?? [];
+  const tasks = isLimited ? groups.reduce((sum, group) => sum + group.tasks, 0) : all;
+  if (isLimited && tasks === 0) return null;
+  return (
+    <GuardedButton
+      look="primary"
+      queues={listQueues(filter)}
+      label={`Retry ${numberText(tasks)}: ${message}`}
+      data-key="r"
+      onClick={() => pendingChange.set({ do: 'retry', filter })}
+    >
+      Retry <Count of={tasks} />…
+    </GuardedButton>
   );
 }
 
@@ -194,9 +215,7 @@ function FirstSteps() {
       <p>Submit your first task from a terminal:</p>
       <Copyable text="reeve submit -- echo hello" />
       <p>
-        <a class="button" href="/submit">
-          Submit task
-        </a>
+        <PageButton href="/submit">Submit task</PageButton>
       </p>
     </Empty>
   );

@@ -1,4 +1,5 @@
 import type { QueueSummary } from '@reeve/console/answers';
+import { PageButton } from '../components/buttons/page-button.tsx';
 import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/buttons/queue-buttons.tsx';
 import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
@@ -15,7 +16,8 @@ import { useWorkers, WorkersSection } from '../components/tables/worker-table.ts
 import { countText, durationText, holdText, rateText } from '../components/text/format.ts';
 import { Loading, Since } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
-import { overview } from '../data/live.ts';
+import { queueSummaries } from '../data/live.ts';
+import { may } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 
 /** Queues need no declaration, so an unknown name is an empty queue. */
@@ -32,20 +34,18 @@ const EMPTY = {
 
 /** One queue: its backlog, limits, charts and workers. */
 export function QueuePage({ name }: { readonly name: string }) {
-  const now = useStore(overview);
+  const queues = useStore(queueSummaries);
   const filter = { queue: name };
   const statistics = useStatistics({ ...filter, by: 'handler' });
   const workers = useWorkers().data?.workers.filter(({ record }) => record?.queues.includes(name));
   const rate = useRateSetting({ kind: 'queue', name });
-  if (now === undefined) return <Loading />;
-  const queue: QueueSummary = now.queues.find((one) => one.queue === name) ?? { ...EMPTY, queue: name };
+  if (queues === undefined) return <Loading />;
+  const queue: QueueSummary = queues.find((one) => one.queue === name) ?? { ...EMPTY, queue: name };
   const { paused, limit, lateMs } = queue;
   return (
     <>
       <PageHeader title={name} parents={[['/queues', 'Queues']]} status={<QueueStatus queue={queue} />}>
-        <a class="button" href={`/submit?${toQuery(filter)}`}>
-          Submit task
-        </a>
+        <PageButton href={`/submit?${toQuery(filter)}`}>Submit task</PageButton>
         <PauseButton queue={queue} />
       </PageHeader>
       {paused && <p class="message">{holdText('Paused', paused)}</p>}
@@ -69,7 +69,7 @@ export function QueuePage({ name }: { readonly name: string }) {
       <ChartsSection statistics={statistics} />
       <QueueTenants queue={name} />
       <StatisticsTable by="handler" groups={statistics.data?.groups} filter={filter} />
-      <WorkersSection workers={workers} emptyText="No worker serves this queue" />
+      {may('read') && <WorkersSection workers={workers} emptyText="No worker serves this queue" />}
       <RecentTasks filter={filter} />
     </>
   );

@@ -12,7 +12,7 @@ import { QUEUE_COLUMNS } from '../components/tables/queue-table.tsx';
 import { type Column, LongRows } from '../components/tables/rows.tsx';
 import { countText } from '../components/text/format.ts';
 import { Count, Empty, Loading } from '../components/text/text.tsx';
-import { overview } from '../data/live.ts';
+import { overview, queueSummaries } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
 
 type Row = QueueSummary & StatisticsSummary;
@@ -21,11 +21,11 @@ const SUMMARY_HEADS = ['Succeeded', 'Failed', 'Wait p95'];
 
 /** Queues with their backlog and recent outcomes, followed by the limits that span queues. */
 export function QueuesPage() {
-  const now = useStore(overview);
+  const [now, queues] = [useStore(overview), useStore(queueSummaries)];
   const range = useRange();
   const totals = new Map(useStatistics({ by: 'queue' }).data?.groups.map((group) => [group.queue, group]));
-  if (now === undefined) return <Loading />;
-  const rows = now.queues.map((queue): Row => ({ ...(totals.get(queue.queue) ?? NO_TASKS), ...queue }));
+  if (queues === undefined) return <Loading />;
+  const rows = queues.map((queue): Row => ({ ...(totals.get(queue.queue) ?? NO_TASKS), ...queue }));
   const columns: readonly Column<Row>[] = [
     ...QUEUE_COLUMNS,
     { head: 'Workers', is: 'number', isOptional: true, cell: ({ workers }) => <Count of={workers} /> },
@@ -53,7 +53,7 @@ export function QueuesPage() {
       ) : (
         <LongRows columns={columns} rows={rows} keyOf={({ queue }) => queue} />
       )}
-      <WaitingReasons reasons={now.reasons} />
+      <WaitingReasons reasons={now?.reasons ?? []} />
       <RateLimits />
       <LimitedKeys />
       <TenantWeights />

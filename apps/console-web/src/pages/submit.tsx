@@ -11,7 +11,7 @@ import { useWorkers } from '../components/tables/worker-table.tsx';
 import { Copyable, Empty } from '../components/text/text.tsx';
 import { address, navigate, toQuery } from '../data/address.ts';
 import { fetchPayload, RequestError, request } from '../data/api.ts';
-import { authState, missingRight } from '../data/session.ts';
+import { findLimit, may } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 import {
   checkJson,
@@ -47,7 +47,8 @@ export function SubmitPage() {
     { href: '/submit', label: 'Task', isCurrent: workflow === null },
     { href: '/submit?workflow=', label: 'Workflow', isCurrent: workflow !== null },
   ];
-  const props = schema && workers.data && { query, fields: listOptionFields(schema), workers: workers.data.workers };
+  const isLoaded = workers.data !== undefined || !may('read');
+  const props = schema && isLoaded && { query, fields: listOptionFields(schema), workers: workers.data?.workers };
   const Form = workflow === null ? TaskForm : WorkflowForm;
   return (
     <>
@@ -61,16 +62,17 @@ export function SubmitPage() {
 interface FormProps {
   readonly query: URLSearchParams;
   readonly fields: readonly OptionField[];
-  readonly workers: readonly WorkerSummary[];
+  /** Unknown to a user who reads only some queues. */
+  readonly workers: readonly WorkerSummary[] | undefined;
 }
 
 function TaskForm({ query, fields, workers }: FormProps) {
-  const records = workers.flatMap(({ record }) => record ?? []);
+  const records = (workers ?? []).flatMap(({ record }) => (record && may('submit', record.queues) ? record : []));
   const offered = records.filter(({ queues }) => !queues.includes(NOTICE_QUEUE)).flatMap(({ handlers }) => handlers);
   const [handler, setHandler] = useState(query.get('handler') ?? '');
   const [payload, setPayload] = useState('');
   const handlers = [...new Set([handler, ...offered])].filter(Boolean).sort();
-  if (handlers.length === 0) {
+  if (workers !== undefined && handlers.length === 0) {
     return (
       <Empty title="No worker offers a handler">
         <Copyable text="reeve worker --handlers handlers.ts" />
@@ -79,22 +81,37 @@ function TaskForm({ query, fields, workers }: FormProps) {
   }
   const queues = records.filter((one) => handler === '' || one.handlers.includes(handler)).flatMap((one) => one.queues);
   const readMembers = (): readonly Member[] => [
-    ['handler', JSON.stringify(handler)],
+    ['handler', JSON.stringify(handler.trim())],
     ...readJson('payload', 'Payload', payload),
   ];
   return (
     <SubmitForm path="/tasks" verb="Submit task" fields={fields} readMembers={readMembers}>
       <div class="field-grid">
-        <label class="field">
+        <label class="field" for="handler">
           Handler
-          <select required value={handler} onChange={({ currentTarget }) => setHandler(currentTarget.value)}>
-            <option value="">Choose a handler</option>
-            {handlers.map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
+          {workers === undefined ? (
+            <input
+              id="handler"
+              required
+              autocomplete="off"
+              value={handler}
+              onInput={({ currentTarget }) => setHandler(currentTarget.value)}
+            />
+          ) : (
+            <select
+              id="handler"
+              required
+              value={handler}
+              onChange={({ currentTarget }) => setHandler(currentTarget.value)}
+            >
+              <option value="">Choose a handler</option>
+              {handlers.map((name) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          )}
         </label>
-        <QueueField initial={query.get('queue')} served={queues} />
+        <QueueField initial={query.get('queue')} served={workers && queues} />
       </div>
       <JsonField label="Payload (JSON)" rows={8} value={payload} onInput={setPayload} placeholder='{"name": "Ada"}' />
       <CopyLatest
@@ -140,7 +157,7 @@ function WorkflowForm({ query, fields, workers }: FormProps) {
         </label>
         <QueueField
           initial={query.get('queue')}
-          served={workers.flatMap(({ record }) => (record?.workflows ? record.queues : []))}
+          served={workers?.flatMap(({ record }) => (record?.workflows ? record.queues : []))}
         />
       </div>
       <Suggestions id="workflows" names={known.map((one) => one.name)} />
@@ -176,7 +193,6 @@ interface SubmitFormProps {
 
 /** Submits the request and opens the new task. */
 function SubmitForm({ path, verb, fields, readMembers, children }: SubmitFormProps) {
-  const disabledReason = missingRight(useStore(authState), 'submit');
   const [errorText, setErrorText] = useState('');
   // Sending the same body again reuses its idempotency key, so neither a double click nor a retry submits twice.
   const last = useRef({ body: '', key: '' });
@@ -207,8 +223,7 @@ function SubmitForm({ path, verb, fields, readMembers, children }: SubmitFormPro
         {errorText}
       </p>
       <div class="actions">
-        {disabledReason && <span class="detail">{disabledReason}</span>}
-        <button type="submit" class="primary" disabled={disabledReason !== undefined}>
+        <button type="submit" class="primary">
           {verb}
         </button>
       </div>
@@ -223,24 +238,38 @@ function createTaskId(): string {
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
-/** Proposes a queue whose workers can run the task, until the user types one. */
-function QueueField({ initial, served }: { readonly initial: string | null; readonly served: readonly string[] }) {
-  const [typed, setTyped] = useState(initial);
-  const queues = [...new Set(served)].filter((queue) => queue !== NOTICE_QUEUE).sort();
-  const value = typed ?? (queues.includes('default') ? 'default' : (queues[0] ?? 'default'));
+interface QueueFieldProps {
+  readonly initial: string | null;
+  readonly served: readonly string[] | undefined;
+}
+
+/** Proposes a queue whose workers can run the task, until the user chooses one. */
+function QueueField({ initial, served }: QueueFieldProps) {
+  const [typed, setTyped] = useState(initial === null || may('submit', [initial]) ? initial : null);
+  const limit = findLimit('submit');
+  const queues = [...new Set(served)].filter((queue) => queue !== NOTICE_QUEUE && may('submit', [queue])).sort();
+  const value = typed ?? (queues.includes('default') ? 'default' : (queues[0] ?? limit?.[0] ?? 'default'));
+  const isUnserved = served !== undefined && !queues.includes(value.trim() || 'default');
+  const field = { id: 'option-queue', name: 'queue', value };
   return (
     <div class="field">
       <label for="option-queue">Queue</label>
-      <input
-        id="option-queue"
-        name="queue"
-        list="queues"
-        autocomplete="off"
-        value={value}
-        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-      />
+      {limit === undefined ? (
+        <input
+          {...field}
+          list="queues"
+          autocomplete="off"
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        />
+      ) : (
+        <select {...field} onChange={({ currentTarget }) => setTyped(currentTarget.value)}>
+          {limit.map((queue) => (
+            <option key={queue}>{queue}</option>
+          ))}
+        </select>
+      )}
       <span class="detail" role="status">
-        {!queues.includes(value.trim() || 'default') && 'No worker can run the task in this queue, so it will wait.'}
+        {isUnserved && 'No worker can run the task in this queue, so it will wait.'}
       </span>
       <Suggestions id="queues" names={queues} />
     </div>
@@ -282,9 +311,11 @@ interface CopyProps {
 
 /** Loads the payload of a handler's newest task. Renders nothing when there is none to show. */
 function CopyLatest({ handler, label, onLoad }: CopyProps) {
-  const isPossible = missingRight(useStore(authState), 'payloads') === undefined && handler !== '';
+  const isPossible = may('payloads', 'any') && handler !== '';
   const [latest] =
-    useQuery<TaskPage>(isPossible ? `/tasks?${toQuery({ handler })}&limit=1` : undefined).data?.tasks ?? [];
+    useQuery<TaskPage>(
+      isPossible ? `/tasks?${toQuery({ handler, queue: findLimit('payloads') ?? [] })}&limit=1` : undefined,
+    ).data?.tasks ?? [];
   const [errorText, setErrorText] = useState('');
   if (latest === undefined) return null;
   const load = async () => {

@@ -149,7 +149,13 @@ function RunTimeline({ run, reload, items, finder }: TimelineProps) {
   const [from, setFrom] = useState<string>();
   const { task, workflow } = run;
   const retryButton = (step: string) => (
-    <GuardedButton look="quiet" onClick={() => setFrom(step)} label={`Retry from here: ${step}`} data-key="r">
+    <GuardedButton
+      queues={[task.spec.queue]}
+      look="quiet"
+      onClick={() => setFrom(step)}
+      label={`Retry from here: ${step}`}
+      data-key="r"
+    >
       Retry from here…
     </GuardedButton>
   );

@@ -1,9 +1,10 @@
 import type { TaskPage } from '@reeve/console/answers';
 import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
+import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
-import { type Selection, TaskTable } from '../components/tables/task-table.tsx';
+import { mayChange, type Selection, TaskTable } from '../components/tables/task-table.tsx';
 import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
 import { GoToTime } from '../components/time/go-to-time.tsx';
 import { address, FILTER_NAMES, type Filter, filterFromQuery, tasksHref, toQuery } from '../data/address.ts';
@@ -27,6 +28,8 @@ export function TasksPage() {
   const { data, loadError, reload } = useQuery<TaskPage>(path);
   const { page, newer, show } = useStableRows(path, data);
   const { selected, select } = useSelection(path);
+  const hasTasks =
+    page === undefined || page.tasks.some(mayChange) || (page.tasks.length > 0 && !!(page.next ?? before));
   const finish = () => {
     select([...selected], 'remove');
     reload();
@@ -34,14 +37,12 @@ export function TasksPage() {
   return (
     <>
       <PageHeader title="Tasks">
-        <a class="button" href="/submit">
-          Submit task
-        </a>
+        <PageButton href="/submit">Submit task</PageButton>
       </PageHeader>
       <StatusTabs filter={filter} />
       <div class="list-tools">
         <Filters filter={filter} />
-        <BulkActions filter={filter} hasTasks={page?.tasks.length !== 0} selected={selected} onDone={finish} />
+        <BulkActions filter={filter} hasTasks={hasTasks} selected={selected} onDone={finish} />
       </div>
       {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
       {data && <Completeness of={data} />}

@@ -1,4 +1,5 @@
 import type { Workflows } from '@reeve/console/answers';
+import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { StateCounts } from '../components/panels/state-counts.tsx';
@@ -18,9 +19,7 @@ export function WorkflowsPage() {
   return (
     <>
       <PageHeader title={workflows.length === 0 ? 'Workflows' : countText(workflows.length, 'workflow')}>
-        <a class="button" href="/submit?workflow=">
-          Submit workflow
-        </a>
+        <PageButton href="/submit?workflow=">Submit workflow</PageButton>
       </PageHeader>
       <Completeness of={data} />
       {workflows.length === 0 ? (
@@ -67,13 +66,9 @@ const COLUMNS: readonly Column<Runs>[] = [
     head: 'Actions',
     is: 'actions',
     cell: ({ name }) => (
-      <a
-        class="button"
-        href={`/handlers/${encodeURIComponent(`workflow:${name}`)}`}
-        aria-label={`View charts: ${name}`}
-      >
+      <PageButton href={`/handlers/${encodeURIComponent(`workflow:${name}`)}`} label={`View charts: ${name}`}>
         View charts
-      </a>
+      </PageButton>
     ),
   },
 ];

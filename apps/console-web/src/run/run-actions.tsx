@@ -7,6 +7,7 @@ import { navigate } from '../data/address.ts';
 import { post, type RequestError } from '../data/api.ts';
 import { type CleanUps, needsConfirmation, readCleanUps } from '../data/clean-ups.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
+import { may } from '../data/session.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
 import { CleanUpDialog, UndoWarning } from './clean-up-dialog.tsx';
 import { RerunDialog } from './rerun-dialog.tsx';
@@ -31,6 +32,7 @@ interface Props {
 export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   const [dialog, setDialog] = useState<'cancel' | 'fresh' | 'signal' | 'rerun' | CleanUps>();
   const { taskId, state, status, spec, retry } = task;
+  const queues = [spec.queue];
   const close = () => setDialog(undefined);
   const finish = (notice: string) => {
     close();
@@ -62,26 +64,32 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   return (
     <>
       {status && !task.archived && !(isDurable && state === 'succeeded') && (
-        <GuardedButton look={state === 'succeeded' ? 'secondary' : 'primary'} data-key="r" {...immediately('retry')}>
+        <GuardedButton
+          queues={queues}
+          look={state === 'succeeded' ? 'secondary' : 'primary'}
+          data-key="r"
+          {...immediately('retry')}
+        >
           Retry
         </GuardedButton>
       )}
       {(task.archived ?? (status && steps.length > 0 && !isWorkflow(spec.work))) && (
-        <GuardedButton onClick={() => setDialog('fresh')} {...(task.archived && { 'data-key': 'r' })}>
+        <GuardedButton queues={queues} onClick={() => setDialog('fresh')} {...(task.archived && { 'data-key': 'r' })}>
           Retry from start…
         </GuardedButton>
       )}
       {status && !task.archived && !isWorkflow(spec.work) && (
-        <RetryFromButton taskId={taskId} journal={journal} onSubmit={(body) => change('retry', body)} />
+        <RetryFromButton task={task} journal={journal} onSubmit={(body) => change('retry', body)} />
       )}
       {isDelayed && (
-        <GuardedButton look="primary" data-key="s" {...immediately('start')}>
+        <GuardedButton queues={queues} look="primary" data-key="s" {...immediately('start')}>
           Run now
         </GuardedButton>
       )}
       {!status &&
         (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(spec.work as WorkflowCall) : isDurable) && (
           <GuardedButton
+            queues={queues}
             look={waits.length > 0 ? 'primary' : 'secondary'}
             needs="submit"
             onClick={() => setDialog('signal')}
@@ -91,15 +99,18 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
         )}
       {!status && (
         <GuardedButton
+          queues={queues}
           data-key="c"
           {...(hasCancelOptions ? { onClick: () => setDialog('cancel') } : immediately('cancel'))}
         >
           Cancel task{hasCancelOptions && '…'}
         </GuardedButton>
       )}
-      <GuardedButton needs="submit" onClick={() => setDialog('rerun')}>
-        Edit and rerun…
-      </GuardedButton>
+      {mayRerun(task) && (
+        <GuardedButton queues={queues} needs="submit" onClick={() => setDialog('rerun')}>
+          Edit and rerun…
+        </GuardedButton>
+      )}
       {dialog === 'cancel' && (
         <CancelDialog
           taskId={taskId}
@@ -120,19 +131,25 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   );
 }
 
-interface RetryFromProps extends Pick<Props, 'journal'> {
-  readonly taskId: string;
+/** A copy made without "payloads" would lack its payload. */
+function mayRerun({ spec: { queue, work } }: TaskReport): boolean {
+  return may('payloads', [queue]) && (work.kind === 'handler' || may('commands', [queue]));
+}
+
+interface RetryFromProps extends Pick<Props, 'task' | 'journal'> {
   readonly onSubmit: (body: object) => Promise<void>;
 }
 
-function RetryFromButton({ taskId, journal, onSubmit }: RetryFromProps) {
+function RetryFromButton({ task: { taskId, spec }, journal, onSubmit }: RetryFromProps) {
   const [isOpen, setIsOpen] = useState(false);
   const steps = userSteps(journal).filter(({ undoes }) => undoes === undefined);
   const close = () => setIsOpen(false);
   if (steps.length === 0) return null;
   return (
     <>
-      <GuardedButton onClick={() => setIsOpen(true)}>Retry from step…</GuardedButton>
+      <GuardedButton queues={[spec.queue]} onClick={() => setIsOpen(true)}>
+        Retry from step…
+      </GuardedButton>
       {isOpen && (
         <RetryFromDialog
           taskId={taskId}

@@ -5,6 +5,8 @@ import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
+import { listQueues } from '../data/operable.ts';
+import { findLimit } from '../data/session.ts';
 
 const FINISHED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
@@ -17,7 +19,7 @@ const CHANGES: readonly { do: PendingChange['do']; verb: string; key?: string; s
 ];
 
 interface Props {
-  /** Whether any task matches the filter. */
+  /** Whether the filter may match a task that the user can change. */
   readonly hasTasks: boolean;
   readonly filter: Filter;
   readonly selected: ReadonlySet<string>;
@@ -62,7 +64,9 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
   const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).some((name) => name !== 'rootsOnly');
   // Only a task without attempts can be moved.
   const haveAttempts = 'awaitingSignal' in filter || filter.phase === 'sleeping' || filter.phase === 'retrying';
-  const offered = CHANGES.filter((change) => change.do !== 'move' || !haveAttempts).filter(
+  // A move needs the right in both queues.
+  const canMove = !haveAttempts && findLimit('operate')?.length !== 1;
+  const offered = CHANGES.filter((change) => change.do !== 'move' || canMove).filter(
     (change) => isOffered && (!states || states.some((one) => change.states.includes(one))),
   );
   return (
@@ -70,10 +74,10 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
       <span role="status">{notice}</span>
       {selected.size > 0 && (
         <>
-          <GuardedButton onClick={() => void each('retry')} data-key="r" data-acts="immediately">
+          <GuardedButton queues="any" onClick={() => void each('retry')} data-key="r" data-acts="immediately">
             Retry {selected.size} selected
           </GuardedButton>
-          <GuardedButton onClick={() => void each('cancel')} data-key="c" data-acts="immediately">
+          <GuardedButton queues="any" onClick={() => void each('cancel')} data-key="c" data-acts="immediately">
             Cancel {selected.size} selected
           </GuardedButton>
         </>
@@ -81,6 +85,7 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
       {offered.map(({ do: what, verb, key }) => (
         <GuardedButton
           key={what}
+          queues={listQueues(filter)}
           onClick={() => pendingChange.set({ do: what, filter })}
           {...(key && { 'data-key': key })}
         >

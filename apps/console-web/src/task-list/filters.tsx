@@ -1,5 +1,6 @@
 import { normalizeFilterValue } from '../components/time/typed-time.ts';
 import { FILTER_NAMES, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
+import { may } from '../data/session.ts';
 import { currentTab } from './status-tabs.tsx';
 
 const TAG = 'tag';
@@ -54,9 +55,11 @@ export function Filters({ filter }: { readonly filter: Filter }) {
         <summary>+ Add filter</summary>
         <form onSubmit={add}>
           <select name="name" aria-label="Filter field">
-            {[...FILTER_NAMES, TAG].map((name) => (
-              <option key={name}>{name}</option>
-            ))}
+            {[...FILTER_NAMES, TAG]
+              .filter((name) => name !== 'text' || may('payloads', 'any'))
+              .map((name) => (
+                <option key={name}>{name}</option>
+              ))}
           </select>
           <input
             name="value"

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { liveState, overview } from '../../data/live.ts';
-import { authState, missingRight, type Right } from '../../data/session.ts';
+import { may, type Queues, type Right } from '../../data/session.ts';
 import { useStore } from '../../data/store.ts';
 
 interface Props {
@@ -8,6 +8,8 @@ interface Props {
   readonly onClick: () => void;
   /** Required right. Default: `operate`. */
   readonly needs?: Right;
+  /** The queues that the action affects. Default: `all`. */
+  readonly queues?: Queues | undefined;
   readonly look?: 'primary' | 'secondary' | 'quiet';
   /** Accessible name, where the visible text lacks context. */
   readonly label?: string;
@@ -16,16 +18,12 @@ interface Props {
   readonly 'data-acts'?: 'immediately' | undefined;
 }
 
-/** Returns the reason why the action is unavailable, if any. */
-function useDisabledReason(right: Right): string | undefined {
-  const [who, how, known] = [useStore(authState), useStore(liveState), useStore(overview)];
-  if (how.is === 'away' || known?.away !== undefined) return 'Offline. Reconnecting…';
-  return missingRight(who, right);
-}
-
-/** A button for a write action. When the action is unavailable, the button stays visible and explains why. */
-export function GuardedButton({ children, onClick, look = 'secondary', needs = 'operate', label, ...rest }: Props) {
-  const disabledReason = useDisabledReason(needs);
+/** A button for a write action. Without the right it is absent. While offline, it stays visible and explains why. */
+export function GuardedButton(props: Props) {
+  const { children, onClick, look = 'secondary', needs = 'operate', queues, label, ...rest } = props;
+  const [how, known] = [useStore(liveState), useStore(overview)];
+  if (!may(needs, queues)) return null;
+  const disabledReason = how.is === 'away' || known?.away !== undefined ? 'Offline. Reconnecting…' : undefined;
   return (
     <button
       type="button"

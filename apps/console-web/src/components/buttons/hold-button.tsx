@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Queues } from '../../data/session.ts';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 
@@ -12,6 +13,8 @@ interface Holdable {
 
 interface ButtonProps extends Holdable {
   readonly isHeld: boolean;
+  /** The queues that the action affects. Default: all. */
+  readonly queues?: Queues;
   /** Keyboard shortcut. */
   readonly letter: string;
   /** Opens the confirmation dialog. */
@@ -20,7 +23,7 @@ interface ButtonProps extends Holdable {
 }
 
 /** Pauses or drains a resource, or resumes it. */
-export function HoldButton({ verb, what, isHeld, letter, onConfirm, onResume }: ButtonProps) {
+export function HoldButton({ verb, what, isHeld, queues, letter, onConfirm, onResume }: ButtonProps) {
   const [errorText, setErrorText] = useState('');
   const resume = () => {
     setErrorText('');
@@ -28,14 +31,21 @@ export function HoldButton({ verb, what, isHeld, letter, onConfirm, onResume }: 
   };
   if (!isHeld) {
     return (
-      <GuardedButton label={`${verb} ${what}`} data-key={letter} onClick={onConfirm}>
+      <GuardedButton queues={queues} label={`${verb} ${what}`} data-key={letter} onClick={onConfirm}>
         {verb}…
       </GuardedButton>
     );
   }
   return (
     <>
-      <GuardedButton look="primary" label={`Resume ${what}`} data-key={letter} data-acts="immediately" onClick={resume}>
+      <GuardedButton
+        queues={queues}
+        look="primary"
+        label={`Resume ${what}`}
+        data-key={letter}
+        data-acts="immediately"
+        onClick={resume}
+      >
         Resume
       </GuardedButton>
       {errorText && <span class="error-text">{errorText}</span>}

@@ -24,6 +24,7 @@ const close = () => openDialog.set(undefined);
 export function PauseButton({ queue }: Props) {
   return (
     <HoldButton
+      queues={[queue.queue]}
       verb="Pause"
       what={`queue ${queue.queue}`}
       isHeld={queue.paused !== undefined}
@@ -37,6 +38,7 @@ export function PauseButton({ queue }: Props) {
 export function LimitButton({ queue }: Props) {
   return (
     <GuardedButton
+      queues={[queue.queue]}
       label={`Set limit: queue ${queue.queue}`}
       data-key="l"
       onClick={() => openDialog.set({ about: 'limit', queue })}
@@ -49,6 +51,7 @@ export function LimitButton({ queue }: Props) {
 export function LatencyThresholdButton({ queue }: Props) {
   return (
     <GuardedButton
+      queues={[queue.queue]}
       label={`Set latency threshold: queue ${queue.queue}`}
       onClick={() => openDialog.set({ about: 'late', queue })}
     >

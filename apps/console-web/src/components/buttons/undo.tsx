@@ -22,7 +22,7 @@ export function Undo() {
       {change && (
         <>
           {errorText || change.text}
-          <GuardedButton onClick={() => void undo()} data-key="z" data-acts="immediately">
+          <GuardedButton queues="any" onClick={() => void undo()} data-key="z" data-acts="immediately">
             Undo
           </GuardedButton>
           <button type="button" class="quiet" onClick={() => lastChange.set(undefined)}>

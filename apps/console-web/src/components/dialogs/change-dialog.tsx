@@ -2,6 +2,8 @@ import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/
 import { useEffect, useState } from 'preact/hooks';
 import type { Filter } from '../../data/address.ts';
 import { post, postForLines, request } from '../../data/api.ts';
+import { narrowToOperable } from '../../data/operable.ts';
+import { findLimit } from '../../data/session.ts';
 import { Store, useStore } from '../../data/store.ts';
 import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
@@ -50,7 +52,8 @@ type AfterCleanUp = keyof typeof AFTER_CLEAN_UP;
 /** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
 export function ChangeDialog() {
   const asked = useStore(pendingChange);
-  return asked === undefined ? null : <Change key={JSON.stringify(asked)} asked={asked} />;
+  if (asked === undefined) return null;
+  return <Change key={JSON.stringify(asked)} asked={{ ...asked, filter: narrowToOperable(asked.filter) }} />;
 }
 
 /** Counts the matching tasks, and runs the change on request. */
@@ -61,7 +64,7 @@ function useBulkChange(asked: PendingChange) {
   const [afterCleanUp, setAfterCleanUp] = useState<AfterCleanUp>('skip');
   const [start, setStart] = useState<RetryStart>({});
   const [rate, setRate] = useState('');
-  const [to, setTo] = useState('');
+  const [to, setTo] = useState(findLimit('operate')?.[0] ?? '');
   const [tried, setTried] = useState<{ readonly taskId: string }>();
   const [controller] = useState(() => new AbortController());
   useEffect(() => () => controller.abort(), [controller]);
@@ -186,16 +189,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
         </label>
       )}
       {asked.do === 'move' && (step.is === 'confirming' || step.is === 'counting') && (
-        <label class="field">
-          Target queue
-          <input
-            value={to}
-            placeholder="default"
-            autocomplete="off"
-            onInput={({ currentTarget }) => setTo(currentTarget.value)}
-            onKeyDown={({ key }) => key === 'Enter' && step.is === 'confirming' && tasks > 0 && void run()}
-          />
-        </label>
+        <TargetQueue value={to} onChange={setTo} onEnter={() => step.is === 'confirming' && tasks > 0 && void run()} />
       )}
       {asked.do === 'delete' && tasks > 0 && step.is === 'confirming' && (
         <p>This permanently deletes their payloads, results and logs.</p>
@@ -234,6 +228,37 @@ function Change({ asked }: { readonly asked: PendingChange }) {
         )}
       </form>
     </Dialog>
+  );
+}
+
+interface TargetQueueProps {
+  readonly value: string;
+  readonly onChange: (queue: string) => void;
+  readonly onEnter: () => void;
+}
+
+function TargetQueue({ value, onChange, onEnter }: TargetQueueProps) {
+  const limit = findLimit('operate');
+  return (
+    <label class="field" for="target-queue">
+      Target queue
+      {limit === undefined ? (
+        <input
+          id="target-queue"
+          value={value}
+          placeholder="default"
+          autocomplete="off"
+          onInput={({ currentTarget }) => onChange(currentTarget.value)}
+          onKeyDown={({ key }) => key === 'Enter' && onEnter()}
+        />
+      ) : (
+        <select id="target-queue" value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
+          {limit.map((queue) => (
+            <option key={queue}>{queue}</option>
+          ))}
+        </select>
+      )}
+    </label>
   );
 }
 
@@ -288,10 +313,12 @@ function Preview({ preview }: { readonly preview: ChangePreview }) {
 function LeftOut({ preview }: { readonly preview: ChangePreview }) {
   const { archived, leftOut, warning } = preview;
   const { tasks = 0, complete } = archived ?? {};
+  const limit = findLimit('operate');
   const which =
     tasks === 0 ? 'any archived tasks' : `${complete ? '' : 'at least '}${countText(tasks, 'archived task')}`;
   return (
     <>
+      {limit && <p>Covers only the queues that you may change: {limit.join(', ')}.</p>}
       {leftOut.rerun > 0 && <p>Leaves out {countText(leftOut.rerun, 'task')} replaced by a rerun.</p>}
       {leftOut.superseded > 0 && (
         <p>

@@ -1,9 +1,8 @@
 import type { CreatedToken } from '@reeve/console/answers';
-import { RIGHT_MEANINGS, RIGHTS, type Right } from '@reeve/console/rights';
+import { RIGHT_MEANINGS, RIGHTS } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
 import { post } from '../../data/api.ts';
-import { authState } from '../../data/session.ts';
-import { useStore } from '../../data/store.ts';
+import { may } from '../../data/session.ts';
 import { Copyable } from '../text/text.tsx';
 import { Dialog } from './dialog.tsx';
 import { Close, FormDialog } from './form-dialog.tsx';
@@ -72,16 +71,14 @@ export function NewToken({ onClose, onCreated }: Props) {
   );
 }
 
-/** Checkboxes for the key's rights. Users can grant only the rights that they hold. */
+/** Checkboxes for the key's rights. Users can grant only the rights that they hold in all queues. */
 function Rights() {
-  const who = useStore(authState);
-  const has = (right: Right) => who.is === 'signed-in' && who.may.includes(right);
   return (
     <fieldset>
       <legend>Rights</legend>
-      {RIGHTS.map((right) => (
+      {RIGHTS.filter((right) => may(right)).map((right) => (
         <label key={right} class="choice">
-          <input type="checkbox" name="may" value={right} defaultChecked={right === 'read'} disabled={!has(right)} />
+          <input type="checkbox" name="may" value={right} defaultChecked={right === 'read'} />
           <span>
             <strong>{right}</strong> {RIGHT_MEANINGS[right]}
           </span>

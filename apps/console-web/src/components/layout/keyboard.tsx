@@ -1,5 +1,6 @@
 import { address, isFilterName, navigate } from '../../data/address.ts';
 import { togglePause } from '../../data/live.ts';
+import { may, mayOpen } from '../../data/session.ts';
 import { persistentStore, Store, useStore } from '../../data/store.ts';
 import { closeDataTable } from '../charts/chart.tsx';
 import { Dialog } from '../dialogs/dialog.tsx';
@@ -11,42 +12,46 @@ import { findTaskHref } from './search.tsx';
 const singleKeyShortcuts = persistentStore<'on' | 'off'>('letters', 'on');
 const isHelpOpen = new Store(false);
 
-const PAGES: Readonly<Record<string, string>> = {
-  o: '/',
-  n: '/',
-  t: '/tasks',
-  f: '/failures',
-  c: '/charts',
-  q: '/queues',
-  h: '/handlers',
-  s: '/schedules',
-  w: '/workflows',
-  m: '/machines',
-};
-
-const SHORTCUTS = [
-  ['/', 'Search'],
-  ['Ctrl+V', 'Open the task whose id is on the clipboard'],
-  [
-    'g then o, t, f, c, q, h, s, w, m',
-    'Go to Overview, Tasks, Failures, Charts, Queues, Handlers, Schedules, Workflows, Machines',
-  ],
-  ['j, k', 'Next row, previous row'],
-  ['Enter', 'Open the row'],
-  ['x', 'Select the row'],
-  ['e', 'Expand or collapse a timeline row'],
-  ['f', "Filter by the row's handler"],
-  ['r, c', 'Retry, cancel (confirm with Enter)'],
-  ['s', 'Run a delayed task now'],
-  ['p, l', 'Pause or resume a queue or handler, set a concurrency limit'],
-  ['d', 'Drain or resume a host'],
-  ['z', 'Undo'],
-  ['[ and ]', 'Older page, newest page'],
-  ['t', 'Go to a time'],
-  ['u', 'Switch between UTC and local time'],
-  ['Space', 'Pause or resume live updates'],
-  ['Esc', 'Go back'],
+/** The pages that `g` and a letter open. */
+const PAGES = [
+  ['o', '/', 'Overview'],
+  ['t', '/tasks', 'Tasks'],
+  ['f', '/failures', 'Failures'],
+  ['c', '/charts', 'Charts'],
+  ['q', '/queues', 'Queues'],
+  ['h', '/handlers', 'Handlers'],
+  ['s', '/schedules', 'Schedules'],
+  ['w', '/workflows', 'Workflows'],
+  ['m', '/machines', 'Machines'],
 ] as const;
+
+type Shortcut = readonly [keys: string, description: string, isOffered?: boolean];
+
+function listShortcuts(): readonly Shortcut[] {
+  const pages = PAGES.filter(([, href]) => mayOpen(href));
+  const mayOperate = may('operate', 'any');
+  const all: readonly Shortcut[] = [
+    ['/', 'Search'],
+    ['Ctrl+V', 'Open the task whose id is on the clipboard'],
+    [`g then ${pages.map(([key]) => key).join(', ')}`, `Go to ${pages.map(([, , name]) => name).join(', ')}`],
+    ['j, k', 'Next row, previous row'],
+    ['Enter', 'Open the row'],
+    ['x', 'Select the row', mayOperate],
+    ['e', 'Expand or collapse a timeline row'],
+    ['f', "Filter by the row's handler"],
+    ['r, c', 'Retry, cancel (confirm with Enter)', mayOperate],
+    ['s', 'Run a delayed task now', mayOperate],
+    ['p, l', 'Pause or resume a queue or handler, set a concurrency limit', mayOperate],
+    ['d', 'Drain or resume a host', may('operate')],
+    ['z', 'Undo', mayOperate],
+    ['[ and ]', 'Older page, newest page'],
+    ['t', 'Go to a time'],
+    ['u', 'Switch between UTC and local time'],
+    ['Space', 'Pause or resume live updates'],
+    ['Esc', 'Go back'],
+  ];
+  return all.filter(([, , isOffered = true]) => isOffered);
+}
 
 let isAwaitingPage = false;
 
@@ -56,7 +61,7 @@ export function listenToKeys(): void {
     const target = event.target as HTMLElement;
     // On layouts where "[" needs AltGr, browsers report Ctrl and Alt as pressed.
     const isChord = (event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState('AltGraph');
-    if (isChord || capturesKeys(target)) return;
+    if (isChord || capturesKeys(target) || !may('read', 'any')) return;
     if (event.key === 'Escape') return closeDataTable() ? undefined : history.back();
     const isUsed = target.matches('button, a, summary, input') && (event.key === ' ' || event.key === 'Enter');
     if (singleKeyShortcuts.value === 'off' || isUsed || !runShortcut(event.key)) return;
@@ -77,8 +82,9 @@ function capturesKeys(target: HTMLElement): boolean {
 
 /** Runs a shortcut. Returns `false` when the key has none. */
 function runShortcut(key: string): boolean {
-  const page = isAwaitingPage ? PAGES[key] : undefined;
+  const page = isAwaitingPage ? PAGES.find(([letter]) => letter === (key === 'n' ? 'o' : key))?.[1] : undefined;
   isAwaitingPage = key === 'g' && !isAwaitingPage;
+  if (page !== undefined && !mayOpen(page)) return false;
   if (page !== undefined) navigate(page);
   else if (key === 'g') return true;
   else if (key === '/') document.querySelector<HTMLInputElement>('#find')?.focus();
@@ -102,6 +108,9 @@ function press(key: string): boolean {
   // The buttons may belong to the card that contains the row.
   const near = [row, row?.parentElement?.closest('li'), document];
   const found = near.map((part) => part?.querySelector<HTMLElement>(wanted)).find((button) => button) ?? null;
+  // The user may not change this row, and another row's button must not stand in for it.
+  const owner = found?.closest('tr, li');
+  if (row && owner && !owner.contains(row) && owner.parentElement === row.parentElement) return false;
   if (found?.dataset.acts === 'immediately') found.focus();
   else found?.click();
   return found !== null;
@@ -138,7 +147,7 @@ export function ShortcutHelp() {
   return (
     <Dialog title="Keyboard shortcuts" onClose={() => isHelpOpen.set(false)}>
       <dl class="shortcuts">
-        {SHORTCUTS.map(([key, description]) => (
+        {listShortcuts().map(([key, description]) => (
           <div key={key}>
             <dt>
               <kbd>{key}</kbd>

@@ -2,7 +2,7 @@ import type { TaskGroups, TaskPage } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { type Filter, isFilterName, navigate, tasksHref, toQuery } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
-import { authState, missingRight } from '../../data/session.ts';
+import { may } from '../../data/session.ts';
 import { normalizeFilterValue } from '../time/typed-time.ts';
 
 /** Matches a task id anywhere in a string. */
@@ -71,7 +71,7 @@ async function search(text: string): Promise<string | undefined> {
     const found = exact.length > 0 ? exact : values.filter((value) => value.toLowerCase().includes(text.toLowerCase()));
     if (found.length > 0) return tasksHref({ [name]: found.slice(0, 20) });
   }
-  const names = [...(missingRight(authState.value, 'payloads') === undefined ? ['text'] : []), ...EXACT_FIELDS];
+  const names = [...(may('payloads', 'any') ? ['text'] : []), ...EXACT_FIELDS];
   const probes = [...tagged, ...(await Promise.all(names.map((name) => probe({ [name]: text }))))];
   // The list says what could not be searched, and offers to continue.
   return (probes.findLast(({ matches }) => matches === 'some') ?? probes.find(({ matches }) => matches === 'unknown'))

@@ -36,7 +36,11 @@ function findRate(rates: readonly RateLimit[], { kind, name }: RateTarget): Rate
 
 function renderButton(target: RateTarget, edit: (target: RateTarget) => void): ComponentChildren {
   return (
-    <GuardedButton label={`Set rate: ${target.kind} ${target.name}`} onClick={() => edit(target)}>
+    <GuardedButton
+      queues={target.kind === 'queue' ? [target.name] : 'all'}
+      label={`Set rate: ${target.kind} ${target.name}`}
+      onClick={() => edit(target)}
+    >
       Set rate…
     </GuardedButton>
   );

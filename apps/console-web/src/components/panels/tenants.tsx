@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
 import { patch } from '../../data/api.ts';
 import { lastChange } from '../../data/queue-changes.ts';
-import { useQuery } from '../../data/use-query.ts';
+import { useClusterQuery, useQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
@@ -21,7 +21,7 @@ interface Weight {
 
 /** Loads the weights. `edit` opens `dialog` for a fairness key; the empty key asks for one. */
 function useWeights() {
-  const { data, reload } = useQuery<{ readonly weights: readonly Weight[] }>('/weights');
+  const { data, reload } = useClusterQuery<{ readonly weights: readonly Weight[] }>('/weights');
   const [editing, edit] = useState<string>();
   const weights = new Map<string | undefined, number>(data?.weights.map((one) => [one.fairnessKey, one.weight]));
   const close = () => {
@@ -42,7 +42,8 @@ function useWeights() {
     },
   ];
   const dialog = editing !== undefined && data && <WeightDialog given={editing} weights={weights} onClose={close} />;
-  return { list: data?.weights, columns, edit, dialog };
+  // Without the list, every tenant would seem to have the default weight.
+  return { list: data?.weights, columns: data === undefined ? [] : columns, edit, dialog };
 }
 
 /** How the tenants share a queue. Renders nothing while no task of the queue has a fairness key. */

@@ -1,5 +1,6 @@
 import type { TaskSummary } from '@reeve/console/answers';
 import { type Filter, tasksHref } from '../../data/address.ts';
+import { may } from '../../data/session.ts';
 import { usePreviews } from '../../data/use-previews.ts';
 import { durationText } from '../text/format.ts';
 import { QueueLink } from '../text/name-links.tsx';
@@ -21,14 +22,15 @@ interface Props {
   readonly tasks: readonly TaskSummary[];
   /** The current filter, which tag links extend. */
   readonly filter: Filter;
-  /** Adds a checkbox to each row. */
+  /** Adds a checkbox to each row that the user may change. */
   readonly selection?: Selection | undefined;
 }
 
 /** A table of tasks. On small screens each row becomes a block. */
-export function TaskTable({ tasks, filter, selection }: Props) {
-  const taskIds = tasks.map(({ taskId }) => taskId);
-  const previewOf = usePreviews(taskIds);
+export function TaskTable({ tasks, filter, selection: offered }: Props) {
+  const previewOf = usePreviews(tasks.map(({ taskId }) => taskId));
+  const taskIds = tasks.filter(mayChange).map(({ taskId }) => taskId);
+  const selection = taskIds.length > 0 ? offered : undefined;
   const haveTags = tasks.some(({ spec }) => spec?.tags !== undefined);
   return (
     <table class="rows tasks">
@@ -82,6 +84,11 @@ export function TaskTable({ tasks, filter, selection }: Props) {
   );
 }
 
+/** A task's queue is unknown until its spec has loaded. */
+export function mayChange({ spec }: TaskSummary): boolean {
+  return may('operate', spec === undefined ? 'all' : [spec.queue]);
+}
+
 interface CheckboxProps {
   readonly taskIds: readonly string[];
   readonly selection: Selection;
@@ -114,7 +121,7 @@ function Row({ task, preview, filter, selection, haveTags }: RowProps) {
     <tr data-task={taskId} data-handler={spec?.work.kind === 'handler' ? spec.work.handler : undefined}>
       {selection && (
         <td class="mark">
-          <Checkbox taskIds={[taskId]} selection={selection} label={`Select ${name} ${taskId}`} />
+          {mayChange(task) && <Checkbox taskIds={[taskId]} selection={selection} label={`Select ${name} ${taskId}`} />}
         </td>
       )}
       <td class="id">

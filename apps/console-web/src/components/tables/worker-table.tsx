@@ -1,6 +1,6 @@
 import type { TaskGroups } from '@reeve/console/answers';
 import type { WorkerSummary } from '@reeve/sdk';
-import { useQuery } from '../../data/use-query.ts';
+import { useClusterQuery, useQuery } from '../../data/use-query.ts';
 import { Section } from '../layout/section.tsx';
 import { HandlerLink, NameLinks, QueueLink, WorkerLink } from '../text/name-links.tsx';
 import { Empty, Time } from '../text/text.tsx';
@@ -11,7 +11,7 @@ export interface ListedWorker extends WorkerSummary {
 }
 
 export function useWorkers() {
-  return useQuery<{ readonly workers: readonly ListedWorker[] }>('/workers');
+  return useClusterQuery<{ readonly workers: readonly ListedWorker[] }>('/workers');
 }
 
 /** Counts the running tasks by worker and handler. */

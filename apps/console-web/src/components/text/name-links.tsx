@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { mayOpen } from '../../data/session.ts';
 import { numberText } from './format.ts';
 
 const NAMES_SHOWN = 12;
@@ -11,8 +12,10 @@ interface Props {
 
 function createLink(prefix: string) {
   return function NameLink({ name, isRowLink }: Props) {
+    const href = `${prefix}/${encodeURIComponent(name)}`;
+    if (!mayOpen(href)) return <>{name}</>;
     return (
-      <a class={isRowLink ? 'row-link' : undefined} href={`${prefix}/${encodeURIComponent(name)}`}>
+      <a class={isRowLink ? 'row-link' : undefined} href={href}>
         {name}
       </a>
     );

@@ -1,0 +1,19 @@
+import type { ComponentChildren } from 'preact';
+import { mayOpen } from '../../data/session.ts';
+
+interface Props {
+  readonly href: string;
+  /** Accessible name, where the visible text lacks context. */
+  readonly label?: string;
+  readonly children: ComponentChildren;
+}
+
+/** A link that looks like a button. Renders nothing unless the user may open the page. */
+export function PageButton({ href, label, children }: Props) {
+  if (!mayOpen(href)) return null;
+  return (
+    <a class="button" href={href} aria-label={label}>
+      {children}
+    </a>
+  );
+}

@@ -1,0 +1,99 @@
+import type { Session } from '@reeve/console/answers';
+import { listRights } from '@reeve/console/rights';
+import { useState } from 'preact/hooks';
+import { signOut } from '../../data/session.ts';
+import { Dialog } from '../dialogs/dialog.tsx';
+import { Facts } from '../panels/facts.tsx';
+import { Time } from '../text/text.tsx';
+
+interface Props {
+  readonly session: Session;
+}
+
+/** Shows who is signed in, and opens their rights. */
+export function Account({ session }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const { kind, name, rights, expiresAt, user } = session;
+  const who = kind === 'link' ? 'Console link' : name;
+  return (
+    <>
+      <button type="button" class="quiet account" aria-label={`Account: ${who}`} onClick={() => setOpen(true)}>
+        {who}
+      </button>
+      {isOpen && (
+        <Dialog title={kind === 'key' ? `API key ${name}` : who} onClose={() => setOpen(false)}>
+          {user && <UserFacts user={user} />}
+          <h3>Rights</h3>
+          <ul class="plain-list">
+            {listRights(rights).map((right) => (
+              <li key={right}>
+                <strong>{right}</strong> in {rights[right] === 'all' ? 'all queues' : rights[right]?.join(', ')}
+              </li>
+            ))}
+          </ul>
+          {expiresAt !== undefined && (
+            <p class="detail">
+              Session ends: <Time at={expiresAt} />
+            </p>
+          )}
+          {user?.renew && (
+            <p>The grants have changed since you signed in. Signing in again may give you more rights.</p>
+          )}
+          <form method="dialog" class="actions">
+            <button type="submit" class="secondary">
+              Close
+            </button>
+            {user?.renew && <SsoLink>Sign in again</SsoLink>}
+            <SignOutButton session={session} />
+          </form>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+/** What the provider or the proxy has reported about the user. */
+export function UserFacts({ user: { email, groups, notes } }: { readonly user: NonNullable<Session['user']> }) {
+  return (
+    <>
+      <Facts of={[...(email ? [['Email', email] as const] : []), ['Groups', groups.join(', ') || 'None']]} />
+      {notes.map((note) => (
+        <p key={note} class="note">
+          {note}
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** Leaves for the provider, which returns to the current page. With a `target`, the browser follows the link itself. */
+export function SsoLink({ children }: { readonly children: string }) {
+  const query = new URLSearchParams({ return: location.pathname + location.search });
+  return (
+    <a class="button primary" target="_self" href={`/api/v1/oidc/start?${query}`}>
+      {children}
+    </a>
+  );
+}
+
+/** Renders nothing behind a proxy, which owns the session. */
+export function SignOutButton({ session }: Props) {
+  const [errorText, setErrorText] = useState('');
+  if (session.user?.via === 'proxy') return null;
+  return (
+    <>
+      <button
+        type="button"
+        class="secondary"
+        onClick={() => signOut().catch((error: Error) => setErrorText(error.message))}
+      >
+        Sign out
+      </button>
+      {errorText && (
+        <span class="error-text" role="alert">
+          {errorText}
+        </span>
+      )}
+    </>
+  );
+}

@@ -1,4 +1,3 @@
-import type { Logger } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
@@ -18,7 +17,7 @@ import { Cookies } from './auth/cookies.ts';
 import { type GuardOptions, WILDCARD_HOSTS } from './auth/guard.ts';
 import { ConsoleLinks } from './auth/links/console-links.ts';
 import { linkTo } from './auth/links/links.ts';
-import type { ProxyOptions } from './auth/proxy-login.ts';
+import { type SignInOptions, setUpSignIn } from './auth/set-up-sign-in.ts';
 import { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
 import { TokenVerifier } from './browsers/token-verifier.ts';
 import { CachedValue } from './cache/cached-value.ts';
@@ -48,7 +47,8 @@ const WORKER_POLL_MS = 10_000;
 type WithClient = <T>(work: (client: Coordination) => Promise<T>, options: RequestOptions) => Promise<T>;
 
 export interface ConsoleOptions
-  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'connectTimeoutMs'> {
+  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'connectTimeoutMs'>,
+    Omit<SignInOptions, 'namespace'> {
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
@@ -58,29 +58,26 @@ export interface ConsoleOptions
   readonly apiHost?: string | undefined;
   /** Signs session cookies. Reusing the secret keeps sessions valid across restarts and consoles. */
   readonly secret: Buffer;
-  /** The external URL, when the console is behind a proxy or a port mapping. */
-  readonly publicUrl?: URL | undefined;
   /** Returns the certificates that serve this console, such as that of its proxy. */
   readonly readCertificates?: (() => readonly CertificateExpiry[]) | undefined;
   /** Private hosts or networks that webhooks may call. */
   readonly notifyTo?: readonly string[] | undefined;
   /** Origins whose pages may call the API with their own API key (CORS). */
   readonly allowOrigins?: readonly string[] | undefined;
-  /** An authenticating reverse proxy. */
-  readonly proxy?: ProxyOptions | undefined;
+  /** `false` refuses sign-in links, and the sessions of earlier ones. */
+  readonly links?: boolean | undefined;
   readonly gateway?: Gateway | undefined;
   /** Starts to serve the logs of HTTP workers' tasks. Without it, only their tails are stored. */
   readonly serveLogs?: ((withClient: WithClient) => Promise<ServedLiveLogs>) | undefined;
   /** Maximum number of tasks in memory. Beyond it, the oldest finished tasks are dropped. */
   readonly tasksMax?: number | undefined;
-  readonly logger: Logger;
 }
 
 export interface RunningConsole {
   readonly port: number;
   /** Present if one was requested. */
   readonly apiPort?: number;
-  /** A single-use sign-in link with full access. */
+  /** A single-use sign-in link with full access. If links are off, both are the console's URL. */
   readonly link: string;
   /** A single-use sign-in link with read-only access. */
   readonly readOnlyLink: string;
@@ -136,7 +133,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const live = new EventBroadcaster(state, logger);
   const links = new ConsoleLinks(reeve, logger);
   const readMetrics = createMetricsReader(registry, state);
-  const access = toGuardOptions(options, { links, tokens });
+  const access = await toGuardOptions(state, links, options);
   const ports = createPorts({ state, live, registry, readMetrics, gateway, logger }, access, options);
   const following = watcher.run();
   const workerPoll = startPolls(state);
@@ -158,10 +155,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   };
   try {
     const chosen = await ports.listen();
-    const { origin } = findUrl({ ...options, port: chosen.port });
-    const { operate, read } = await links.make(Date.now());
-    await links.announce(origin);
-    const signIn = { link: linkTo(origin, operate), readOnlyLink: linkTo(origin, read) };
+    const signIn = await announce(links, { ...options, port: chosen.port });
     return { ...chosen, ...signIn, isConnected: () => isConnected(state), readMetrics, stop };
   } catch (error) {
     await stop();
@@ -169,10 +163,34 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   }
 }
 
-function toGuardOptions(options: ConsoleOptions, stores: Pick<GuardOptions, 'links' | 'tokens'>): GuardOptions {
+async function toGuardOptions(
+  { reeve, tokens }: ConsoleState,
+  links: ConsoleLinks,
+  options: ConsoleOptions,
+): Promise<GuardOptions> {
   const { secret, publicUrl, allowOrigins, proxy, gateway } = options;
   const cookies = new Cookies(secret, (publicUrl?.protocol ?? gateway?.protocol) === 'https:' ? 'tls' : 'plain');
-  return { ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy };
+  const signIn = await setUpSignIn(reeve, cookies, options).catch(async (error: unknown) => {
+    await reeve.close();
+    throw error;
+  });
+  const stores = { tokens, links: options.links === false ? undefined : links };
+  return { ...signIn, ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy };
+}
+
+/** Announces the console, and returns what a browser opens to sign in. */
+async function announce(
+  links: ConsoleLinks,
+  options: ConsoleOptions,
+): Promise<Pick<RunningConsole, 'link' | 'readOnlyLink'>> {
+  const { origin: url } = findUrl(options);
+  if (options.links === false) {
+    await links.announce({ url, links: false });
+    return { link: url, readOnlyLink: url };
+  }
+  const { operate, read } = await links.make(Date.now());
+  await links.announce({ url });
+  return { link: linkTo(url, operate), readOnlyLink: linkTo(url, read) };
 }
 
 /** The URL under which a browser reaches the console. */

@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { Cookies } from '../src/auth/cookies.ts';
 import { Guard, type Request } from '../src/auth/guard.ts';
+import { ProxyLogin } from '../src/auth/proxy-login.ts';
+import { UserAccess } from '../src/auth/users/user-access.ts';
+import { MemoryDirectory } from './memory-directory.ts';
 
 const cookies = new Cookies(Buffer.alloc(32, 1), 'plain');
 /** One reusable link of each kind. */
@@ -53,7 +56,9 @@ test.each([
 /** Returns the caller's name or the error code, for a console that trusts a proxy at 10.0.0.5. */
 async function whoIs(request: Partial<Request>, may: 'read' | 'operate' = 'read'): Promise<string> {
   const proxy = { addresses: ['10.0.0.5', '10.1.0.0/16'], header: 'X-Forwarded-Email' };
-  const guard = new Guard({ cookies, host: '127.0.0.1', proxy, allowOrigins: ['https://app.example.com'] });
+  const users = new UserAccess({ cookies, directory: new MemoryDirectory(), grants: undefined });
+  const signIn = { links, proxy, users, proxyLogin: new ProxyLogin(proxy, []) };
+  const guard = new Guard({ cookies, host: '127.0.0.1', ...signIn, allowOrigins: ['https://app.example.com'] });
   const headers = { host: 'localhost', ...request.headers };
   const context = { method: 'GET', ip: '10.0.0.5', ...request, headers };
   return guard.admit(context, may, 0).then(

@@ -25,6 +25,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ],
   ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
+  ...['sign-ins', 'sign-outs'],
   // A receipt is written with its tasks, which decide.
   ...['outboxes', 'task-token-key'],
 ]);

@@ -451,6 +451,7 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call('POST /schedules/yearly/resume', {});
   await call('POST /schedules/yearly/backfill', { from: '2020-01-01', until: '2021-01-02' });
   await call('DELETE /schedules/shell');
+  await send('GET /session/methods');
   await send('DELETE /session');
   const all = Object.values(apiDocument.paths).flatMap((methods) =>
     Object.values(methods).map(({ operationId }) => operationId),

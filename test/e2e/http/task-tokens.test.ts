@@ -41,7 +41,7 @@ function listRoutes(taskId: string): readonly string[] {
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   );
   return [...operations, 'GET /api/v1/openapi.json', 'GET /metrics']
-    .filter((route) => !route.includes('/browser/'))
+    .filter((route) => !route.includes('/browser/') && !route.endsWith('/session/methods'))
     .map((route) => route.replace('{id}', taskId).replaceAll(/\{\w+\}/g, 'approve'));
 }
 

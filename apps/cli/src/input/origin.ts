@@ -7,10 +7,14 @@ export const ALLOW_ORIGIN =
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
+/** Whether nobody on the network can read or change the requests to a URL. */
+export function isSecureUrl({ protocol, hostname }: URL): boolean {
+  return protocol === 'https:' || (protocol === 'http:' && LOOPBACK.test(hostname));
+}
+
 const parseOrigin = optionValue((text) => {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && LOOPBACK.test(url.hostname));
-  if (url !== undefined && isSafe && url.href === `${url.origin}/`) return url.origin;
+  if (url !== undefined && isSecureUrl(url) && url.href === `${url.origin}/`) return url.origin;
   throw usageError(
     `Invalid origin ${quote(text)}`,
     'Example: https://app.example.com. Plain http is allowed only for localhost.',
@@ -28,6 +32,6 @@ export const publicUrl = optionValue((text) => {
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/') return url;
   throw usageError(
     `Invalid console URL ${quote(text)}`,
-    'Use a URL without a path, such as https://reeve.example.com.',
+    'The console needs a host name or port of its own. Use a URL without a path, such as https://reeve.example.com.',
   );
 });

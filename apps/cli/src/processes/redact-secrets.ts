@@ -2,7 +2,7 @@ import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 
 /** Options whose values contain passwords, unless the value is an `@file`. */
 const SECRET_OPTION = /^--(?:(?:from-|to-)?auth|database)(?:=|$)/;
-const SECRET_VARIABLES = ['REEVE_AUTH', 'REEVE_HISTORY_DATABASE', 'REEVE_INSTRUCTIONS'];
+const SECRET_VARIABLES = ['REEVE_AUTH', 'REEVE_HISTORY_DATABASE', 'REEVE_INSTRUCTIONS', 'REEVE_OIDC_SECRET'];
 /**
  * Index of arg_start in /proc/self/stat, counted from its third field. arg_end, env_start and env_end follow: proc(5).
  */

@@ -6,7 +6,7 @@ import { findClientTls } from './endpoints.ts';
 import type { ComponentPlan } from './plan-components.ts';
 
 /** Settings of the server, which a component gets only through its plan. */
-const OWN = /^REEVE_(CONFIG|HISTORY_(DATABASE|BLOBS)|OUTBOX_DATABASE|HTTP_(HOST|PLAIN))$/;
+const OWN = /^REEVE_(CONFIG|HISTORY_(DATABASE|BLOBS)|OUTBOX_DATABASE|OIDC_SECRET|HTTP_(HOST|PLAIN))$/;
 /** All that a component with its own user inherits. */
 const HARMLESS = /^(PATH|LANG|LANGUAGE|LC_\w+|TZ|NODE_(ENV|EXTRA_CA_CERTS)|REEVE_RELEASE)$/;
 

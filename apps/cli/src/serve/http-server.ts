@@ -13,7 +13,9 @@ import { CHECKS, type Check } from './health.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** The console's limits. It also limits the time for a body, which a stream of JSON lines must not have here. */
-const TIMEOUTS = {
+const LIMITS = {
+  // A proxy lists all groups of a user in a header. The console enforces its own limit.
+  maxHeaderSize: 64 * 1024,
   headersTimeout: 5_000,
   connectionsCheckingInterval: 1_000,
   requestTimeout: 0,
@@ -61,7 +63,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     if (!isOwn) return sendUnavailable(response, 'The console is starting or down. See /healthz.');
     void answer({ request, path, query }, options).then((result) => send(response, result));
   };
-  const server = certificate ? await createTlsServer(certificate, listener, logger) : createServer(TIMEOUTS, listener);
+  const server = certificate ? await createTlsServer(certificate, listener, logger) : createServer(LIMITS, listener);
   server.maxConnections = CONNECTIONS_MAX;
   try {
     await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
@@ -129,7 +131,7 @@ async function createTlsServer(files: Certificate, listener: RequestListener, lo
   const followed = followTlsFiles(files, (field, file) => readPem(`the HTTP ${field}`, file));
   const read = () => ({ cert: Buffer.from(followed.cert ?? ''), key: Buffer.from(followed.key ?? '') });
   let seen = read();
-  const server = https.createServer({ ...TIMEOUTS, handshakeTimeout: HANDSHAKE_MS_MAX }, listener);
+  const server = https.createServer({ ...LIMITS, handshakeTimeout: HANDSHAKE_MS_MAX }, listener);
   try {
     server.setSecureContext(seen);
   } catch (error) {

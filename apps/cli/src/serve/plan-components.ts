@@ -95,7 +95,9 @@ function planHistory({ auth, env, database, blobs, ...flags }: Section<'history'
 }
 
 function planConsole(section: Section<'console'>, config: ServeConfig, gateway: Gateway): ComponentPlan {
-  const { auth, namespace, sharedKey = config.members !== undefined && !section.keyFile, ...flags } = section;
+  const { auth, namespace, sharedKey = config.members !== undefined && !section.keyFile, ...rest } = section;
+  const { oidcSecret, links, ...flags } = rest;
+  const negated = { noLinks: links === false, noOidcUserinfo: flags.oidcUserinfo === false };
   const key = sharedKey ? { sharedKey } : { keyFile: locateData(config).consoleKey };
   const watchCertificate = [locateHttp(config).certificate?.cert ?? [], flags.watchCertificate ?? []].flat();
   const isPlain = flags.apiHost !== undefined && (config.plain || config.http?.plain);
@@ -103,12 +105,21 @@ function planConsole(section: Section<'console'>, config: ServeConfig, gateway: 
     name: 'console',
     args: [
       'console',
-      ...toFlags({ ...flags, ...key, watchCertificate, host: LOOPBACK_HOST, port: 0, ...(isPlain && { plain: true }) }),
+      ...toFlags({
+        ...flags,
+        ...negated,
+        ...key,
+        watchCertificate,
+        host: LOOPBACK_HOST,
+        port: 0,
+        ...(isPlain && { plain: true }),
+      }),
       ...NO_START_TIMEOUT,
     ],
     auth,
     namespace,
-    env: SMALL_FOOTPRINT,
+    // In the variable, a single "@" names a file.
+    env: { ...SMALL_FOOTPRINT, REEVE_OIDC_SECRET: oidcSecret?.replace(/^@/, '@@') },
     instructions: { gateway },
     priority: 'low',
     stage: 'clients',

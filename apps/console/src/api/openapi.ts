@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { BROWSER_ROUTES } from '../browsers/browser-routes.ts';
 import type { ApiRoute, RouteDescription } from './route.ts';
 import { ROUTES } from './routes/index.ts';
-import { problemDetails, session } from './schemas/responses.ts';
+import { problemDetails, session, signInMethods } from './schemas/responses.ts';
 
 const JSON_TYPE = 'application/json';
 const LINES_TYPE = 'application/x-ndjson';
@@ -182,6 +182,15 @@ function buildUnlistedPaths(components: Components): object {
   const signIn = z.object({ key: z.string().describe('An API key, or the key of a sign-in link.') });
   return {
     '/api/v1/events': { get: events },
+    '/api/v1/session/methods': {
+      get: {
+        operationId: 'getSignInMethods',
+        summary: 'List the ways in which a browser can sign in',
+        tags: ['session'],
+        security: [],
+        responses: responses(JSON_TYPE, signInMethods),
+      },
+    },
     '/api/v1/session': {
       get: {
         operationId: 'getSession',
@@ -200,7 +209,7 @@ function buildUnlistedPaths(components: Components): object {
       },
       delete: {
         operationId: 'deleteSession',
-        summary: 'Sign a browser out',
+        summary: 'Sign a browser out, and end all sessions of its user',
         tags: ['session'],
         'x-right': 'read',
         responses: { 204: { description: 'Signed out' }, default: failure },

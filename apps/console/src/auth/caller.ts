@@ -3,6 +3,7 @@ import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { coversQueue, listRights, READ_ONLY_RIGHTS, type Right, type Rights } from './rights.ts';
+import type { User } from './users/user.ts';
 
 /** Name of a user who signed in with the full-access link. It is stored in the audit log. */
 export const LINK_USER_NAME = 'the console';
@@ -21,6 +22,8 @@ export interface Caller {
   readonly queues?: readonly string[];
   /** The client's IP address. Only a trusted proxy can report it. */
   readonly address?: string;
+  /** Present for the kind `user`. */
+  readonly user?: User;
   /** When the credentials expire. */
   readonly expiresAt?: number;
 }

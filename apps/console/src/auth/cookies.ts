@@ -27,11 +27,14 @@ export function findLinkCaller(kind: string): Principal | undefined {
  * a sibling subdomain nor a network attacker can replace it.
  */
 const KINDS = {
-  tls: { prefix: '__Host-', attributes: 'Path=/; Secure; HttpOnly; SameSite=Strict' },
-  plain: { prefix: '', attributes: 'Path=/api/v1; HttpOnly; SameSite=Strict' },
+  tls: { prefix: '__Host-', attributes: 'Path=/; Secure; HttpOnly' },
+  plain: { prefix: '', attributes: 'Path=/api/v1; HttpOnly' },
 } as const;
 
-/** Issues and verifies signed session cookies. */
+/** Starts the value of a user's session cookie. */
+const USER = 'user.';
+
+/** Issues and verifies signed cookies. A browser has one session cookie: that of a link, an API key or a user. */
 export class Cookies {
   readonly #secret: Buffer;
   readonly #attributes: string;
@@ -42,14 +45,14 @@ export class Cookies {
     const { prefix, attributes } = KINDS[transport];
     this.#secret = secret;
     this.#attributes = attributes;
-    this.#name = `${prefix}reeve-${this.#sign('name').replaceAll(/\W/g, '').slice(0, 8)}`;
+    this.#name = `${prefix}reeve-${this.sign('name').replaceAll(/\W/g, '').slice(0, 8)}`;
   }
 
   /** Returns a `Set-Cookie` header that starts a session. */
   issue({ claim, caller }: Principal, now: number): string {
     const until = Math.min(now + COOKIE_MS, caller.expiresAt ?? Number.POSITIVE_INFINITY);
     const text = `${claim}.${until}`;
-    return this.#header(`${text}.${this.#sign(`cookie ${text}`)}`, Math.floor((until - now) / 1_000));
+    return this.#header(`${text}.${this.sign(`cookie ${text}`)}`, Math.floor((until - now) / 1_000));
   }
 
   /** Returns a `Set-Cookie` header that ends the session. */
@@ -58,17 +61,67 @@ export class Cookies {
   }
 
   #header(value: string, maxAgeS: number): string {
-    return `${this.#name}=${value}; ${this.#attributes}; Max-Age=${maxAgeS}`;
+    return `${this.#name}=${value}; ${this.#attributes}; SameSite=Strict; Max-Age=${maxAgeS}`;
+  }
+
+  /** Returns a `Set-Cookie` header that starts a user's session. */
+  issueUser(
+    encoded: string,
+    { audience, lifetimeMs }: { readonly audience: string; readonly lifetimeMs: number },
+  ): string {
+    return this.#header(`${USER}${this.#seal(`user ${audience}`, encoded)}`, Math.ceil(lifetimeMs / 1_000));
+  }
+
+  /** Returns the content of a user's session cookie, if it is authentic. */
+  readUser(cookies: string, audience: string): string | undefined {
+    const value = readCookie(cookies, this.#name);
+    return value.startsWith(USER) ? this.#unseal(`user ${audience}`, value.slice(USER.length)) : undefined;
+  }
+
+  /** Returns a `Set-Cookie` header for a cookie that a navigation from another site also carries. It grants no access. */
+  issueLax(name: string, text: string, lifetimeMs: number): string {
+    return this.#laxHeader(name, this.#seal(`lax ${name}`, text), lifetimeMs / 1_000);
+  }
+
+  clearLax(name: string): string {
+    return this.#laxHeader(name, '', 0);
+  }
+
+  readLax(cookies: string, name: string): string | undefined {
+    return this.#unseal(`lax ${name}`, readCookie(cookies, `${this.#name}-${name}`));
+  }
+
+  /** Lists the lax cookies whose names start with `prefix`, with the space that each takes in the header. */
+  listLax(cookies: string, prefix: string): readonly { readonly name: string; readonly length: number }[] {
+    const pattern = new RegExp(`^\\s*${this.#name}-(${prefix}[\\w-]+)=`);
+    return cookies.split(';').flatMap((cookie) => {
+      const [, name] = pattern.exec(cookie) ?? [];
+      return name === undefined ? [] : [{ name, length: cookie.length }];
+    });
+  }
+
+  #laxHeader(name: string, value: string, maxAgeS: number): string {
+    return `${this.#name}-${name}=${value}; ${this.#attributes}; SameSite=Lax; Max-Age=${maxAgeS}`;
+  }
+
+  #seal(purpose: string, text: string): string {
+    return `${text}.${this.sign(`${purpose} ${text}`)}`;
+  }
+
+  #unseal(purpose: string, value: string): string | undefined {
+    const text = value.slice(0, value.lastIndexOf('.'));
+    return isSame(value, this.#seal(purpose, text)) ? text : undefined;
   }
 
   /** Returns the claim of a valid, unexpired session cookie in a `Cookie` header. */
   readClaim(cookies: string, now: number): { readonly claim: string; readonly until: number } | undefined {
     const [claim = '', until = '', signature = ''] = readCookie(cookies, this.#name).split('.');
-    const isValid = isSame(signature, this.#sign(`cookie ${claim}.${until}`)) && Number(until) > now;
+    const isValid = isSame(signature, this.sign(`cookie ${claim}.${until}`)) && Number(until) > now;
     return isValid ? { claim, until: Number(until) } : undefined;
   }
 
-  #sign(text: string): string {
+  /** Each use starts `text` with a word of its own. */
+  sign(text: string): string {
     return createHmac('sha256', this.#secret).update(text).digest('base64url');
   }
 }

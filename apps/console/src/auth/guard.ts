@@ -3,13 +3,15 @@ import { isIP } from 'node:net';
 import { readTokenTaskId } from '@reeve/sdk/following';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
+import { rememberCaller } from '../audit/request-caller.ts';
 import { Networks } from '../http/networks.ts';
 import { type Caller, narrowTo } from './caller.ts';
 import { findClientAddress } from './client-address.ts';
 import { type Cookies, findLinkCaller, type Principal } from './cookies.ts';
 import { isLinkKey, type Redemption } from './links/links.ts';
-import { ProxyLogin, type ProxyOptions } from './proxy-login.ts';
-import { mergeRights, READ_ONLY_RIGHTS, type Right, toRights } from './rights.ts';
+import type { ProxyOptions } from './proxy-login.ts';
+import type { Right } from './rights.ts';
+import type { SignIn } from './set-up-sign-in.ts';
 
 /** Host names that a web page cannot take over by DNS rebinding. */
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
@@ -33,10 +35,10 @@ interface Tokens {
   authenticateClaim(claim: string, now: number): Promise<Principal | undefined>;
 }
 
-export interface GuardOptions {
+export interface GuardOptions extends SignIn {
   readonly cookies: Cookies;
-  /** Single-use sign-in links. */
-  readonly links?: { open(key: string, now: number): Promise<Redemption> };
+  /** Single-use sign-in links. Without them, the sessions of earlier links are also invalid. */
+  readonly links?: { open(key: string, now: number): Promise<Redemption> } | undefined;
   readonly tokens?: Tokens;
   /** The listen address. */
   readonly host: string;
@@ -44,7 +46,7 @@ export interface GuardOptions {
   readonly publicUrl?: URL | undefined;
   /** Origins whose pages may call the API with their own API key (CORS). */
   readonly allowOrigins?: readonly string[] | undefined;
-  /** An authenticating reverse proxy. */
+  /** A trusted reverse proxy. */
   readonly proxy?: ProxyOptions | undefined;
   /** Accepts only API keys. A browser never sends one by itself, so any host name is safe. */
   readonly keysOnly?: boolean;
@@ -56,13 +58,11 @@ export interface GuardOptions {
  */
 export class Guard {
   readonly #options: GuardOptions;
-  readonly #proxyLogin: ProxyLogin | undefined;
   readonly #proxies: Networks | undefined;
   #invalidKeyTimes: readonly number[] = [];
 
   constructor(options: GuardOptions) {
     this.#options = options;
-    this.#proxyLogin = options.proxy && new ProxyLogin(options.proxy);
     this.#proxies = options.proxy && new Networks(options.proxy.addresses);
   }
 
@@ -110,12 +110,22 @@ export class Guard {
     return [`http://${host}`, `https://${host}`, this.#options.publicUrl?.origin].includes(origin);
   }
 
-  /** @throws ApiError `no_key`, `not_allowed`, `other_origin` or `too_many_requests` */
+  get acceptsLinks(): boolean {
+    return this.#options.links !== undefined;
+  }
+
+  /** Returns the caller, restricted to the queues in which it holds the right. @throws ApiError `not_allowed`, or as `identify` */
   async admit(request: Request, may: Right, now: number): Promise<Caller> {
+    return narrowTo(await this.identify(request, now), may);
+  }
+
+  /** @throws ApiError `no_key`, `other_origin` or `too_many_requests` */
+  async identify(request: Request, now: number): Promise<Caller> {
     this.checkHost(request);
     if (this.otherOrigin(request) === undefined) this.checkOrigin(request);
-    const caller = await this.#authenticate(request, now);
-    return narrowTo({ ...caller, address: this.findAddress(request) }, may);
+    const caller = { ...(await this.#authenticate(request, now)), address: this.findAddress(request) };
+    rememberCaller(request, caller);
+    return caller;
   }
 
   /** Returns the client's IP address. */
@@ -143,11 +153,13 @@ export class Guard {
   }
 
   async #openLink(key: string, now: number): Promise<Principal> {
-    const opened = (await this.#options.links?.open(key, now)) ?? { is: 'unknown' };
+    const opened = await this.#options.links?.open(key, now);
+    if (opened === undefined) throw this.#unauthenticated('Sign-in links are switched off on this console.');
     const holder = opened.is === 'open' ? findLinkCaller(opened.kind) : undefined;
     if (holder !== undefined) return holder;
-    if (opened.is === 'used') throw unauthenticated('This link has already been used. Each link signs in one browser.');
-    if (opened.is === 'over') throw unauthenticated('This link has expired. Links are valid for 24 hours.');
+    if (opened.is === 'used')
+      throw this.#unauthenticated('This link has already been used. Each link signs in one browser.');
+    if (opened.is === 'over') throw this.#unauthenticated('This link has expired. Links are valid for 24 hours.');
     throw this.#invalidKeyError(now);
   }
 
@@ -174,7 +186,7 @@ export class Guard {
         { code: 'too_many_requests', retryAfter: 60 },
         'Too many invalid keys. Try again in a minute.',
       );
-    return unauthenticated('The key is invalid, expired or revoked.');
+    return this.#unauthenticated('The key is invalid, expired or revoked.');
   }
 
   async #authenticate(request: Request, now: number): Promise<Caller> {
@@ -183,20 +195,39 @@ export class Guard {
     if (key !== undefined) return (await this.#authenticateKey(key, now)).caller;
     if (this.#options.keysOnly === true)
       throw new ApiError({ code: 'no_key', advice: 'Send "Authorization: Bearer KEY".' }, 'No API key was sent.');
-    const user = this.#proxyLogin?.readUser(request);
+    const user = this.#options.proxyLogin?.readUser(request);
     // A proxy may forward its own `Authorization` header.
     if (authorization !== undefined && user === undefined)
-      throw unauthenticated('Unsupported authorization scheme. Use "Authorization: Bearer KEY".');
+      throw this.#unauthenticated('Unsupported authorization scheme. Use "Authorization: Bearer KEY".');
     // Browsers attach cookies automatically, so accept them only from the console's own pages.
-    if (this.otherOrigin(request) !== undefined) throw unauthenticated('A cross-origin request requires an API key.');
-    const { cookies, tokens } = this.#options;
-    const claimed = cookies.readClaim(cookie, now);
-    const holder = claimed && (findLinkCaller(claimed.claim) ?? (await tokens?.authenticateClaim(claimed.claim, now)));
-    const caller = claimed && holder && { ...holder.caller, expiresAt: claimed.until };
-    const known = user === undefined ? caller : asProxyUser(user, caller);
-    if (known === undefined) throw unauthenticated('No API key was sent, or the session has expired.');
+    if (this.otherOrigin(request) !== undefined)
+      throw this.#unauthenticated('A cross-origin request requires an API key.');
+    const { users } = this.#options;
+    const link = await this.#authenticateCookie(cookie, now);
+    const known = user
+      ? await users?.authenticateProxied(user, { request, link, now })
+      : (link ?? (await users?.authenticateSession(cookie, now)));
+    if (known === 'signed_out') throw this.#unauthenticated('This user was signed out.');
+    if (known === undefined) throw this.#unauthenticated('No API key was sent, or the session has expired.');
     this.#checkCsrf(request);
     return known;
+  }
+
+  /** Returns the caller of a session that began with a link or an API key. */
+  async #authenticateCookie(cookie: string, now: number): Promise<Caller | undefined> {
+    const { cookies, tokens } = this.#options;
+    const claimed = cookies.readClaim(cookie, now);
+    if (claimed === undefined) return undefined;
+    const link = findLinkCaller(claimed.claim);
+    if (link !== undefined && !this.acceptsLinks) return undefined;
+    const holder = link ?? (await tokens?.authenticateClaim(claimed.claim, now));
+    return holder && { ...holder.caller, expiresAt: claimed.until };
+  }
+
+  #unauthenticated(message: string): ApiError {
+    const browser = this.acceptsLinks ? 'open the link from "reeve console link"' : 'open the console and sign in';
+    const advice = `In a browser, ${browser}. In an application, send "Authorization: Bearer KEY".`;
+    return new ApiError({ code: 'no_key', advice }, message);
   }
 
   /** CSRF check: a write with a cookie must show that it comes from the console's own page. */
@@ -214,16 +245,4 @@ export class Guard {
 /** Returns the API key or task token of a request. */
 export function readBearer({ authorization = '' }: IncomingHttpHeaders): string | undefined {
   return BEARER.exec(authorization)?.[1];
-}
-
-/** A user authenticated by the proxy has read access. A session cookie adds its rights, under the user's name. */
-function asProxyUser(name: string, caller: Caller | undefined): Caller {
-  const rights = mergeRights([toRights(READ_ONLY_RIGHTS), caller?.rights ?? {}]);
-  return { ...caller, kind: 'user', id: `proxy:${name}`, name, rights };
-}
-
-function unauthenticated(message: string): ApiError {
-  const advice =
-    'In a browser, open the link from "reeve console link". In an application, send "Authorization: Bearer KEY".';
-  return new ApiError({ code: 'no_key', advice }, message);
 }

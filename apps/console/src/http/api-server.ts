@@ -24,6 +24,7 @@ import { addCors, isBrowserRequest } from './cors.ts';
 import { addEvents } from './events-route.ts';
 import { trustGateway } from './gateway.ts';
 import { addMetrics } from './metrics-route.ts';
+import { addOidc } from './oidc-routes.ts';
 import { addPages } from './page-routes.ts';
 import { RequestDrain } from './request-drain.ts';
 import { STREAMS_AT_ONCE } from './request-limits.ts';
@@ -34,6 +35,8 @@ import { receiveLines, sendLines, sendText } from './streaming.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const HEAD_MS_MAX = 5_000;
+/** A proxy lists all groups of a user in a header. */
+const PROXIED_HEAD_BYTES_MAX = 64 * 1024;
 /** Interval at which Node.js checks the header timeout. */
 const CHECK_MS = 1_000;
 /** How long a graceful shutdown waits for the requests in flight. */
@@ -55,7 +58,11 @@ export function createServer(options: ServerOptions): FastifyInstance {
     // This timeout would cut off long streams of JSON lines. `limitRequestTime` replaces it.
     requestTimeout: 0,
     keepAliveTimeout: IDLE_MS_MAX,
-    http: { headersTimeout: HEAD_MS_MAX, connectionsCheckingInterval: CHECK_MS },
+    http: {
+      headersTimeout: HEAD_MS_MAX,
+      connectionsCheckingInterval: CHECK_MS,
+      ...(options.proxyLogin && { maxHeaderSize: PROXIED_HEAD_BYTES_MAX }),
+    },
     forceCloseConnections: true,
     logger: false,
     // Routes validate with zod. The default compilers are slow to load, and the bundle leaves them out.
@@ -115,6 +122,7 @@ function addOperatorRoutes(app: FastifyInstance, options: ServerOptions): void {
   );
   addMetrics(app, options);
   addSession(app, options);
+  addOidc(app, options);
   addEvents(app, options);
   addPages(app);
 }

@@ -25,7 +25,8 @@ export function createPorts(
   { host, port, apiHost = host, apiPort }: Addresses,
 ): Ports {
   const shared = { ...options, limits: new RequestLimits() };
-  const main = createServer({ ...shared, serves: 'all', guard: new Guard(access) });
+  const { users, proxyLogin, oidc } = access;
+  const main = createServer({ ...shared, users, proxyLogin, oidc, serves: 'all', guard: new Guard(access) });
   const api =
     apiPort === undefined
       ? undefined

@@ -1,12 +1,13 @@
 import type { Logger } from '@reeve/base';
 import type { Registry } from 'prom-client';
 import type { Guard } from '../auth/guard.ts';
+import type { SignIn } from '../auth/set-up-sign-in.ts';
 import type { ConsoleState } from '../console-state.ts';
 import type { EventBroadcaster } from './event-broadcaster.ts';
 import type { Gateway } from './gateway.ts';
 import type { RequestLimits } from './request-limits.ts';
 
-export interface ServerOptions {
+export interface ServerOptions extends SignIn {
   readonly state: ConsoleState;
   readonly guard: Guard;
   readonly limits: RequestLimits;

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import type { Logger } from '@reeve/base';
 import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
 import { followTlsFiles } from '@reeve/client/tls';
-import type { ConsoleOptions } from '@reeve/console';
+import type { ConsoleOptions, RunningConsole } from '@reeve/console';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace, withClient } from '../../context.ts';
@@ -12,7 +12,6 @@ import { isLoopback } from '../../input/listen-host.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port } from '../../input/numbers.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
-import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { CONSOLE_PORT } from '../../processes/console-port.ts';
@@ -23,21 +22,20 @@ import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/t
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
+import { parseSignIn, type RawSignIn, withSignIn } from './console-sign-in.ts';
+import { addConsoleSignOut } from './console-sign-out-command.ts';
 
-interface RawConsole extends RawStart, RawTaskLogs {
+interface RawConsole extends RawStart, RawTaskLogs, RawSignIn {
   readonly port: number;
   readonly host: string;
   readonly apiPort?: number;
   readonly apiHost?: string;
   readonly keyFile?: string;
   readonly sharedKey?: true;
-  readonly publicUrl?: URL;
   readonly watchCertificate?: readonly string[];
   readonly plain?: true;
   readonly notifyTo?: readonly string[];
   readonly allowOrigin?: readonly string[];
-  readonly behindProxy?: readonly string[];
-  readonly userHeader?: string;
 }
 
 const STOP_MS_MAX = 13_000;
@@ -69,21 +67,12 @@ export function addConsole(program: Command, act: Act): void {
     )
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
-    .option(
-      '--behind-proxy <addresses...>',
-      'Addresses of an authenticating proxy; its users get read-only access',
-      proxyAddress,
-    )
-    .option(
-      '--user-header <name>',
-      `Header in which the proxy sends the user name (default: ${USER_HEADER})`,
-      headerName,
-    )
     .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted');
-  withSettings(withTaskLogs(withStartTimeout(command)))
+  withSettings(withTaskLogs(withStartTimeout(withSignIn(command))))
     .addHelpText('after', examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key'))
     .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
   addConsoleLink(command, act);
+  addConsoleSignOut(command, act);
 }
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {
@@ -103,7 +92,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
   setFlagsFromString(HEAP_GROWTH);
   const { host, port: wanted, publicUrl: url, notifyTo, allowOrigin: allowOrigins } = raw;
-  const proxy = parseProxyOptions(raw);
+  const signIn = await parseSignIn(raw);
   const secret = keySecret(raw.keyFile);
   const connection = { connect, ...place, auth, ...clientTls(tls) };
   const options = {
@@ -117,7 +106,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
     readCertificates: raw.watchCertificate && followCertificates(raw.watchCertificate),
     notifyTo,
     allowOrigins,
-    proxy,
+    ...signIn,
     secret,
     serveLogs: toLogServer(context, raw, logger),
     logger,
@@ -137,16 +126,15 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const { link, readOnlyLink } = running;
   const facts = {
     console: link,
-    readOnly: readOnlyLink,
+    ...(raw.links && { readOnly: readOnlyLink }),
     port: running.port,
     ...(running.apiPort !== undefined && { apiPort: running.apiPort }),
     connect,
     pid: process.pid,
   };
   const namespaceSuffix = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
-  const links = `  ${link}\nRead-only:\n  ${readOnlyLink}`;
   const api = running.apiPort === undefined ? '' : `\nThe API alone is on port ${running.apiPort}.`;
-  const message = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.${api}`;
+  const message = `Console for ${connect}${namespaceSuffix}:\n${formatLinks(running, raw)}${api}`;
   const health = async () => toHealth((await running.isConnected()) ? undefined : 'not connected to a coordinator');
   const probe = { health, metrics: running.readMetrics };
   return serve(context, { facts, message, probe, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
@@ -172,10 +160,16 @@ function followCertificates(files: readonly string[]): () => readonly Certificat
   return () => readers.flatMap((read) => read() ?? []);
 }
 
-function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {
-  if (addresses !== undefined) return { addresses, header: userHeader ?? USER_HEADER };
-  if (userHeader === undefined) return undefined;
-  throw usageError('--user-header requires --behind-proxy', 'Add --behind-proxy with the address of the proxy.');
+function formatLinks(
+  { link, readOnlyLink }: RunningConsole,
+  { links, oidcIssuer, publicUrl: url }: RawConsole,
+): string {
+  const provider =
+    oidcIssuer && `Users sign in through ${oidcIssuer.host}. Redirect URI: ${url?.origin}/api/v1/oidc/callback`;
+  const lines = links
+    ? [`  ${link}`, 'Read-only:', `  ${readOnlyLink}`, 'Each link works once. Run "reeve console link" for a new one.']
+    : [`  ${link}`, 'Sign-in links are switched off.'];
+  return [...lines, ...(provider ? [provider] : [])].join('\n');
 }
 
 /** A stolen API key can run commands on the workers, so remote access requires TLS. @throws CliError `usage` */

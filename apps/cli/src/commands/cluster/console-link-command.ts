@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { Command } from 'commander';
-import { CliError } from '../../cli-error.ts';
+import { CliError, refusal } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { withSettings } from '../../settings.ts';
@@ -29,7 +29,13 @@ async function printLink(context: Context, { view }: RawLink): Promise<ExitCode>
   const now = Date.now();
   const place = await withClient(context, async (client) => {
     const store = new LinkStore(client, context.settings.root);
-    const consoles = await store.consoles();
+    const running = await store.consoles();
+    const consoles = running.filter(({ links }) => links !== false);
+    if (running.length > 0 && consoles.length === 0)
+      throw refusal(
+        'The console was started with --no-links',
+        `Sign in at ${running[0]?.url}. In an emergency, enter an API key from "reeve token create" there.`,
+      );
     const found = consoles.find((one) => isReachable(one)) ?? consoles[0];
     if (found === undefined) throw noConsole(context);
     await store.add([key], now);

@@ -5,6 +5,7 @@ import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE } from '@reeve/
 import { quote } from '../../cli-error.ts';
 import { parseDuration } from '../../input/duration.ts';
 import { isLoopback } from '../../input/listen-host.ts';
+import { findSignInConflicts } from '../../input/sign-in.ts';
 import { locateData } from '../data-layout.ts';
 import { findOwnMember, locateCoordinator, locateHistory, locateHttp } from '../endpoints.ts';
 import { deriveSettings, formatMember, generateZooCfg } from '../zoo-cfg.ts';
@@ -25,6 +26,7 @@ export function findConflicts(config: ServeConfig): readonly Problem[] {
     checkPorts,
     checkAccess,
     checkServers,
+    checkSignIn,
     checkBackup,
     checkOutbox,
     checkTaskRunners,
@@ -194,7 +196,7 @@ function checkAccess(config: ServeConfig): readonly Rule[] {
 
 function checkServers({ history, console: web, plain, http }: ServeConfig): readonly Rule[] {
   const { database, dataDir, minFree, retain, blobs } = history || {};
-  const { keyFile, sharedKey, userHeader, behindProxy, apiHost, apiPort, publicUrl } = web || {};
+  const { keyFile, sharedKey, apiHost, apiPort, publicUrl } = web || {};
   return [
     [
       database && dataDir,
@@ -205,13 +207,23 @@ function checkServers({ history, console: web, plain, http }: ServeConfig): read
     [retain && !/[1-9]/.test(retain), 'history.retain', 'history.retain must be longer than 0. Example: 90d.'],
     [blobs && !/^s3:\/\//i.test(blobs), 'history.blobs', 'history.blobs must be a URL such as s3://BUCKET/PREFIX.'],
     [keyFile && sharedKey, 'console.sharedKey', 'console.sharedKey cannot be used with console.keyFile. Remove one.'],
-    [userHeader && !behindProxy, 'console.userHeader', 'console.userHeader requires console.behindProxy.'],
     [apiHost && apiPort === undefined, 'console.apiHost', 'console.apiHost requires console.apiPort.'],
     [
       apiHost && !isLoopback(apiHost) && !plain && !http?.plain && !/^https:/i.test(publicUrl ?? ''),
       'console.apiHost',
       'console.apiPort has no TLS. Put a TLS proxy in front of it, and set an https console.publicUrl.',
     ],
+  ];
+}
+
+function checkSignIn({ console: web }: ServeConfig): readonly Rule[] {
+  if (!web) return [];
+  const conflicts = findSignInConflicts(web, (key) => `console.${key}`);
+  return [
+    ...conflicts.map(({ key, message }): Rule => [true, ['console', key], `${message}.`]),
+    [web.oidcSecret && !web.oidcIssuer, 'console.oidcSecret', 'console.oidcSecret requires console.oidcIssuer.'],
+    // Without any grant, every user of the proxy could read.
+    [web.grant?.length === 0, 'console.grant', 'console.grant is empty. Add a grant, such as group:on-call=read.'],
   ];
 }
 

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { usageError } from '../../cli-error.ts';
 import { readableFiles } from '../../input/files.ts';
+import { readClientSecret } from '../../input/sign-in.ts';
 import type { Settings } from '../../settings.ts';
 import { findConflicts, findZooCfgProblems } from './conflicts.ts';
 import type { ConfigFile } from './read-config.ts';
@@ -71,7 +72,7 @@ function applyOptions(config: ServeConfig, raw: RawServe, settings: Settings): S
 }
 
 function applyEnvironment(config: ServeConfig, settings: Settings, env: NodeJS.ProcessEnv): ServeConfig {
-  const { http = {}, history = {}, coordinator } = config;
+  const { http = {}, history = {}, coordinator, console: web } = config;
   const isGenerated = coordinator !== false && coordinator?.config === undefined;
   // The client settings of the separate units apply to a coordinator that is configured elsewhere.
   const client = isGenerated ? undefined : settings.tls;
@@ -91,6 +92,8 @@ function applyEnvironment(config: ServeConfig, settings: Settings, env: NodeJS.P
     tls,
     http: { host: env.REEVE_HTTP_HOST || undefined, ...(isPlain && { plain: true }), ...http },
     history: history && { ...inherited, ...history },
+    ...(web !== false &&
+      web?.oidcIssuer && { console: { ...web, oidcSecret: web.oidcSecret ?? readClientSecret(env) } }),
     ...(config.outbox && { outbox: { database: env.REEVE_OUTBOX_DATABASE?.trim() || undefined, ...config.outbox } }),
   };
 }

@@ -1,4 +1,5 @@
 import { ROLES } from '@reeve/access/roles';
+import { parseGrant } from '@reeve/console/grants';
 import { parseTableName } from '@reeve/relay/schema';
 import { z } from 'zod';
 import { usageError } from '../../cli-error.ts';
@@ -8,6 +9,7 @@ import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
 import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
+import { groupsSeparator, issuerUrl, sessionLifetime } from '../../input/sign-in.ts';
 import { checkedRoot, LOG_LEVELS } from '../../settings.ts';
 import { attempt, component, createFields, type Fields, type Surroundings, section } from './fields.ts';
 import type { KeySchema } from './problems.ts';
@@ -189,11 +191,31 @@ function webConsole(f: Fields) {
     allowOrigin: f.list(f.checked('text', allowedOrigin)).describe(ALLOW_ORIGIN),
     apiPort: f.port.describe('Second port with only the API, in plain HTTP, for a public TLS proxy'),
     apiHost: f.host.describe('Address of that port. Default: `127.0.0.1`.'),
-    behindProxy: f.list(f.checked('text', proxyAddress)).describe('Addresses of an authenticating proxy'),
+    behindProxy: f
+      .list(f.checked('text', proxyAddress))
+      .describe('Addresses of a trusted proxy. Without `oidcIssuer`, it authenticates users.'),
     watchCertificate: z
       .array(f.path)
       .describe('Further PEM certificates to report before they expire, such as that of a proxy'),
     userHeader: f.checked('text', headerName).describe(`Header with the proxy's user. Default: \`${USER_HEADER}\`.`),
+    groupsHeader: f.checked('text', headerName).describe("Header with the groups of the proxy's user"),
+    groupsSeparator: f.checked('text', groupsSeparator).describe('Separator of those groups. Default: a comma.'),
+    grant: f
+      .list(f.checked('text', parseGrant))
+      .describe('[Grants](sign-in.md#grants), such as `group:on-call=read,operate`'),
+    oidcIssuer: f
+      .checked('URL', issuerUrl)
+      .describe('OpenID Connect provider for [single sign-on](../operations/single-sign-on.md)'),
+    oidcClient: f.text.describe('Client id at the provider'),
+    oidcSecret: f.secret.describe('Client secret. Default: `$REEVE_OIDC_SECRET`.'),
+    oidcScopes: f.list(f.text).describe('Scopes to request. Default: `openid email profile`, and `groups` if offered.'),
+    oidcGroupsClaim: f.text.describe('Claim with the groups. Default: `groups`.'),
+    oidcUserinfo: f.boolean.describe('Query UserInfo. Default: if the ID token lacks the address or the groups.'),
+    oidcCa: f.file.describe('CA certificates of the provider, PEM'),
+    sessionLifetime: f
+      .checked('duration', sessionLifetime)
+      .describe('Time until a user of the provider signs in again. Default: `8h`.'),
+    links: f.boolean.describe('Accept sign-in links. Default: true.'),
   });
 }
 

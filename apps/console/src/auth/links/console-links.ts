@@ -4,7 +4,7 @@ import { type Logger, messageOf } from '@reeve/base';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { LinkStore } from './link-store.ts';
+import { type ConsoleAddress, LinkStore } from './link-store.ts';
 import { type Link, type LinkKey, newLinkKey, type Redemption, redeemLink, withLinks } from './links.ts';
 
 /** Interval at which the console re-creates its announcement if it is missing. */
@@ -60,8 +60,8 @@ export class ConsoleLinks {
   }
 
   /** Publishes the console's URL for `reeve console link` while it runs. */
-  async announce(url: string): Promise<void> {
-    const address = { url, host: hostname() };
+  async announce(announced: Omit<ConsoleAddress, 'host'>): Promise<void> {
+    const address = { ...announced, host: hostname() };
     const publish = () =>
       this.#withStore((store) => store.announce(this.#name, address)).catch((error: unknown) => {
         this.#logger.debug({ reason: messageOf(error) }, 'cannot announce the URL of the console');

@@ -16,13 +16,15 @@ import {
 export interface ConsoleAddress {
   readonly url: string;
   readonly host: string;
+  /** Present if the console refuses links. */
+  readonly links?: false;
 }
 
 /** Maximum write attempts when concurrent changes conflict. */
 const ATTEMPTS_MAX = 20;
 
 const record = z.object({ v: z.literal(1), links: linksSchema });
-const addressRecord = z.object({ url: z.string(), host: z.string() });
+const addressRecord = z.object({ url: z.string(), host: z.string(), links: z.literal(false).exactOptional() });
 
 /** Stores a namespace's links in one znode, with an ephemeral child for each running console. */
 export class LinkStore {

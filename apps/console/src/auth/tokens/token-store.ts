@@ -144,9 +144,11 @@ export class TokenStore {
   async markUsed(name: string, hash: string, usedAt: number): Promise<void> {
     try {
       const { data, stat } = await this.#client.getData(this.#path(name));
-      const [token] = decode(name, data);
-      if (token?.hash !== hash) return;
-      await this.#client.setData(this.#path(name), encode({ ...token, usedAt }), { version: stat.version });
+      // Keep the rights and fields of a newer release.
+      const stored = record.loose().safeParse(tryParseJson(data)).data;
+      if (stored?.hash !== hash) return;
+      const changed = Buffer.from(JSON.stringify({ ...stored, usedAt }));
+      await this.#client.setData(this.#path(name), changed, { version: stat.version });
     } catch (error) {
       // Another console was first, or the token was revoked.
       if (!isConflict(error)) throw error;

@@ -221,6 +221,7 @@ const FEATURE_NAMES = {
   durable: 'sleep or signal steps',
   keep_order: 'steps or shards with keepOrder',
   restarts: 'tasks that have restarted',
+  sensitive: 'steps or shards with sensitive paths',
   shards: 'shards or broadcasts',
   undo_steps: 'undo steps',
 } as const;

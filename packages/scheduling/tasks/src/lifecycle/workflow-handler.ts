@@ -87,6 +87,13 @@ export function hasOrderedSteps(task: HandlerCall): boolean {
     .some((step) => read(step, 'keepOrder') === true || hasOrderedSteps(step));
 }
 
+/** Whether this is a workflow or fan-out in which a task has `sensitive`, at any depth. */
+export function hasSensitiveSteps(task: HandlerCall): boolean {
+  return listSteps(task)
+    .map((step) => read(step, 'task') ?? {})
+    .some((step) => read(step, 'sensitive') !== undefined || hasSensitiveSteps(step));
+}
+
 /** Whether this is a workflow with an undo step, at any depth. Workers of earlier releases reject those. */
 export function hasUndoSteps(task: HandlerCall): boolean {
   return listSteps(task).some((step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}));

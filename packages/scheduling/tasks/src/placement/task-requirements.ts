@@ -2,6 +2,7 @@ import {
   classifyWork,
   hasBranchingVersion,
   hasOrderedSteps,
+  hasSensitiveSteps,
   hasUndoSteps,
   hasWaitSteps,
 } from '../lifecycle/workflow-handler.ts';
@@ -33,9 +34,18 @@ export interface TaskRequirements extends WorkerDemands {
    * Set for work that workers of earlier releases cannot run. `shards`: a shard, or the workflow of shards or a broadcast.
    * `durable`: a workflow with sleep or signal steps. `blobs`: a payload in the blob store; it implies the other two.
    * `keep_order`: a workflow that submits tasks with `keepOrder`. `undo_steps`: a workflow with undo steps. `branching`: a
-   * workflow of version 3. Each of these three implies all others, as does `restarts`: a task that has restarted.
+   * workflow of version 3. `sensitive`: a workflow that submits tasks with `sensitive`. Each of these four implies all
+   * others, as does `restarts`: a task that has restarted.
    */
-  readonly feature?: 'blobs' | 'branching' | 'durable' | 'keep_order' | 'restarts' | 'shards' | 'undo_steps';
+  readonly feature?:
+    | 'blobs'
+    | 'branching'
+    | 'durable'
+    | 'keep_order'
+    | 'restarts'
+    | 'sensitive'
+    | 'shards'
+    | 'undo_steps';
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {
@@ -62,7 +72,8 @@ function findStepFeature(work: TaskSpec['work']): TaskRequirements['feature'] {
   if (work.kind !== 'handler') return undefined;
   if (hasBranchingVersion(work)) return 'branching';
   if (hasUndoSteps(work)) return 'undo_steps';
-  return hasOrderedSteps(work) ? 'keep_order' : undefined;
+  if (hasOrderedSteps(work)) return 'keep_order';
+  return hasSensitiveSteps(work) ? 'sensitive' : undefined;
 }
 
 /** Whether a worker is eligible for such a task, regardless of free slots. */

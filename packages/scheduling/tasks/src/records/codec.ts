@@ -104,6 +104,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     shard: spec.shard,
     fairnessKey: spec.fairnessKey,
     tags,
+    sensitive: spec.sensitive,
     schedule,
     parent,
     ancestors: spec.ancestors,

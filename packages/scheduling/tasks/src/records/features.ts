@@ -20,6 +20,7 @@ export type Feature =
   | 'rates'
   | 'resources'
   | 'restarts'
+  | 'sensitive'
   | 'shards'
   | 'signal_starts'
   | 'step_limits'
@@ -57,6 +58,7 @@ export const WORKER_FEATURES: readonly Feature[] = [
   'families',
   'keep_order',
   'restarts',
+  'sensitive',
   'shards',
   'undo_steps',
 ];

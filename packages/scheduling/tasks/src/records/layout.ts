@@ -95,6 +95,8 @@ export class Layout {
   readonly blobs: string;
   /** Each child holds an `OutboxRecord`. */
   readonly outboxes: string;
+  /** The name of each child is a handler and one of its sensitive paths. */
+  readonly sensitive: string;
 
   constructor(root = '/reeve') {
     this.root = root;
@@ -127,6 +129,7 @@ export class Layout {
     this.restored = `${root}/restored`;
     this.blobs = `${root}/blobs`;
     this.outboxes = `${root}/outboxes`;
+    this.sensitive = `${root}/sensitive`;
   }
 
   task(taskId: TaskId): string {

@@ -1,6 +1,7 @@
 import { measureJson } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { findRetainMs } from '../lifecycle/retain.ts';
+import { hasSensitiveSteps } from '../lifecycle/workflow-handler.ts';
 import { isFairnessKey } from '../limits/fairness.ts';
 import { programName } from '../names/program-name.ts';
 import { NOTICE_QUEUE } from '../names/queue-name.ts';
@@ -45,6 +46,8 @@ export interface NoticeEvent {
 export interface Notice {
   readonly to: string;
   readonly event: NoticeEvent;
+  /** The spec of the task that it reports has sensitive paths, which the console masks when it sends the event. */
+  readonly sensitive?: true;
 }
 
 /** Retries last for hours, to outlast a receiver's maintenance. */
@@ -52,7 +55,8 @@ export const NOTICE_RETRY = { attemptsMax: 18, backoffMs: 5_000, backoffMaxMs: 3
 const TIMEOUT_MS = 30_000;
 /** A larger result is omitted. The receiver can fetch it. */
 const RESULT_BYTES_MAX = 16 * 1024;
-const TEXT_CHARACTERS_MAX = 500;
+/** Maximum length of the text of a completion event. */
+export const NOTICE_TEXT_MAX = 500;
 /** Captures the host and port, without credentials. */
 const URL_HOST = /^https?:\/\/(?:[^/?#]*@)?([^/?#]+)/i;
 /** Makes a notification's id differ from its task's id, whose random bits it reuses. */
@@ -126,7 +130,10 @@ export function buildCompletionNotice(
   const bytes = Buffer.from(task.taskId.replaceAll('-', '').slice(-2 * TASK_ID_RANDOM_BYTES), 'hex');
   const random = bytes.map((byte, at) => byte ^ MASK ^ (salt[at] ?? 0));
   const event = buildCompletionEvent(task, status);
-  const notice = buildNoticeTask({ to, event }, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
+  const { work, sensitive } = task.spec;
+  const isSensitive = sensitive !== undefined || (work.kind === 'handler' && hasSensitiveSteps(work));
+  const payload: Notice = { to, event, ...(isSensitive && { sensitive: true }) };
+  const notice = buildNoticeTask(payload, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
   // The notification has a copy of the result.
   const ms = findRetainMs(task.spec, status);
   const retain = ms === undefined ? {} : { retainMs: { succeeded: ms, failed: ms, cancelled: ms, lost: ms } };
@@ -156,7 +163,7 @@ function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): No
     ...((!isSmall || status.resultBlob !== undefined) && { omitted: ['result'] }),
   };
   const why = error === undefined ? '' : `: ${error.message}`;
-  const text = `${name} ${OUTCOME_TEXT[outcome]}${why}`.slice(0, TEXT_CHARACTERS_MAX);
+  const text = `${name} ${OUTCOME_TEXT[outcome]}${why}`.slice(0, NOTICE_TEXT_MAX);
   return { type: `task.${outcome}`, timestamp: new Date(finishedAt).toISOString(), text, data };
 }
 

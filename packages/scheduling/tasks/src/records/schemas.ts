@@ -80,6 +80,7 @@ const spec = z.object({
     .max(KEYS_MAX + 1)
     .exactOptional(),
   keepOrder: z.literal(true).exactOptional(),
+  sensitive: z.array(z.string()).exactOptional(),
   handlerOnce: quietWrite,
   pinnedTo: z.string().exactOptional(),
   pinWrite: quietWrite,

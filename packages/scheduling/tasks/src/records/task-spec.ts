@@ -156,6 +156,8 @@ export interface TaskSpec {
   readonly fairnessKey?: string;
   /** Up to 16 searchable tags. */
   readonly tags?: Tags;
+  /** The paths that the console masks, besides those that workers have declared for its handler. */
+  readonly sensitive?: readonly string[];
   /** The schedule and tick that submitted it. */
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */

@@ -1,0 +1,57 @@
+import { ANY_KEY, MASK } from './sensitive-paths.ts';
+
+/** The keys that lead to a sensitive value. Arrays on the way are traversed. No keys mean the whole value. */
+export type KeyPath = readonly string[];
+
+/**
+ * Replaces the values at these paths with `MASK`. Returns the same object if it has none of them. Null stays, because it
+ * hides nothing.
+ *
+ * @param onMasked receives each value that is replaced
+ */
+export function maskValue(value: unknown, paths: readonly KeyPath[], onMasked?: (value: unknown) => void): unknown {
+  if (paths.length === 0 || value === null || value === undefined) return value;
+  if (paths.some((path) => path.length === 0)) {
+    onMasked?.(value);
+    return MASK;
+  }
+  if (typeof value !== 'object') return value;
+  if (Array.isArray(value)) {
+    const inner = descendToItems(paths);
+    const items = value.map((item) => maskValue(item, inner, onMasked));
+    return items.some((item, at) => item !== value[at]) ? items : value;
+  }
+  const entries = Object.entries(value);
+  const masked = entries.map(([key, member]) => [key, maskValue(member, descend(paths, key), onMasked)] as const);
+  return masked.some(([, member], at) => member !== entries[at]?.[1]) ? Object.fromEntries(masked) : value;
+}
+
+/** Returns the paths as they apply to the member with this key. */
+export function descend(paths: readonly KeyPath[], key: string): readonly KeyPath[] {
+  return paths.flatMap((path) => {
+    if (path.length === 0) return [path];
+    return path[0] === key || path[0] === ANY_KEY ? [path.slice(1)] : [];
+  });
+}
+
+/** Returns the paths as they apply to the items of an array. A `*` may stand for the index or for a key of the item. */
+export function descendToItems(paths: readonly KeyPath[]): readonly KeyPath[] {
+  return distinct([...paths, ...descend(paths, ANY_KEY)]);
+}
+
+export function distinct(paths: readonly KeyPath[]): readonly KeyPath[] {
+  return [...new Map(paths.map((path) => [path.join('\0'), path])).values()];
+}
+
+/** Whether a value was copied from a masked view. */
+export function containsMask(value: unknown): boolean {
+  // A request can be nested deeper than the stack allows.
+  const pending = [value];
+  while (pending.length > 0) {
+    const next = pending.pop();
+    if (next === MASK) return true;
+    if (typeof next === 'object' && next !== null)
+      for (const member of Array.isArray(next) ? next : Object.values(next)) pending.push(member);
+  }
+  return false;
+}

@@ -1,0 +1,88 @@
+import { isRecord } from '@reeve/base';
+import { classifyWork, type HandlerCall, hasSensitiveSteps, parseWorkflowName } from '../lifecycle/workflow-handler.ts';
+import { NOTICE_HANDLER } from '../records/notice.ts';
+import { FALLBACK_HANDLER, type TaskSpec } from '../records/task.ts';
+import type { KeyPath } from './mask-value.ts';
+import type { Declarations } from './sensitive-paths.ts';
+import { traceWorkflow } from './trace-workflow.ts';
+
+/** Where the values of one task are sensitive. */
+export interface TaskMasks {
+  readonly payload: readonly KeyPath[];
+  readonly result: readonly KeyPath[];
+  /** For step results, signals, published states and stream chunks. */
+  readonly other: readonly KeyPath[];
+  /** Its errors and logs may quote sensitive values that only other tasks hold. */
+  readonly quotesOthers: boolean;
+}
+
+const NOTICE_MASKS: TaskMasks = {
+  payload: [
+    ['event', 'text'],
+    ['event', 'data', 'result'],
+    ['event', 'data', 'error', 'message'],
+  ],
+  result: [],
+  other: [],
+  quotesOthers: false,
+};
+
+/** The paths that the workers of a namespace have declared. */
+export class SensitiveHandlers {
+  readonly declarations: Declarations;
+  readonly #paths: ReadonlyMap<string, readonly string[]>;
+
+  constructor(declarations: Declarations = {}) {
+    this.declarations = declarations;
+    this.#paths = new Map(Object.entries(declarations));
+  }
+
+  get isEmpty(): boolean {
+    return this.#paths.size === 0;
+  }
+
+  /** Combines the paths of a task's spec and of its handler. Returns undefined if it has none. */
+  findMasks({ work, sensitive }: Pick<TaskSpec, 'work' | 'sensitive'>): TaskMasks | undefined {
+    if (work.kind === 'command') return undefined;
+    if (work.handler === NOTICE_HANDLER) return this.isSensitiveNotice(work.payload) ? NOTICE_MASKS : undefined;
+    return this.#findMasks(work, sensitive);
+  }
+
+  /** Whether the payload of a notification task may report a task with sensitive paths. */
+  isSensitiveNotice(notice: unknown): boolean {
+    const { sensitive, event } = isRecord(notice) ? notice : {};
+    const handler = isRecord(event) && isRecord(event.data) ? event.data.handler : undefined;
+    if (sensitive === true) return true;
+    if (typeof handler !== 'string' || this.isEmpty) return false;
+    return parseWorkflowName(handler) !== undefined || this.#listDeclared(handler).length > 0;
+  }
+
+  /** Returns a test of whether a handler's tasks may have other masks than before, or undefined if none has. */
+  compare(earlier: SensitiveHandlers): ((handler: string) => boolean) | undefined {
+    const names = new Set([...this.#paths.keys(), ...earlier.#paths.keys()]);
+    const changed = [...names].filter((name) => `${this.#paths.get(name)}` !== `${earlier.#paths.get(name)}`);
+    if (changed.length === 0) return undefined;
+    // An index keeps only the start of a long name.
+    return (handler) =>
+      handler === NOTICE_HANDLER ||
+      parseWorkflowName(handler) !== undefined ||
+      changed.some((name) => name === FALLBACK_HANDLER || name.startsWith(handler));
+  }
+
+  #findMasks(call: HandlerCall, sensitive: unknown): TaskMasks | undefined {
+    const work = classifyWork(call);
+    if (work.kind === 'command' || (this.isEmpty && sensitive === undefined && !hasSensitiveSteps(call))) return;
+    const declared = work.kind === 'workflow' ? [] : this.#listDeclared(String(call.handler));
+    const listed = new Set([...declared, ...(Array.isArray(sensitive) ? sensitive : [])]);
+    const own = [...listed].map((path) => String(path).split('.'));
+    if (work.kind !== 'workflow')
+      return own.length === 0 ? undefined : { payload: own, result: own, other: own, quotesOthers: false };
+    const findStepMasks = (task: Readonly<Record<string, unknown>>) => this.#findMasks(task, task.sensitive);
+    return traceWorkflow(call.payload, { own, fanOut: work.fanOut, findStepMasks });
+  }
+
+  /** Nothing records which tasks a fallback handler has run, so its paths apply to all. */
+  #listDeclared(handler: string): readonly string[] {
+    return [...(this.#paths.get(handler) ?? []), ...(this.#paths.get(FALLBACK_HANDLER) ?? [])];
+  }
+}

@@ -9,7 +9,7 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles'],
-  ...['links', 'permits', 'requests'],
+  ...['links', 'permits', 'requests', 'sensitive'],
   ...[
     'blobs',
     'counts',

@@ -102,3 +102,12 @@ def test_an_invalid_handler_is_refused_where_it_is_declared() -> None:
 def test_task_ids_are_valid_and_ascending() -> None:
     ids = [new_task_id() for _ in range(2000)]
     assert [parse_task_id(one.upper()) for one in ids] == sorted(set(ids))
+
+
+def test_the_sensitive_paths_of_a_handler_and_of_a_submit_add_up() -> None:
+    @handler(sensitive=("card",))
+    def charge(order: object) -> None: ...
+
+    assert TaskRequest(charge, None, sensitive=["pin"]).fields["sensitive"] == ["card", "pin"]
+    with pytest.raises(ReeveError, match="Invalid sensitive"):
+        TaskRequest(charge, None, sensitive="pin")

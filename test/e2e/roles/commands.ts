@@ -162,6 +162,8 @@ const TASKS: readonly CommandRow[] = [
   ['queues resume', 'o', 'nobody'],
   ['queues set', 'o', 'nobody --limit 3 --late 1m'],
   ['handlers list', ALL],
+  ['handlers sensitive', ALL],
+  ['handlers unmask', 'o', 'charge pin'],
   ['handlers pause', 'o', 'nothing'],
   ['handlers resume', 'o', 'nothing'],
   ['weights list', ALL],

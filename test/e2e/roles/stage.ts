@@ -11,7 +11,7 @@ export const STRANGER = 'stranger';
 /** Operators come last, because they may delete what the others tried to change. */
 export const EVERYBODY: readonly string[] = [STRANGER, ...ROLES.toReversed()];
 
-const handlers = ['family', 'durable', 'pinned'].map((name) =>
+const handlers = ['family', 'durable', 'pinned', 'sensitive'].map((name) =>
   fileURLToPath(new URL(`../fixtures/${name}-handlers.mjs`, import.meta.url)),
 );
 

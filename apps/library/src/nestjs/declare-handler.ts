@@ -22,6 +22,8 @@ export interface DeclareHandlerOptions<Input, Payload, Result, Returned> {
   readonly result?: Schema<Returned, Result>;
   /** Task options for every submit of this declaration, such as its `queue`. */
   readonly defaults?: HandlerDefaults;
+  /** Paths in the payload and the result that the console masks, such as `['card', 'user.email']`. */
+  readonly sensitive?: readonly string[];
   /** The maximum number of concurrent attempts of this handler per worker. */
   readonly concurrency?: number;
   /** Makes the method a durable handler, which receives a `DurableHandlerContext`. */

@@ -73,6 +73,7 @@ class _CommonOptions(TypedDict, total=False):
     needs: Mapping[str, float | str] | None
     parallel: int | None
     tags: Mapping[str, str] | None
+    sensitive: Sequence[str] | None
     retain: Duration | Mapping[str, Duration] | None
     notify: str | None
 
@@ -155,7 +156,10 @@ def merge_defaults(defaults: Mapping[str, Any], options: Mapping[str, Any]) -> d
     replaced = {other for name in options for other in _REPLACES.get(name, ())}
     if options.get("repeat") == "once":
         replaced.add("retries")
-    return {**{name: value for name, value in defaults.items() if name not in replaced}, **options}
+    merged = {**{name: value for name, value in defaults.items() if name not in replaced}, **options}
+    if "sensitive" in defaults and "sensitive" in options:
+        merged["sensitive"] = [*defaults["sensitive"], *options["sensitive"]]
+    return merged
 
 
 def to_camel_case(name: str) -> str:
@@ -232,6 +236,12 @@ def _convert_debounce(value: object, name: str) -> Any:
     return _convert_plain(without_none(key=value.key, wait=wait, maxWait=max_wait), name)
 
 
+def _convert_sensitive(value: object, name: str) -> Any:
+    if isinstance(value, str):
+        raise _invalid(name, value, 'Use a list, such as ["card", "user.email"].')
+    return _convert_plain(value, name)
+
+
 def _convert_retain(value: object, name: str) -> Any:
     if not isinstance(value, Mapping):
         return _convert_duration(value, name)
@@ -246,4 +256,5 @@ _CONVERTERS: dict[str, Callable[[object, str], Any]] = {
     "unique": _convert_unique,
     "debounce": _convert_debounce,
     "retain": _convert_retain,
+    "sensitive": _convert_sensitive,
 }

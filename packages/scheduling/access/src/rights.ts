@@ -134,6 +134,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     blobs: { master: 'w', worker: 'c', submitter: 'c' },
     // A relay does nothing but submit.
     'outboxes/**': { submitter: 'cdw' },
+    // Only operators remove a sensitive path.
+    sensitive: { worker: 'c' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [

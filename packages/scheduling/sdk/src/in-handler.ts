@@ -15,7 +15,7 @@ export { waitForTask } from './handlers/current-task.ts';
 export { HANDLER_SOURCE, isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
 export { checkStored } from './handlers/stored-value.ts';
-export { checkHandler, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
+export { checkHandler, listSensitive, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { warnOnce, warnUnknownOptions } from './options/warnings.ts';
 export { ReeveError, type ReeveFacts } from './reeve-error.ts';
 export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';

@@ -184,7 +184,7 @@ export class Reeve {
     if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
     const name = await checkedName(handler, payload);
     if (isSubmitSignal(signal)) requireDurable(handler);
-    return this.#submitOne({ ...mergeDefaults(handler.defaults, options), handler: name, payload }, signal);
+    return this.#submitOne({ ...mergeDefaults(handler, options), handler: name, payload }, signal);
   }
 
   /** Enqueues a task that runs a command. It uses no shell unless `options.shell` is set. */

@@ -37,8 +37,8 @@ describe('debounce', () => {
   });
 
   test('replaces the defaults that it cannot be combined with', () => {
-    expect(mergeDefaults({ unique: 'u', delay: '1s' }, { debounce })).toEqual({ debounce });
-    expect(mergeDefaults({ debounce }, { unique: 'u' })).toEqual({ unique: 'u' });
+    expect(mergeDefaults({ defaults: { unique: 'u', delay: '1s' } }, { debounce })).toEqual({ debounce });
+    expect(mergeDefaults({ defaults: { debounce } }, { unique: 'u' })).toEqual({ unique: 'u' });
   });
 
   test('is not copied to an edited rerun', () => {

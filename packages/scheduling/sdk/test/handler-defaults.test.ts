@@ -31,14 +31,14 @@ describe('handler defaults', () => {
   ])('combine with %j alike by name, by object and in a rerun', (options, expected) => {
     const byName = store(options);
     const rerun = store(toRerunOptions({ taskId: newTaskId(), spec: byName }));
-    for (const spec of [byName, rerun, store(mergeDefaults(defaults, options))]) {
+    for (const spec of [byName, rerun, store(mergeDefaults({ defaults }, options))]) {
       const { retry, timeoutMs } = applyHandlerDefaults(spec, toAttemptOptions(defaults));
       expect([retry.attemptsMax, retry.backoffMs, retry.backoffMaxMs, timeoutMs]).toEqual(expected);
     }
   });
 
   test('give an at-most-once task no retries', () => {
-    for (const spec of [store({ once: true }), store(mergeDefaults(defaults, { once: true }))]) {
+    for (const spec of [store({ once: true }), store(mergeDefaults({ defaults }, { once: true }))]) {
       const applied = applyHandlerDefaults(spec, toAttemptOptions(defaults));
       expect(applied).toMatchObject({ repeat: 'once', retry: { attemptsMax: 1 }, timeoutMs: 30_000 });
     }

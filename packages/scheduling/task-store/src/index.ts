@@ -46,6 +46,7 @@ export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from '.
 export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
+export { SensitiveStore } from './sensitive-store.ts';
 export { SignalAuditStore } from './signal-audit-store.ts';
 export { forwardSignals } from './signal-starts/forward-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';

@@ -8,7 +8,8 @@ export async function initialise(client: Coordination, layout: Layout, options?:
   // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
     await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices, layout.holds, layout.throttles]);
-    return addPlainFolders(client, [layout.progress, layout.batches, layout.outboxes, ...listFamilyFolders(layout)]);
+    const { progress, batches, outboxes, sensitive } = layout;
+    return addPlainFolders(client, [progress, batches, outboxes, sensitive, ...listFamilyFolders(layout)]);
   }
   await refuseLostNamespace(client, layout, options);
   await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
@@ -16,7 +17,7 @@ export async function initialise(client: Coordination, layout: Layout, options?:
 
 /** Lists the folders of a new root, parents first. */
 export function listRequiredFolders(layout: Layout): readonly string[] {
-  const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
+  const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress, layout.sensitive];
   // A submitter may not create these, and can send a signal as soon as it can submit.
   const ofSubmitters = [layout.signals, ...layout.signalAuditFolders, layout.outboxes];
   const plain = [layout.masters, ...ofWorkers, ...ofSubmitters, ...listFamilyFolders(layout)];

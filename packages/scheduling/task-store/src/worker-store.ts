@@ -4,6 +4,7 @@ import {
   type Cancellation,
   type CheckpointRecord,
   type Completion,
+  type Declarations,
   decodeAssignment,
   decodeBatch,
   decodeCheckpoint,
@@ -36,6 +37,7 @@ import { OnceStore } from './once-store.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
+import { SensitiveStore } from './sensitive-store.ts';
 import { markSuperseded } from './superseded-tasks.ts';
 
 /** An assignment with everything needed to start it. `assignment.czxid` is the attempt's fencing token. */
@@ -130,6 +132,11 @@ export class WorkerStore {
       { op: 'create', path: this.assignmentsPath, data: null },
     ];
     await this.#client.multi(parts, options);
+  }
+
+  /** Records the sensitive paths of its handlers, which outlast the worker. Idempotent. @throws DeclarationError */
+  declareSensitive(declarations: Declarations): Promise<void> {
+    return new SensitiveStore(this.#client, this.#layout).declare(declarations);
   }
 
   /** When its record was last written, on the coordinators' clock. Undefined if it is not registered. */

@@ -74,4 +74,25 @@ export function addHandlers(program: Command, act: Act): void {
     .action((names: readonly string[], raw: RawHandlerSettings, self: Command) =>
       act(self, async (context) => (await import('./handlers-actions.ts')).setHandlers(context, names, raw)),
     );
+  addSensitive(handlers, act);
+}
+
+function addSensitive(handlers: Command, act: Act): void {
+  withSettings(handlers.command('sensitive').description('List the sensitive paths that workers have declared.'))
+    .addHelpText('after', examples('reeve handlers sensitive'))
+    .action((_raw, self: Command) =>
+      act(self, async (context) => (await import('./sensitive-actions.ts')).listSensitive(context)),
+    );
+  const unmask = handlers
+    .command('unmask')
+    .description(
+      'Remove sensitive paths of a handler, so that the console shows their values, also in earlier tasks. A worker that still declares a path adds it again when it connects.',
+    )
+    .addArgument(nameArgument('handler', '<handler>', 'Handler name'))
+    .argument('<paths...>', 'Paths to remove');
+  withSettings(unmask)
+    .addHelpText('after', examples('reeve handlers unmask charge user.email'))
+    .action((handler: string, paths: readonly string[], _raw, self: Command) =>
+      act(self, async (context) => (await import('./sensitive-actions.ts')).unmask(context, handler, paths)),
+    );
 }

@@ -41,6 +41,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly eachHost?: true;
   readonly parallel?: number;
   readonly tag?: Pairs;
+  readonly sensitive?: readonly string[];
   readonly retain?: Retain;
   readonly notify?: string;
   readonly retryOf?: string;
@@ -175,6 +176,14 @@ const TASK_FLAGS = {
   tags: {
     flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag),
     value: (raw) => raw.tag,
+  },
+  sensitive: {
+    flags: flag(
+      '--sensitive <path>',
+      'Path in the payload and result that the console masks, such as user.email (repeatable)',
+      (path, before: readonly string[] = []) => [...before, path],
+    ),
+    value: (raw) => raw.sensitive,
   },
   retain: { flags: () => [retainOption()], value: (raw) => raw.retain },
   notify: {

@@ -31,7 +31,17 @@ from .task_log import configure_logging, log
 CONCURRENCY, CONCURRENCY_MAX = 10, 1000
 LEASE_MS_MIN, LEASE_MS_MAX = 4_000, 40_000
 
-_WORKER_DEFAULTS = ("retries", "backoffMs", "backoffMaxMs", "timeoutMs", "repeat", "keepOrder", "retain", "retainMs")
+_WORKER_DEFAULTS = (
+    "retries",
+    "backoffMs",
+    "backoffMaxMs",
+    "timeoutMs",
+    "repeat",
+    "keepOrder",
+    "retain",
+    "retainMs",
+    "sensitive",
+)
 """The options that also apply to a task that was submitted by name."""
 
 

@@ -97,7 +97,7 @@ export class ChildSubmitter implements ChildCalls {
       return this.#sendSubmit({ do: 'submit', task, mark, attached, ...(mark === undefined && { childKey }) }, signal);
     };
     if (typeof handler === 'string') return send(handler, given);
-    return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler.defaults, given)));
+    return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler, given)));
   }
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {

@@ -1,4 +1,4 @@
-import { checkHandler, isDurable, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { checkHandler, isDurable, listSensitive, toAttemptOptions } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
 import type { HandlerSource } from '../durable/code-identity.ts';
 import type { HostedHandler } from './run-handler.ts';
@@ -19,6 +19,8 @@ export interface HandlerRunOptions {
   readonly defaults?: AttemptOptions;
   /** The queue that its tasks are submitted to by default. */
   readonly queue?: string;
+  /** The paths that the console masks. */
+  readonly sensitive?: readonly string[];
 }
 
 /** By handler name. Handlers without any of these options are omitted. */
@@ -34,6 +36,7 @@ export function collectRunOptions(handlers: ReadonlyMap<string, HostedHandler>):
 
 function toRunOptions(handler: HostedHandler): HandlerRunOptions {
   const { isolate, concurrency, defaults } = handler;
+  const sensitive = listSensitive(handler);
   return {
     ...(isolate !== undefined && { isolate }),
     ...(concurrency !== undefined && { concurrency }),
@@ -41,5 +44,6 @@ function toRunOptions(handler: HostedHandler): HandlerRunOptions {
     ...(handler.pinned === true && isDurable(handler) && { pinned: true }),
     ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
     ...(defaults?.queue !== undefined && { queue: defaults.queue }),
+    ...(sensitive.length > 0 && { sensitive }),
   };
 }

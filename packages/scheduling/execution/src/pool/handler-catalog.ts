@@ -1,4 +1,11 @@
-import { type AttemptOptions, FALLBACK_HANDLER, isQueueName, isWorkflow, type Work } from '@reeve/tasks';
+import {
+  type AttemptOptions,
+  type Declarations,
+  FALLBACK_HANDLER,
+  isQueueName,
+  isWorkflow,
+  type Work,
+} from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { HandlerRunOptions, RunOptionsByHandler } from '../handler/run-options.ts';
 
@@ -10,6 +17,12 @@ export class HandlerCatalog {
   readonly #running = new Map<string, number>();
   /** The attempts that count against the fallback handler, even if a reload adds a handler with their name. */
   readonly #inFallback = new WeakSet<AttemptSpec>();
+  #sensitive: Declarations | undefined;
+
+  /** The sensitive paths of the handlers, if any. It is the same object until a reload. */
+  get sensitive(): Declarations | undefined {
+    return this.#sensitive;
+  }
 
   get names(): readonly string[] {
     return [...this.#options.keys()];
@@ -37,6 +50,8 @@ export class HandlerCatalog {
   replace(names: readonly string[], runOptions: RunOptionsByHandler): void {
     const given = new Map(Object.entries(runOptions));
     this.#options = new Map(names.map((name) => [name, given.get(name)]));
+    const declared = [...given].flatMap(([name, { sensitive }]) => (sensitive ? [[name, sensitive] as const] : []));
+    this.#sensitive = declared.length === 0 ? undefined : Object.fromEntries(declared);
   }
 
   /** Whether the attempt calls a loaded handler. */

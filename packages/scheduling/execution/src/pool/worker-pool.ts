@@ -26,7 +26,14 @@ export interface WorkerPool {
   /** The loaded handlers, or those that an HTTP worker has registered. */
   readonly handlers?: Pick<
     HandlerCatalog,
-    'hasDurableFallback' | 'findDefaults' | 'isDurable' | 'isPinned' | 'onceNames' | 'pinnedNames' | 'queues'
+    | 'hasDurableFallback'
+    | 'findDefaults'
+    | 'isDurable'
+    | 'isPinned'
+    | 'onceNames'
+    | 'pinnedNames'
+    | 'queues'
+    | 'sensitive'
   >;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;

@@ -3,7 +3,7 @@ import { retry } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import { monotonicClock } from '@reeve/client';
 import type { WorkerStore } from '@reeve/task-store';
-import { coordinatorClock, type WorkerRecord } from '@reeve/tasks';
+import { coordinatorClock, type Declarations, type WorkerRecord } from '@reeve/tasks';
 import { retryBackoff } from '../retry-backoff.ts';
 
 /** A reading of the coordinators' clock that takes longer is repeated. */
@@ -17,6 +17,7 @@ export interface WorkerRegistrationOptions {
   /** An HTTP worker is already registered. It shares the console's connection, so it leaves no will. */
   readonly kind: 'local' | 'remote';
   readonly buildRecord: () => WorkerRecord;
+  readonly findSensitive?: () => Declarations | undefined;
   readonly logger: Logger;
 }
 
@@ -29,6 +30,7 @@ export class WorkerRegistration {
   readonly #options: WorkerRegistrationOptions;
   #phase: 'opening' | 'open' | 'closed' = 'opening';
   #isStale = false;
+  #declared: Declarations | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: WorkerRegistrationOptions) {
@@ -38,6 +40,8 @@ export class WorkerRegistration {
   async open(): Promise<void> {
     const { store, kind, buildRecord } = this.#options;
     const update = () => store.update(buildRecord());
+    // No task may run before its values are masked.
+    if (this.#findUndeclared() !== undefined) await this.#repeat(() => this.#declare());
     this.#isStale = false;
     await this.#announce(kind === 'local' ? () => this.#register() : update);
     // The delay of one slow or lost reply would otherwise shorten every backoff and sleep of this session.
@@ -86,7 +90,7 @@ export class WorkerRegistration {
     const { store, logger, buildRecord } = this.#options;
     this.#isStale = false;
     const record = buildRecord();
-    Promise.all([store.update(record), this.#setWill(record)]).catch((error: unknown) => {
+    Promise.all([store.update(record), this.#setWill(record), this.#declare()]).catch((error: unknown) => {
       this.#isStale = true;
       const facts = { workerId: store.workerId, code: codeOf(error), reason: messageOf(error) };
       logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
@@ -117,7 +121,23 @@ export class WorkerRegistration {
       // The will is sent first, so that the worker is never registered without one.
       await Promise.all([this.#setWill(record), store.register(record).catch(ignoreCodes('node_exists'))]);
     };
-    return retry(register, {
+    return this.#repeat(register);
+  }
+
+  #findUndeclared(): Declarations | undefined {
+    const sensitive = this.#options.findSensitive?.();
+    return sensitive === this.#declared ? undefined : sensitive;
+  }
+
+  async #declare(): Promise<void> {
+    const sensitive = this.#findUndeclared();
+    if (sensitive === undefined) return;
+    await this.#options.store.declareSensitive(sensitive);
+    this.#declared = sensitive;
+  }
+
+  #repeat(write: () => Promise<void>): Promise<void> {
+    return retry(write, {
       backoff: retryBackoff,
       onError: (error) => {
         if (codeOf(error) !== 'connection_loss' || this.#phase === 'closed') throw error;

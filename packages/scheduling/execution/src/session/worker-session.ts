@@ -150,7 +150,13 @@ export class WorkerSession {
     this.#progress = new ProgressWriter({ store, logger });
     const layout = new Layout(settings.root);
     const kind = options.remote === undefined ? 'local' : 'remote';
-    this.#registration = new WorkerRegistration({ store, kind, logger, buildRecord: () => this.#record() });
+    this.#registration = new WorkerRegistration({
+      store,
+      kind,
+      logger,
+      buildRecord: () => this.#record(),
+      findSensitive: () => options.pool.handlers?.sensitive,
+    });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const onData = () => this.#transfers.noteProgress();
     const waits = options.blobWaits ?? new BlobWaits();

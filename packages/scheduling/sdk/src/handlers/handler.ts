@@ -6,6 +6,7 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsJson } from './as-json.ts';
 import { isDurable, revealMembers } from './durable-mark.ts';
 import type { Schema } from './schema.ts';
+import type { CheckedPaths } from './sensitive-paths.ts';
 import type { TaskLogger } from './task-logger.ts';
 
 /** Information about the current attempt. */
@@ -166,6 +167,11 @@ export interface HandlerParts<Input, Payload, Result> {
    */
   readonly defaults?: HandlerDefaults;
   /**
+   * Paths in the payload and the result, such as `['card', 'user.email']`, that the console, its HTTP API and webhooks
+   * mask. Arrays are traversed, and a path covers everything below it. This is not encryption.
+   */
+  readonly sensitive?: readonly string[];
+  /**
    * Runs each attempt in a dedicated process, even with `--concurrency`. Use it for CPU-bound code or code that may
    * crash.
    */
@@ -185,6 +191,10 @@ export interface HandlerDefinition<Input, Payload, Result> extends HandlerParts<
 interface HandlerArgument<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
   /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
   run(payload: Payload, context: RunContext): Result | Promise<Result>;
+}
+
+interface WithPaths<Paths extends readonly string[], Value> {
+  readonly sensitive?: Paths & CheckedPaths<Paths, NoInfer<Value>>;
 }
 
 /** A function that runs one attempt, and needs only an `AttemptContext`. */
@@ -225,14 +235,15 @@ export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payloa
  *   run: async ({ file, width }, { signal }) => ({ bytes: await shrink(file, width, signal) }),
  * });
  */
-export function handler<Input, Payload, Result>(
-  parts: HandlerArgument<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
+export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
+  parts: HandlerArgument<Input, Payload, Result> &
+    Named & { readonly payload: Schema<Input, Payload> } & WithPaths<Paths, Input | Result>,
 ): DeclaredHandler<Input, Payload, Result>;
-export function handler<Payload, Result>(
-  parts: HandlerArgument<Payload, Payload, Result> & Named,
+export function handler<Payload, Result, const Paths extends readonly string[] = readonly string[]>(
+  parts: HandlerArgument<Payload, Payload, Result> & Named & WithPaths<Paths, Payload | Result>,
 ): DeclaredHandler<Payload, Payload, Result>;
-export function handler<Input, Payload, Result>(
-  parts: HandlerArgument<Input, Payload, Result>,
+export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
+  parts: HandlerArgument<Input, Payload, Result> & WithPaths<Paths, Payload | Result>,
 ): Handler<Input, Payload, Result>;
 export function handler<Input, Payload, Result>(
   parts: HandlerArgument<Input, Payload, Result>,

@@ -31,6 +31,7 @@ export interface HandlerReference<Input = unknown, Payload = unknown, Result = u
   readonly name: string;
   readonly payload?: Schema<Input, Payload>;
   readonly defaults?: HandlerDefaults;
+  readonly sensitive?: readonly string[];
   run(payload: Payload, context: never): Result | Promise<Result>;
 }
 
@@ -93,7 +94,7 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
     const sent = isSubmitSignal(signal) ? signal : undefined;
     let request = { ...own, handler: handler as string, payload };
     if (typeof handler !== 'string') {
-      request = { ...mergeDefaults(handler?.defaults, own), handler: await checkedName(handler, payload), payload };
+      request = { ...mergeDefaults(handler, own), handler: await checkedName(handler, payload), payload };
       if (sent !== undefined) requireDurable(handler);
     }
     const call = sent === undefined ? { signal: signal as AbortSignal | undefined } : {};

@@ -1,4 +1,5 @@
 import type { AttemptOptions } from '@reeve/tasks';
+import { findPathProblem } from '@reeve/tasks/sensitive';
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import { isDurable } from '../handlers/durable-mark.ts';
 import type { Handler } from '../handlers/handler.ts';
@@ -23,8 +24,18 @@ const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskO
   debounce: ['unique', 'delayMs'],
 };
 
-/** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. */
-export function mergeDefaults<T extends SubmitOptions>(defaults: HandlerDefaults | undefined, options: T): T {
+type Declaring = Pick<Handler, 'defaults' | 'sensitive'>;
+
+/** Returns the sensitive paths of a handler, unvalidated. */
+export function listSensitive(handler: Declaring | undefined): readonly string[] {
+  return [handler?.sensitive ?? [], handler?.defaults?.sensitive ?? []].flat();
+}
+
+/** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. Sensitive paths add up. */
+export function mergeDefaults<T extends SubmitOptions>(handler: Declaring | undefined, own: T): T {
+  const sensitive = listSensitive(handler).concat(own.sensitive ?? []);
+  const options = sensitive.length > 0 ? { ...own, sensitive } : own;
+  const defaults = handler?.defaults;
   if (defaults === undefined) return options;
   const given = Object.entries(resolveOptions(options)).filter(([, value]) => value !== undefined);
   const merged: Record<string, unknown> = { ...resolveOptions(defaults) };
@@ -51,7 +62,16 @@ export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
 
 const HANDLER_OPTIONS = {
   of: 'handler()',
-  known: ['name', 'payload', 'result', 'defaults', 'isolate', 'concurrency', 'run'] satisfies (keyof Handler)[],
+  known: [
+    'name',
+    'payload',
+    'result',
+    'defaults',
+    'sensitive',
+    'isolate',
+    'concurrency',
+    'run',
+  ] satisfies (keyof Handler)[],
   nested: { under: 'defaults', names: OPTION_NAMES },
 };
 
@@ -68,6 +88,11 @@ export function checkHandler(handler: Handler, name: string): void {
   if (!(Symbol.for('reeve.handler.instance') in handler))
     warnUnknownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);
   if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
+  const problem = findPathProblem(listSensitive(handler));
+  if (problem !== undefined) {
+    const { message, advice } = problem;
+    throw new ReeveError({ code: 'invalid_argument', advice }, `Handler ${quoteValue(name)}: ${message}`);
+  }
 }
 
 /** Validates the defaults that a worker applies. A submit validates the others. @throws ReeveError `invalid_argument` */

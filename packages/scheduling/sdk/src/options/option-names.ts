@@ -31,6 +31,7 @@ export const CANONICAL_OPTIONS = Object.keys({
   eachHost: 0,
   parallel: 0,
   tags: 0,
+  sensitive: 0,
   retain: 0,
   notify: 0,
   retryOf: 0,

@@ -57,6 +57,8 @@ export interface TaskOptions {
    * with that key pass it meanwhile.
    */
   readonly keepOrder?: boolean;
+  /** Paths that the console masks in this task, such as `['card', 'user.email']`, besides those of its handler. */
+  readonly sensitive?: readonly string[];
   /**
    * What each start of the task takes from the rate limit of a key, by key or family: `{ 'llm:acme': 1800 }`. Each name must
    * match one of `keys`. Default: 1.

@@ -206,6 +206,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     onRerun: omit,
   },
   tags: { description: 'Searchable tags.', schema: strings, scope: 'any', onRerun: ({ spec }) => spec.tags },
+  sensitive: {
+    description: 'Paths whose values the console masks, such as "user.email", besides those of the handler.',
+    schema: (z) => z.array(z.string()),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.sensitive,
+  },
   retain: {
     description:
       'Shorter retention after the task finishes: a duration, or one per outcome, such as {"succeeded": 0, "failed": "3d"}.',

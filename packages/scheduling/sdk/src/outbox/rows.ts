@@ -70,7 +70,7 @@ export async function outboxRow(
   if (typeof handler !== 'string') {
     const name = await checkedName(handler as AnyNamedHandler, payload);
     if (signal !== undefined) requireDurable(handler as AnyNamedHandler);
-    request = { ...mergeDefaults(handler.defaults, given as SubmitOptions), handler: name, payload };
+    request = { ...mergeDefaults(handler, given as SubmitOptions), handler: name, payload };
   }
   const spec = buildSpec(request, Date.now());
   if (signal !== undefined) requireSignallable(spec, parseUniqueThen(request.unique));

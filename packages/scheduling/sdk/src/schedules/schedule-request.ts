@@ -178,7 +178,7 @@ async function resolveHandler(task: AnyScheduleRequest['task']): Promise<Schedul
   const { handler, payload, ...options } = { ...task } as HandlerScheduleRequest['task'];
   if (typeof handler !== 'object') return task as ScheduledTaskRequest;
   const name = await checkedName(handler, payload);
-  return { ...mergeDefaults(handler.defaults, options), handler: name, payload };
+  return { ...mergeDefaults(handler, options), handler: name, payload };
 }
 
 function parseExcept({ except = [] }: ScheduleRequest): Pick<Schedule, 'except'> {

@@ -549,6 +549,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     attached: undefined,
     // Earlier releases do not store it.
     explicit: undefined,
+    // A deployment may add paths between a submit and its repetition.
+    sensitive: undefined,
     pinnedTo: undefined,
     pinWrite: undefined,
   };

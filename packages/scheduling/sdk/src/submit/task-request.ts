@@ -33,6 +33,7 @@ import { withKeepOrder } from '../options/keep-order.ts';
 import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
+import { parseSensitive } from '../options/sensitive.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
 import { warnIfEmptied } from '../values/emptied-values.ts';
 import { quoteValue } from './argument-checks.ts';
@@ -123,6 +124,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
   const hasLimits =
     task.cost !== undefined ||
     task.retain !== undefined ||
+    task.sensitive !== undefined ||
     task.needs !== undefined ||
     task.shard !== undefined ||
     task.startWithinMs !== undefined ||
@@ -133,6 +135,7 @@ function parseRareOptions(task: TaskRequest, work: Work): Partial<TaskSpec> | un
     parseKeys(keys ?? []),
     parseCost(task),
     parseRetain(task.retain),
+    parseSensitive(task.sensitive, work),
     parseDeadlines(task),
     parseNeeds(task.needs, work),
     parseShard(task),

@@ -47,7 +47,7 @@ async function resolveTask(step: Fields, library: Library): Promise<Fields> {
   // Keeps unknown options, so that they are rejected like those of any step.
   const unknown = Object.entries(options).filter(([option]) => !OPTION_NAMES.some((known) => known === option));
   if (unknown.length > 0) return { ...task, handler: name };
-  return { ...mergeDefaults(named.defaults, options), handler: name, ...(payload !== undefined && { payload }) };
+  return { ...mergeDefaults(named, options), handler: name, ...(payload !== undefined && { payload }) };
 }
 
 /** Validates a payload apart from its references. The worker validates their values when the step runs. */

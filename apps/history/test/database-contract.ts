@@ -56,6 +56,26 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     await writer.claim();
   });
 
+  test('list() with sensitive paths matches neither their values nor the messages of their tasks', async () => {
+    const work = { kind: 'handler', handler: 'mail', payload: { user: 'ada', topic: 'welcome' } } as const;
+    const status = { outcome: 'failed', error: ERROR } as const;
+    const other = { ...work, handler: 'other' };
+    const specs = [{ work: other }, { work }, { work }, { work: other, sensitive: ['user'] }];
+    await writer.insert(
+      'a',
+      specs.map((spec, n) => makeRun(n, { spec, status })),
+    );
+    const list = async (filter: HistoryFilter, limit: number) => {
+      const { runs, next } = await reader.list({ filter, limit, sensitive: { mail: ['user'] } });
+      return [runs.map(({ taskId }) => taskId), next];
+    };
+    for (const filter of [{ text: ['ada'] }, { cause: [toCause(ERROR).id] }])
+      expect(await list(filter, 1)).toEqual([[idOf(0)], undefined]);
+    expect(await list({ text: ['welcome'] }, 2)).toEqual([[idOf(3), idOf(2)], idOf(2)]);
+    expect(await list({ cause: ['code:timed_out'] }, 9)).toEqual([[3, 2, 1].map(idOf), undefined]);
+    expect(await listAll({ text: ['ada'] })).toHaveLength(4);
+  });
+
   test('migrateSchema() keeps the id and the rows of an existing database', async () => {
     await writer.insert('a', [makeRun(1)]);
     expect(await migrateSchema(driver)).toBe(id);

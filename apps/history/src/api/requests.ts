@@ -44,7 +44,12 @@ const filter = z
 export const REQUESTS: { readonly [Call in keyof HistoryCalls]: z.ZodType<HistoryCalls[Call]['request']> } = {
   get: z.strictObject({ taskIds: z.array(taskId).max(VALUES_MAX) }),
   runs: z.strictObject({ taskId }),
-  list: z.strictObject({ filter: filter.exactOptional(), limit: z.int().min(1).max(1_000), before: taskId.optional() }),
+  list: z.strictObject({
+    filter: filter.exactOptional(),
+    limit: z.int().min(1).max(1_000),
+    before: taskId.optional(),
+    sensitive: z.record(z.string(), z.array(z.string())).optional(),
+  }),
   log: z.strictObject({ taskId, run: count, attempt: count }),
   statistics: z
     .strictObject({

@@ -1,5 +1,13 @@
-import { type HistoryCalls, type HistoryFilter, searchable } from '@reeve/task-index';
-import { OUTCOMES, type TaskId } from '@reeve/tasks';
+import { chunk } from '@reeve/base';
+import {
+  type ArchivedRun,
+  type HistoryCalls,
+  type HistoryFilter,
+  matchesMasked,
+  parseMaskedCause,
+  searchable,
+} from '@reeve/task-index';
+import { OUTCOMES, SensitiveHandlers, type TaskId } from '@reeve/tasks';
 import { type Clause, type Sql, toList, toStorable } from './driver.ts';
 import { findCandidates, type IndexSearch } from './find-candidates.ts';
 import { findIdRange } from './id-ranges.ts';
@@ -7,6 +15,8 @@ import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './
 
 /** A page ends with the step that passes this time, even if it is not full. */
 const SEARCH_MS = 100;
+/** A run can have half a megabyte. */
+const RUNS_PER_TEST = 50;
 const PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
 const COLUMNS = {
@@ -52,8 +62,11 @@ const TIMES = {
 export async function listRuns(
   sql: Sql,
   namespace: string,
-  { filter = {}, limit, before }: HistoryCalls['list']['request'],
+  { filter: given = {}, limit, before, sensitive }: HistoryCalls['list']['request'],
 ): Promise<HistoryCalls['list']['response']> {
+  const filter = withoutMaskedCauses(given);
+  const isTested = filter !== given || (sensitive !== undefined && (given.text ?? given.cause) !== undefined);
+  const handlers = sensitive && new SensitiveHandlers(sensitive);
   const range = await findIdRange(sql, namespace, filter);
   if (range === undefined) return { runs: [] };
   const [searches, conditions] = [toSearches(filter), toConditions(filter)];
@@ -70,8 +83,11 @@ export async function listRuns(
   const deadline = performance.now() + SEARCH_MS;
   do {
     const step = await findCandidates(sql, searches, { namespace, first: range.first, below });
-    const matches = await readMatches(sql, namespace, { ids: step.ids, conditions, limit: limit + 1 - page.length });
-    for (const match of matches) {
+    const wanted = isTested ? step.ids.length : limit + 1 - page.length;
+    const matches = await readMatches(sql, namespace, { ids: step.ids, conditions, limit: wanted });
+    // The test precedes the paging, because `next` would show that a run has matched.
+    const passes = (run: ArchivedRun) => matchesMasked(run, given, handlers);
+    for await (const match of isTested ? keepPassing(sql, namespace, { matches, passes }) : matches) {
       if (page.length === limit || bytes > PAGE_BYTES_MAX) return finish(page.at(-1));
       page.push(match.task_id);
       bytes += match.bytes;
@@ -82,11 +98,40 @@ export async function listRuns(
   return finish(below);
 }
 
+interface Match {
+  readonly task_id: TaskId;
+  readonly bytes: number;
+}
+
+/** No column holds a masked cause, but each stands for an error code. */
+function withoutMaskedCauses(filter: HistoryFilter): HistoryFilter {
+  const { cause = [], ...rest } = filter;
+  const codes = cause.flatMap((id) => parseMaskedCause(id) ?? []);
+  if (codes.length === 0) return filter;
+  return codes.length === cause.length ? { errorCode: codes, ...rest } : rest;
+}
+
+async function* keepPassing(
+  sql: Sql,
+  namespace: string,
+  { matches, passes }: { readonly matches: readonly Match[]; readonly passes: (run: ArchivedRun) => boolean },
+): AsyncGenerator<Match> {
+  for (const some of chunk(matches, RUNS_PER_TEST)) {
+    const runs = await readLatestRuns(
+      sql,
+      namespace,
+      some.map(({ task_id }) => task_id),
+    );
+    const passed = new Set(runs.filter(passes).map(({ taskId }) => taskId));
+    yield* some.filter(({ task_id }) => passed.has(task_id));
+  }
+}
+
 async function readMatches(
   sql: Sql,
   namespace: string,
   { ids, conditions, limit }: { ids: readonly string[]; conditions: readonly Clause[]; limit: number },
-): Promise<readonly { readonly task_id: TaskId; readonly bytes: number }[]> {
+): Promise<readonly Match[]> {
   if (ids.length === 0) return [];
   return sql.query(
     `SELECT task_id, bytes FROM reeve_runs r WHERE namespace = ? AND task_id IN ${toList(ids)} AND is_latest = 1

@@ -31,6 +31,18 @@ export function toCause({ code, message }: Pick<TaskError, 'code' | 'message'>):
   return { id: hashText(`${code} ${common}`), code, message: common };
 }
 
+const MASKED_PREFIX = 'code:';
+
+/** The cause of a task with sensitive paths. Its message may quote a value, and the hash of that would confirm a guess. */
+export function toMaskedCause({ code }: Pick<TaskError, 'code'>): Cause {
+  return { id: MASKED_PREFIX + code, code, message: `${code} (open the task for its message)` };
+}
+
+/** Returns the error code that the id of a masked cause stands for. */
+export function parseMaskedCause(id: string): string | undefined {
+  return id.startsWith(MASKED_PREFIX) ? id.slice(MASKED_PREFIX.length) : undefined;
+}
+
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 

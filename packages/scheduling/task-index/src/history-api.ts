@@ -1,4 +1,4 @@
-import type { JournalEntry, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { Declarations, JournalEntry, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import type { Aggregate } from './statistics/aggregate.ts';
 
@@ -69,7 +69,13 @@ export interface HistoryCalls {
    * and still have `next`, because its size and its time are bounded. No match lies between its last task and `next`.
    */
   readonly list: {
-    readonly request: { readonly filter?: HistoryFilter; readonly limit: number; readonly before?: TaskId | undefined };
+    readonly request: {
+      readonly filter?: HistoryFilter;
+      readonly limit: number;
+      readonly before?: TaskId | undefined;
+      /** If present, `text` and `cause` do not match what these paths, or those of a spec, mask. */
+      readonly sensitive?: Declarations | undefined;
+    };
     readonly response: { readonly runs: readonly ArchivedRun[]; readonly next?: TaskId };
   };
   /** The full log of an attempt. `log` is absent if the tail in the status is all that the attempt wrote. */

@@ -1,8 +1,15 @@
-import { BUCKETS, type TaskError, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { asWorded, type Cause, toCause } from './cause.ts';
+import {
+  BUCKETS,
+  type SensitiveHandlers,
+  type TaskError,
+  type TaskId,
+  type TaskMasks,
+  type TaskSpec,
+} from '@reeve/tasks';
+import { asWorded, type Cause, toCause, toMaskedCause } from './cause.ts';
 import { readTimestamp, readWords, WORDS, writeWords } from './id-words.ts';
 import { Interned } from './interned.ts';
-import { payloadSearchText } from './payload-text.ts';
+import { maskedSearchText } from './masked-search.ts';
 import { RowFinder } from './row-finder.ts';
 import { RowOrder } from './row-order.ts';
 import { RowTexts } from './row-texts.ts';
@@ -44,6 +51,8 @@ export interface CellValues {
 /** The index's column store, with the lookup tables that decode its numbers. */
 export class IndexRows {
   columns = new TaskColumns();
+  /** Set in an index that masks sensitive values. */
+  sensitive: SensitiveHandlers | undefined;
   readonly cells = new TaskCells();
   readonly kinds = new Interned<TaskKind>((kind) => JSON.stringify(kind), OTHER_KIND);
   readonly workers = new Interned<WorkerPlace>(({ workerId, host = '' }) => `${workerId} ${host}`, {
@@ -126,10 +135,12 @@ export class IndexRows {
   }
 
   /** Stores a task's tags and payload text, which never change. */
-  learnTexts(row: number, spec: TaskSpec): void {
+  learnTexts(row: number, spec: TaskSpec, masks?: TaskMasks): void {
     const time = this.timeOf(row);
     if (!this.tags.has(row)) this.tags.add(row, encodeTags(spec), time);
-    if (!this.payloads.has(row)) this.payloads.add(row, payloadSearchText(spec), time);
+    // A corrected workflow may have gained paths.
+    if (masks !== undefined) this.payloads.remove(row);
+    if (!this.payloads.has(row)) this.payloads.add(row, maskedSearchText(spec, masks), time);
   }
 
   /** Stores an unfinished task's concurrency keys and fairness key. */
@@ -157,7 +168,8 @@ export class IndexRows {
   }
 
   /** Interns an error's cause. The cause keeps the exact message until two of its errors differ. */
-  causeOf(error: TaskError): number {
+  causeOf(error: Pick<TaskError, 'code' | 'message'>, { isMasked = false } = {}): number {
+    if (isMasked) return this.causes.numberOf(toMaskedCause(error));
     const common = toCause(error);
     const exact = asWorded(common, error);
     const number = this.causes.numberOf(exact);

@@ -5,6 +5,7 @@ export * from './held-resources.ts';
 export type * from './history-api.ts';
 export * from './index-filter.ts';
 export * from './key-loads.ts';
+export { matchesMasked } from './masked-search.ts';
 export { payloadSearchText, searchable } from './payload-text.ts';
 export { PHASES, type Phase } from './phases.ts';
 export * from './rates.ts';

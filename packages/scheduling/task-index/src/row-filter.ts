@@ -1,4 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
+import { type Cause, toMaskedCause } from './cause.ts';
 import { compareWords, readTimestamp, WORDS, writeWords } from './id-words.ts';
 import { ANY_SIGNAL, type IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
@@ -32,6 +33,11 @@ export function selectRows(rows: IndexRows, filter: IndexFilter, before?: TaskId
   return new RowSelection(rowsInTime(rows, filter, before), compileFilter(rows, filter));
 }
 
+/** An index that does not mask finds the tasks of a masked cause by their error code. */
+function toCauseTest({ sensitive }: IndexRows, { cause: ids }: IndexFilter): ((cause: Cause) => boolean) | undefined {
+  return ids && ((cause) => ids.includes(cause.id) || (!sensitive && ids.includes(toMaskedCause(cause).id)));
+}
+
 /** Returns a mask with 1 for each cell whose state, kind, worker and cause match. */
 export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
   return rows.cells.fitting({
@@ -53,7 +59,7 @@ export function cellMask(rows: IndexRows, filter: IndexFilter): Uint8Array {
       isAmong(filter.host, ({ host }) => host),
       isAmong(filter.release, (worker) => rows.releaseOf(worker)),
     ]),
-    cause: valueMask(rows.causes, [isAmong(filter.cause, ({ id }) => id)]),
+    cause: valueMask(rows.causes, [toCauseTest(rows, filter)]),
   });
 }
 

@@ -2,6 +2,8 @@ import {
   BUCKETS,
   buckets,
   type RetryRecord,
+  type SensitiveHandlers,
+  type TaskError,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -23,8 +25,19 @@ import { UnreadRows, type UnreadTask } from './unread-rows.ts';
 
 const ATTEMPTS_MAX = 65_535;
 const COMPARISONS = 255;
+/** Further errors stay masked. */
+const HELD_ERRORS_MAX = 50_000;
+/** More than a cause depends on. */
+const HELD_MESSAGE_MAX = 1_000;
 /** Maximum number of workers whose release is remembered, including departed ones. */
 const RELEASES_MAX = 20_000;
+
+interface TaskIndexOptions {
+  /** The capacity, beyond which the oldest finished tasks are evicted. */
+  readonly tasksMax?: number | undefined;
+  /** Keeps sensitive values out of the search texts, and the error messages of their tasks out of the causes. */
+  readonly sensitive?: SensitiveHandlers | undefined;
+}
 
 /** A page of tasks, newest first. */
 export interface IndexPage {
@@ -49,10 +62,37 @@ export class TaskIndex {
   #mayHaveSuspects = false;
   /** A mask of the buckets in the current comparison. */
   #compared = bucketTable([]);
+  /** The errors of tasks whose spec is unread. Only the spec tells whether their messages may be shown. */
+  readonly #heldErrors = new Map<TaskId, Pick<TaskError, 'code' | 'message'>>();
+  #hasMasked = false;
 
-  /** @param tasksMax the capacity, beyond which the oldest finished tasks are evicted */
-  constructor({ tasksMax }: { readonly tasksMax?: number | undefined } = {}) {
+  constructor({ tasksMax, sensitive }: TaskIndexOptions = {}) {
     this.#capacity = new IndexCapacity(tasksMax);
+    this.rows.sensitive = sensitive;
+  }
+
+  /** Applies new declarations. The tasks that they concern lose their text and message at once, and are read again. */
+  mask(sensitive: SensitiveHandlers): void {
+    const { rows } = this;
+    const isChanged = rows.sensitive === undefined ? () => true : sensitive.compare(rows.sensitive);
+    rows.sensitive = sensitive;
+    if (isChanged === undefined) return;
+    this.version += 1;
+    for (let row = 0; row < rows.length; row += 1) {
+      if (rows.stateAt(row) === STATE_NUMBERS.gone) continue;
+      const { kind, cause } = rows.valuesAt(row);
+      if (kind === undefined || kind.command !== undefined || !isChanged(kind.handler ?? '')) continue;
+      rows.payloads.remove(row);
+      const masked = cause && { cause: rows.causeOf(cause, { isMasked: true }) };
+      rows.change(row, { kind: rows.kinds.numberOf({ ...kind, isMasked: true }), ...masked });
+      this.#hasMasked = true;
+      this.#readAgain(row);
+    }
+  }
+
+  /** Whether the task is known to have no sensitive paths. */
+  isPlain(taskId: TaskId): boolean {
+    return this.has(taskId) && this.#isMasked(this.rows.find(taskId)) === false;
   }
 
   /** Number of tasks. */
@@ -113,6 +153,7 @@ export class TaskIndex {
     const row = this.#touchRow(taskId);
     const { columns } = this.rows;
     this.rows.change(row, { state: STATE_NUMBERS.waiting, cause: 0 });
+    this.#heldErrors.delete(taskId);
     columns.at[row] = 0;
     columns.attempts[row] = 0;
     columns.suspended[row] = 0;
@@ -138,7 +179,8 @@ export class TaskIndex {
     const { columns } = this.rows;
     const isNew = !this.#hasEnded(row);
     const { outcome, startedAt, finishedAt, attempts, resumptions = 0, error } = status;
-    const cause = error === undefined ? 0 : this.rows.causeOf(error);
+    this.#heldErrors.delete(taskId);
+    const cause = error === undefined ? 0 : this.#toCause(row, error);
     this.rows.change(row, { state: STATE_NUMBERS[outcome], worker: this.rows.workerOf(status), cause });
     columns.at[row] = finishedAt;
     columns.tookMs[row] = startedAt === undefined ? -1 : Math.max(0, finishedAt - startedAt);
@@ -168,10 +210,15 @@ export class TaskIndex {
     if (spec === undefined) return this.#remove(row);
     const { columns, kinds } = this.rows;
     const isNew = this.rows.valuesAt(row).kind === undefined;
-    const kind = extractKind(spec);
+    const masks = this.rows.sensitive?.findMasks(spec);
+    const kind = masks === undefined ? extractKind(spec) : { ...extractKind(spec), isMasked: true as const };
     this.rows.change(row, { kind: kinds.numberOf(kind) });
+    this.#hasMasked ||= masks !== undefined;
+    const error = this.#heldErrors.get(taskId) ?? (masks && this.rows.valuesAt(row).cause);
+    this.#heldErrors.delete(taskId);
+    if (error !== undefined) this.rows.change(row, { cause: this.#toCause(row, error) });
     this.rows.learnOrigin(row, spec);
-    this.rows.learnTexts(row, spec);
+    this.rows.learnTexts(row, spec, masks);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
     if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
     this.statistics.learnDueAt(row, getDueAt(spec, rerunAt));
@@ -192,7 +239,7 @@ export class TaskIndex {
     columns.suspended[row] = isHandedBack ? HANDED_BACK : Number(record.suspended !== undefined);
     const { lastError } = record;
     if (lastError !== undefined && toTaskProgress(record).lastEnd !== 'deferral')
-      this.rows.change(row, { cause: this.rows.causeOf(lastError) });
+      this.rows.change(row, { cause: this.#toCause(row, lastError) });
     if (this.rows.stateAt(row) !== STATE_NUMBERS.waiting) return;
     columns.at[row] = record.notBefore;
     this.rows.learnSignals(row, record.suspended?.signals ?? []);
@@ -342,6 +389,21 @@ export class TaskIndex {
     return selectRows(this.rows, filter).count();
   }
 
+  /** Undefined until the spec is read. A kind that did not fit into its table no longer tells. */
+  #isMasked(row: number): boolean | undefined {
+    const { kind } = this.rows.valuesAt(row);
+    return kind && (kind.isMasked ?? ((kind.handler ?? kind.command) === undefined && this.#hasMasked));
+  }
+
+  #toCause(row: number, { code, message }: Pick<TaskError, 'code' | 'message'>): number {
+    // Such a spec is never read.
+    const isMasked = this.rows.sensitive !== undefined && code !== 'spec_invalid' && this.#isMasked(row);
+    if (isMasked !== undefined) return this.rows.causeOf({ code, message }, { isMasked });
+    if (this.#heldErrors.size < HELD_ERRORS_MAX)
+      this.#heldErrors.set(this.rows.idOf(row), { code, message: message.slice(0, HELD_MESSAGE_MAX) });
+    return this.rows.causeOf({ code, message }, { isMasked: true });
+  }
+
   #touchRow(taskId: TaskId): number {
     this.version += 1;
     this.#makeRoom();
@@ -370,6 +432,7 @@ export class TaskIndex {
   }
 
   #remove(row: number): void {
+    if (this.#heldErrors.size > 0) this.#heldErrors.delete(this.rows.idOf(row));
     this.#unread.remove(row);
     this.rows.remove(row);
   }

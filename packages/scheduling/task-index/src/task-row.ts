@@ -19,6 +19,8 @@ export interface TaskKind extends Pick<TaskSpec, 'queue' | 'repeat' | 'on' | 'me
   /** The schedule that submitted the task. */
   readonly schedule?: string;
   readonly attemptsMax: number;
+  /** It has sensitive paths. Only an index that masks sets it. */
+  readonly isMasked?: true;
 }
 
 /** The worker that ran an attempt. */

@@ -1,7 +1,15 @@
-import { chunk } from '@reeve/base';
+import { chunk, messageOf } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
-import { type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskErasure, type TaskId, withInput } from '@reeve/tasks';
+import {
+  type Layout,
+  NAMESPACE_DEFAULT,
+  namespaceAt,
+  type SensitiveHandlers,
+  type TaskErasure,
+  type TaskId,
+  withInput,
+} from '@reeve/tasks';
 import type { Call, CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -27,14 +35,36 @@ export class HistoryClient {
   readonly #slots = new QuerySlots();
   /** The address that responded last. It is tried first. */
   #preferred: string | undefined;
+  #readSensitive: (() => Promise<SensitiveHandlers>) | undefined;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
     this.#layout = layout;
   }
 
+  /** From now on, no search by text or cause matches a sensitive value. */
+  maskSearches(readSensitive: () => Promise<SensitiveHandlers>): void {
+    this.#readSensitive = readSensitive;
+  }
+
   /** Returns undefined if the namespace has no history. @throws ReeveError `history_unavailable` */
   async call<Name extends keyof HistoryCalls>(
+    name: Name,
+    body: HistoryCalls[Name]['request'],
+    options?: HistoryCallOptions,
+  ): Promise<HistoryCalls[Name]['response'] | undefined> {
+    const { filter } = body as HistoryCalls['list']['request'];
+    if (this.#readSensitive === undefined || (filter?.text ?? filter?.cause) === undefined)
+      return this.#send(name, body, options);
+    const { declarations, isEmpty } = await this.#readSensitive();
+    return this.#send(name, { ...body, sensitive: declarations }, options).catch((error: unknown) => {
+      // History of version 1.2 rejects the field. It may serve searches until a worker declares a path.
+      if (isEmpty && messageOf(error).includes('"sensitive"')) return this.#send(name, body, options);
+      throw error;
+    });
+  }
+
+  async #send<Name extends keyof HistoryCalls>(
     name: Name,
     body: HistoryCalls[Name]['request'],
     { known, ...options }: HistoryCallOptions = {},
@@ -58,7 +88,7 @@ export class HistoryClient {
         }
         // A revocation replaces the token.
         const fresh = reply?.isUnauthorized ? await this.#read(options) : state;
-        if (fresh?.token !== state.token) return await this.call(name, body, { ...options, known: fresh });
+        if (fresh?.token !== state.token) return await this.#send(name, body, { ...options, known: fresh });
         reason = `${address}: ${reply?.failure ?? 'too many queries are waiting'}`;
       }
     } finally {

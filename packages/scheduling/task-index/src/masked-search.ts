@@ -1,0 +1,30 @@
+/* What a search may learn about a task with sensitive paths. The index and history must agree on it. */
+import { maskValue, type SensitiveHandlers, type TaskMasks, type TaskSpec } from '@reeve/tasks';
+import { toCause, toMaskedCause } from './cause.ts';
+import type { ArchivedRun, HistoryFilter } from './history-api.ts';
+import { payloadSearchText, searchable } from './payload-text.ts';
+
+/** Returns the search text of a task without its sensitive values. */
+export function maskedSearchText({ work }: Pick<TaskSpec, 'work'>, masks: TaskMasks | undefined): string {
+  const isPlain = masks === undefined || work.kind === 'command';
+  return payloadSearchText({ work: isPlain ? work : { ...work, payload: maskValue(work.payload, masks.payload) } });
+}
+
+/**
+ * Tests a run against the two conditions that could otherwise confirm a guess: `text` and `cause`.
+ *
+ * @param sensitive absent for a caller that may see everything
+ */
+export function matchesMasked(
+  { spec, status: { error } }: Pick<ArchivedRun, 'spec' | 'status'>,
+  { text, cause }: Pick<HistoryFilter, 'text' | 'cause'>,
+  sensitive: SensitiveHandlers | undefined,
+): boolean {
+  const masks = sensitive?.findMasks(spec);
+  const searched = text && masks && maskedSearchText(spec, masks);
+  if (searched !== undefined && !text?.some((part) => searched.includes(searchable(part)))) return false;
+  if (cause === undefined) return true;
+  if (error === undefined) return false;
+  if (masks === undefined && cause.includes(toCause(error).id)) return true;
+  return (masks !== undefined || sensitive === undefined) && cause.includes(toMaskedCause(error).id);
+}

@@ -11,6 +11,7 @@ import type { ClusterCaches } from './cache/cluster-caches.ts';
 import type { SharedReads } from './cache/shared-reads.ts';
 import type { TaskWatcher } from './cache/task-watcher.ts';
 import type { TurnWorkers } from './remote-workers/turn-workers.ts';
+import type { DeclaredPaths } from './sensitive/declared-paths.ts';
 
 /** The state shared by all routes. */
 export interface ConsoleState {
@@ -19,6 +20,7 @@ export interface ConsoleState {
   /** The index has seen every task that finished since this time. */
   readonly startedAt: number;
   readonly watcher: TaskWatcher;
+  readonly sensitive: DeclaredPaths;
   readonly caches: ClusterCaches;
   /** Reads shared by background refreshes. Tasks are keyed by id. */
   readonly shared: SharedReads;

@@ -4,10 +4,10 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import type { WorkerSettings } from '@reeve/execution';
 import { AttemptMetrics, BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { Reeve } from '@reeve/sdk';
-import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
+import { type ConnectOptions, connect } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
-import { type OpenTasks, surveyRows, TaskIndex } from '@reeve/task-index';
+import { type OpenTasks, surveyRows } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
 import type { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
@@ -22,8 +22,7 @@ import { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
 import { TokenVerifier } from './browsers/token-verifier.ts';
 import { CachedValue } from './cache/cached-value.ts';
 import { ClusterCaches } from './cache/cluster-caches.ts';
-import { SharedReads } from './cache/shared-reads.ts';
-import { TaskWatcher } from './cache/task-watcher.ts';
+import { followTasks } from './cache/follow-tasks.ts';
 import { reportCertificates } from './certificate-reporter.ts';
 import { type ConsoleState, describeLoading, describeSearchRange, isConnected } from './console-state.ts';
 import { EventBroadcaster } from './http/event-broadcaster.ts';
@@ -36,6 +35,7 @@ import { buildOverview } from './overview/overview.ts';
 import type { ServedLiveLogs } from './remote-workers/live-logs.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
 import { TRANSFERS, WorkerValues } from './remote-workers/worker-values.ts';
+import { maskSchedules } from './sensitive/reveal.ts';
 
 /** Maximum age of the cached overview. */
 const OVERVIEW_MS_MAX = 250;
@@ -98,29 +98,21 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
   const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
   const reeve = await connect({ ...connection, logger });
-  const index = new TaskIndex({ tasksMax });
+  // `live` is created below, because it needs the watcher.
+  const tasks = followTasks(reeve, { tasksMax, logger, publish: (change) => live.publish(change) });
+  const { index, watcher } = tasks;
   const caches = new ClusterCaches(reeve, connection, index);
-  const shared = new SharedReads();
-  const onChange = (change: TaskChange) => {
-    if (change.kind === 'armed') shared.clear();
-    else shared.forget(change.taskId);
-    // `live` is created below because it needs the watcher. No change arrives before `watcher.run()`.
-    live.publish(change);
-  };
-  const watcher = new TaskWatcher({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
   const tokens = new TokenAuthenticator(reeve, logger);
   const audit = new Audit(reeve, logger);
   const registry = new ReeveRegistry();
-  const overview = createOverviewCache({ reeve, index, caches, watcher }, namespace);
+  const overview = createOverviewCache({ reeve, caches, ...tasks }, namespace);
   const turnWorkers = createRemoteWorkers(reeve, registry, options);
   const idempotency = new IdempotencyStore(reeve, logger);
   const state: ConsoleState = {
     reeve,
-    index,
+    ...tasks,
     startedAt: Date.now(),
-    watcher,
     caches,
-    shared,
     tokens,
     taskTokens: new TokenVerifier(reeve, tokens),
     audit,
@@ -130,7 +122,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     turnWorkers,
     overview,
   };
-  const live = new EventBroadcaster(state, logger);
+  const live: EventBroadcaster = new EventBroadcaster(state, logger);
   const links = new ConsoleLinks(reeve, logger);
   const readMetrics = createMetricsReader(registry, state);
   const access = await toGuardOptions(state, links, options);
@@ -211,16 +203,24 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
   return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), serveLogs, onAttempt, logger });
 }
 
-function startPolls({ caches, taskTokens }: ConsoleState): NodeJS.Timeout {
+function startPolls({ caches, taskTokens, sensitive }: ConsoleState): NodeJS.Timeout {
+  sensitive.refresh();
   taskTokens.ensureKey();
   return setInterval(() => {
     caches.membership.latest();
+    sensitive.refresh();
     taskTokens.ensureKey();
   }, WORKER_POLL_MS);
 }
 
 function createOverviewCache(
-  { reeve, index, caches, watcher }: Pick<ConsoleState, 'reeve' | 'index' | 'caches' | 'watcher'>,
+  {
+    reeve,
+    index,
+    caches,
+    watcher,
+    sensitive,
+  }: Pick<ConsoleState, 'reeve' | 'index' | 'caches' | 'watcher' | 'sensitive'>,
   namespace: string,
 ) {
   const namespaceField = namespace === 'default' ? {} : { namespace };
@@ -236,10 +236,10 @@ function createOverviewCache(
     read: async () => {
       const cluster = await caches.membership.get();
       // The overview is still useful when the schedules cannot be read.
-      const schedules = await caches.schedules.get().then(
-        ({ value }) => value,
-        () => [],
-      );
+      const schedules = await caches.schedules
+        .get()
+        .then(({ value }) => maskSchedules({ state: { sensitive } }, value))
+        .catch(() => []);
       const coordinators = caches.coordinators.latest();
       const now = Date.now();
       const survey = surveyRows(index.rows, now);

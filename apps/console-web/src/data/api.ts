@@ -1,5 +1,6 @@
 import type { ProblemDetails } from '@reeve/console/answers';
 import type { LogWindow } from './log-window.ts';
+import { toMaskQuery } from './revealed.ts';
 import { Store } from './store.ts';
 
 /** An API error response, or a failure to reach the API. */
@@ -73,7 +74,8 @@ export async function fetchLog(
   init: RequestInit = {},
 ): Promise<LogWindow> {
   const end = to === undefined ? '' : `&to=${to}`;
-  const response = await send(`/tasks/${encodeURIComponent(taskId)}/logs?attempt=${attempt}&from=${from}${end}`, init);
+  const query = `attempt=${attempt}&from=${from}${end}&${toMaskQuery(taskId)}`;
+  const response = await send(`/tasks/${encodeURIComponent(taskId)}/logs?${query}`, init);
   const [at = 0, total = 0] = ['x-log-from', 'x-log-bytes'].map((name) => Number(response.headers.get(name)));
   const state = response.headers.get('x-log-state') as LogWindow['state'];
   const bytes = new Uint8Array(await response.arrayBuffer());
@@ -101,5 +103,5 @@ async function send(path: string, init: RequestInit): Promise<Response> {
 
 /** Downloads the whole payload of a task. */
 export async function fetchPayload(taskId: string): Promise<unknown> {
-  return (await request<{ readonly value: unknown }>(`/tasks/${taskId}/value?of=payload`)).value;
+  return (await request<{ readonly value: unknown }>(`/tasks/${taskId}/value?of=payload&${toMaskQuery(taskId)}`)).value;
 }

@@ -1,6 +1,7 @@
 import type { ChunkEvent, TaskEvent } from '@reeve/sdk';
 import { useEffect, useState } from 'preact/hooks';
 import { followEvents } from './reconnect.ts';
+import { toMaskQuery } from './revealed.ts';
 
 /** A task may write thousands of chunks a second. */
 const RENDER_MS = 100;
@@ -39,7 +40,7 @@ export function useStreams(taskId: string): Streamed {
       latest.isReconnecting = state === 'lost';
       timer ??= window.setTimeout(render, RENDER_MS);
     };
-    const buildUrl = () => `/api/v1/tasks/${encodeURIComponent(taskId)}/stream?after=${after}`;
+    const buildUrl = () => `/api/v1/tasks/${encodeURIComponent(taskId)}/stream?after=${after}&${toMaskQuery(taskId)}`;
     const follow = () => {
       stop?.();
       if (document.hidden) return;

@@ -319,7 +319,7 @@ function CopyLatest({ handler, label, onLoad }: CopyProps) {
   const [errorText, setErrorText] = useState('');
   if (latest === undefined) return null;
   const load = async () => {
-    const { work } = (await request<TaskReport>(`/tasks/${latest.taskId}`)).spec;
+    const { work } = (await request<TaskReport>(`/tasks/${latest.taskId}?masked=true`)).spec;
     if (work.kind === 'handler') onLoad(work.payloadBlob ? await fetchPayload(latest.taskId) : work.payload);
     setErrorText('');
   };

@@ -13,12 +13,14 @@ import { LargeValue } from '../components/text/large-value.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
 import { Empty, TerminalText } from '../components/text/text.tsx';
+import { toMaskQuery } from '../data/revealed.ts';
 import { type Run, runStart, toStatusFields } from '../data/run-events.ts';
 import { findFailingItem, listItems, type RunItem } from '../data/run-items.ts';
 import { toBadgeStatus } from '../data/task-status.ts';
 import { useRun } from '../data/use-run.ts';
 import { type Finder, useFinder } from '../run/folded-rows.tsx';
 import { RetryStepDialog } from '../run/retry-step-dialog.tsx';
+import { RevealButton, useMaskOnLeave } from '../run/reveal-button.tsx';
 import { RunActions } from '../run/run-actions.tsx';
 import { RunFacts } from '../run/run-facts.tsx';
 import { RunSummary } from '../run/run-summary.tsx';
@@ -36,6 +38,7 @@ const LIST = ['/tasks', 'Tasks'] as const;
 /** The run page: one task's status, timeline, payload, result and log. */
 export function TaskPage({ taskId }: { readonly taskId: string }) {
   const { run, loadError, reload } = useRun(taskId);
+  useMaskOnLeave(taskId);
   if (run === undefined && loadError?.problem.status === 404) {
     return (
       <>
@@ -49,7 +52,7 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
     );
   }
   if (run === undefined) return <Pending error={loadError} />;
-  return <Report key={taskId} run={run} reload={reload} />;
+  return <Report key={`${taskId} ${toMaskQuery(taskId)}`} run={run} reload={reload} />;
 }
 
 interface ReportProps {
@@ -82,6 +85,7 @@ function Report({ run, reload }: ReportProps) {
         {notice}
       </p>
       <RunSummary task={task} errorSource={failing && <FailingStepLink item={failing} finder={finder} />} />
+      <RevealButton run={run} />
       <Result task={task} />
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
       <RunTimeline run={run} reload={reload} items={items} finder={finder} />

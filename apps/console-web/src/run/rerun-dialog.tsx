@@ -33,6 +33,7 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
         />
       </label>
       {isLarge && <p class="detail">The payload is too large to edit here. It is kept unless you add "payload".</p>}
+      {'masked' in task && <p class="detail">Replace each masked value, or reveal the values first.</p>}
       {errorText && (
         <p class="error-text" role="alert">
           {errorText}

@@ -6,6 +6,7 @@ import { BACKGROUND_REFRESH, fetchLog } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
 import { searchLog } from '../data/log-search.ts';
 import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
+import { toMaskQuery } from '../data/revealed.ts';
 import { useStore } from '../data/store.ts';
 
 /** Bytes fetched per request, starting from the end of the log. */
@@ -66,7 +67,7 @@ export function TaskLog({ taskId, attempts }: Props) {
         )}
         <a
           class="button quiet"
-          href={`/api/v1/tasks/${taskId}/logs?attempt=${attempt}`}
+          href={`/api/v1/tasks/${taskId}/logs?attempt=${attempt}&${toMaskQuery(taskId)}`}
           target="_blank"
           rel="noreferrer"
         >

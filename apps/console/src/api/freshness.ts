@@ -14,7 +14,7 @@ export function parseFreshness(cacheControl = ''): RequestContext<unknown, unkno
 
 /** Reads from the coordinator, sharing the read if the caller allows it. @param name the cache key */
 export function readShared<T>(
-  { state: { shared }, freshness, signal }: RequestContext<unknown, unknown>,
+  { state: { shared }, freshness, signal }: Pick<RequestContext<unknown, unknown>, 'state' | 'freshness' | 'signal'>,
   name: string,
   read: (options: { readonly signal?: AbortSignal }) => Promise<T>,
 ): Promise<T> {

@@ -11,6 +11,8 @@ export interface RequestContext<Query, Body> {
   readonly state: ConsoleState;
   readonly caller: Caller;
   readonly operationId: string;
+  /** The route, such as `GET /tasks/{id}`. */
+  readonly call: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { type FollowedEvent, ReeveError } from '@reeve/sdk';
 import { createStreamResponse, getSession, type SubmittedTask, withSender } from '@reeve/sdk/following';
 import { TaskStore, unwrapRecord } from '@reeve/task-store';
-import { CANCEL_REASON_MAX, SIGNAL_BYTES_MAX } from '@reeve/tasks';
+import { CANCEL_REASON_MAX, SIGNAL_BYTES_MAX, type TaskSpec } from '@reeve/tasks';
 import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
@@ -12,6 +12,7 @@ import { sentSignal } from '../api/schemas/step-responses.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas/stream-query.ts';
 import { waitField } from '../api/schemas/wait-field.ts';
 import type { ConsoleState } from '../console-state.ts';
+import { maskEvents, rejectMask } from '../sensitive/reveal.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 export interface BrowserContext<Query, Body> extends TokenHolder {
@@ -61,12 +62,14 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     response: z.string(),
     contentType: 'text/event-stream',
     run: async (context: BrowserContext<z.infer<typeof streamQuery>, undefined>) => {
-      const { claims, query, signal } = context;
-      const task = await openTask(context, 'stream_expired');
+      const { state, claims, query, signal } = context;
+      const { task, spec } = await openTask(context, 'stream_expired');
+      // A token would otherwise give its issuer the values that the API masks.
+      const masking = { state, spec, choose: (masked: FollowedEvent) => masked };
       // Without names, the reader accepts a workflow too, whose waits a token may answer.
       const options = { after: query.after, streams: claims.streams, waits: true, state: true, signal };
       return createStreamResponse(
-        (given) => narrowWaits(task.readEvents(given), claims.signals),
+        (given) => narrowWaits(maskEvents(task.readEvents(given), masking), claims.signals),
         toStreamRequest(context),
         options,
       );
@@ -84,7 +87,8 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       const { state, claims, params, body, signal } = context;
       const { name = '' } = params;
       if (!claims.signals.includes(name)) throw notAllowed(`send the signal "${excerpt(name)}"`);
-      const task = await openTask(context, 'task_unknown');
+      const { task } = await openTask(context, 'task_unknown');
+      rejectMask(body.payload);
       const { id, wait } = body;
       const options = { signal, by: formatHolder(context), ...(id && { id }), ...(wait !== undefined && { wait }) };
       const sender = { source: 'http', by: formatIssuer(context) } as const;
@@ -104,7 +108,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     run: async (context: BrowserContext<unknown, z.infer<typeof cancelBody>>) => {
       const { state, claims, body, signal } = context;
       if (!claims.cancel) throw notAllowed('cancel its task');
-      const task = await openTask(context, 'task_unknown');
+      const { task } = await openTask(context, 'task_unknown');
       await task.cancel({ signal, by: formatHolder(context), ...(body.reason && { reason: body.reason }) });
       const about = { id: task.taskId };
       const caller = { name: formatIssuer(context) };
@@ -119,7 +123,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
 async function openTask(
   { state, claims, issuer, signal }: BrowserContext<unknown, unknown>,
   ifGone: 'stream_expired' | 'task_unknown',
-): Promise<SubmittedTask> {
+): Promise<{ readonly task: SubmittedTask; readonly spec: TaskSpec }> {
   const { connection, layout } = getSession(state.reeve);
   const { taskId, submittedAt } = claims;
   const spec = await connection.run(
@@ -133,7 +137,7 @@ async function openTask(
   );
   if (spec?.submittedAt !== submittedAt) throw new ReeveError({ code: ifGone, taskId }, `Task ${taskId} is gone.`);
   if (issuer?.queues?.includes(spec.queue) === false) throw notAllowed('access its task any more');
-  return (state.reeve.task(taskId) as SubmittedTask).bindTo(submittedAt);
+  return { task: (state.reeve.task(taskId) as SubmittedTask).bindTo(submittedAt), spec };
 }
 
 /** Hides the waits for other signals, and when they change. */

@@ -6,6 +6,7 @@ import { readUnread } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import type { TaskIndex, UnreadTask } from '@reeve/task-index';
 import { countTasksPerRead } from '@reeve/task-store';
+import type { DeclaredPaths } from '../sensitive/declared-paths.ts';
 
 /** Tasks per read. */
 const BATCH_SIZE = 500;
@@ -19,6 +20,7 @@ const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2
 interface ReaderOptions {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
+  readonly sensitive: DeclaredPaths;
   readonly logger: Logger;
   /** Called when no unread task is left. */
   readonly onAllRead: () => void;
@@ -36,15 +38,17 @@ export function restMsAfter(tookMs: number): number {
 export class TaskReader {
   readonly #reeve: Reeve;
   readonly #index: TaskIndex;
+  readonly #sensitive: DeclaredPaths;
   readonly #logger: Logger;
   readonly #onAllRead: () => void;
   /** The pending calls of `flush`, oldest first. */
   readonly #flushes: (() => void)[] = [];
   #wake = deferred();
 
-  constructor({ reeve, index, logger, onAllRead }: ReaderOptions) {
+  constructor({ reeve, index, sensitive, logger, onAllRead }: ReaderOptions) {
     this.#reeve = reeve;
     this.#index = index;
+    this.#sensitive = sensitive;
     this.#logger = logger;
     this.#onAllRead = onAllRead;
   }
@@ -103,6 +107,8 @@ export class TaskReader {
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
     const { connection, layout } = getSession(this.#reeve);
     const index = this.#index;
+    // No payload enters the index while the paths are unknown.
+    await this.#sensitive.current();
     for (let at = 0; at < unread.length; ) {
       const readNext = async (client: Coordination, request: RequestOptions) => {
         const some = unread.slice(at, at + countTasksPerRead(client, layout.tasks, layout.statuses));

@@ -14,6 +14,7 @@ import {
 } from '@reeve/sdk/following';
 import type { TaskIndex } from '@reeve/task-index';
 import { buckets } from '@reeve/tasks';
+import type { DeclaredPaths } from '../sensitive/declared-paths.ts';
 import { BucketVersions } from './bucket-versions.ts';
 import { TaskReader } from './task-reader.ts';
 
@@ -23,6 +24,7 @@ const CATCH_UP_MS_MAX = 10_000;
 export interface TaskWatcherOptions {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
+  readonly sensitive: DeclaredPaths;
   readonly logger: Logger;
   /** Called for each change, after the index is updated. */
   readonly onChange: (change: TaskChange) => void;
@@ -64,6 +66,11 @@ export class TaskWatcher {
   /** Runs until `stop`. Never rejects. */
   async run(): Promise<void> {
     await Promise.all([this.#follow(), this.#reader.run(this.#stopping.signal)]);
+  }
+
+  /** Signals that the index may have unread tasks. */
+  wake(): void {
+    this.#reader.wake();
   }
 
   stop(): void {

@@ -197,6 +197,7 @@ function addRoute(
         state,
         caller,
         operationId: route.operationId,
+        call: `${route.method} ${route.path}`,
         whileWaiting,
       };
       if (isLines && route.lines === undefined)

@@ -7,6 +7,8 @@ import { redactChange } from '../auth/redaction.ts';
 import { type WorkerEvent, WorkerWatcher } from '../cache/worker-watcher.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { diffOverviews } from '../overview/overview-changes.ts';
+import { maskChange } from '../sensitive/mask-change.ts';
+import { isKnownPlain } from '../sensitive/open-masker.ts';
 
 /** Overview changes are batched for this long. */
 const TICK_MS = 500;
@@ -81,8 +83,14 @@ export class EventBroadcaster {
     if (change.kind === 'armed') return this.#sendAll(eventText('armed', { at: change.at }));
     const concerned = [...this.#subscribers].filter(({ taskIds }) => taskIds.has(change.taskId));
     if (concerned.length === 0) return;
+    if (change.kind !== 'finished' || isKnownPlain(this.#state, change.taskId)) this.#sendChange(concerned, change);
+    else void maskChange(this.#state, change).then((masked) => this.#sendChange(concerned, masked));
+  }
+
+  #sendChange(concerned: readonly Subscriber[], change: TaskChange): void {
     const [full, redacted] = [eventText('task', change), eventText('task', redactChange(change))];
-    for (const subscriber of concerned) this.#send(subscriber, subscriber.seesPayloads ? full : redacted);
+    for (const subscriber of concerned.filter((one) => this.#subscribers.has(one)))
+      this.#send(subscriber, subscriber.seesPayloads ? full : redacted);
   }
 
   stop(): void {

@@ -23,6 +23,8 @@ interface DeliveryContext {
 export interface DeliveryWorkerOptions {
   readonly index: TaskIndex;
   readonly sender: Sender;
+  /** Masks the sensitive values in the payload of a notification. */
+  readonly mask: (notice: unknown, signal: AbortSignal) => Promise<unknown>;
   readonly connection: Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls'>;
   readonly logger: Logger;
 }
@@ -66,11 +68,11 @@ export class DeliveryWorker {
   }
 
   async #start(): Promise<RunningWorker> {
-    const { connection, sender, logger } = this.#options;
+    const { connection, sender, mask, logger } = this.#options;
     // Loaded lazily: most consoles never need it.
     const { runInProcess } = await import('@reeve/execution/in-process');
     const handler = async (payload: unknown, { taskId, attempt, signal }: DeliveryContext) => {
-      const message = { ...parseMessage(payload), id: `msg_${taskId}`, signal };
+      const message = { ...parseMessage(await mask(payload, signal)), id: `msg_${taskId}`, signal };
       try {
         return await deliver(sender, message);
       } catch (error) {

@@ -3,6 +3,7 @@ import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { CachedValue } from '../cache/cached-value.ts';
 import type { ConsoleState } from '../console-state.ts';
+import { maskNotice } from '../sensitive/mask-notice.ts';
 import { AddressGuard } from './address-guard.ts';
 import { AlertNotifier } from './alert-notifier.ts';
 import type { Sender } from './deliver.ts';
@@ -14,7 +15,7 @@ import { Throttles } from './retry-after.ts';
 const SECRET_MS_MAX = 10_000;
 
 export interface NotifierOptions {
-  readonly state: Pick<ConsoleState, 'reeve' | 'index' | 'overview'>;
+  readonly state: ConsoleState;
   readonly connection: DeliveryWorkerOptions['connection'];
   /** Private hosts or networks that webhooks may call. */
   readonly notifyTo: readonly string[];
@@ -29,7 +30,9 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
     throttles: new Throttles(),
     secrets: cacheSecrets(reeve),
   };
-  const worker = new DeliveryWorker({ index, sender, connection, logger });
+  const mask: DeliveryWorkerOptions['mask'] = (notice, signal) =>
+    maskNotice({ state, signal, freshness: 'now' }, notice);
+  const worker = new DeliveryWorker({ index, sender, mask, connection, logger });
   const alerts = new AlertNotifier({ reeve, overview, sender, logger });
   return {
     stop: async () => {

@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import type { RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
 import { toAttemptOptions } from '@reeve/sdk/in-handler';
-import { FALLBACK_HANDLER, RELEASE_LABEL } from '@reeve/tasks';
+import { type Declarations, FALLBACK_HANDLER, findPathProblem, RELEASE_LABEL } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Registration } from './turn-schemas.ts';
 
@@ -24,6 +24,18 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
     options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }), ...(source && { source }) });
   }
   return Object.fromEntries(options);
+}
+
+/** Collects the sensitive paths of a registration. @throws ApiError `invalid_argument` */
+export function toDeclarations({ defaults = {} }: Registration): Declarations {
+  const entries = Object.entries(defaults).flatMap(([name, given]) => {
+    const { sensitive = [] } = given as HandlerDefaults;
+    const problem = findPathProblem(sensitive);
+    if (problem === undefined) return sensitive.length === 0 ? [] : [[name, sensitive] as const];
+    const { message, advice } = problem;
+    throw new ApiError({ code: 'invalid_argument', advice }, `Handler "${name.slice(0, 200)}": ${message}`);
+  });
+  return Object.fromEntries(entries);
 }
 
 function toDefaults({ handlers, defaults = {} }: Registration): RunOptionsByHandler {

@@ -24,7 +24,7 @@ export const registration = z
       .record(z.string(), z.strictObject(taskOptions))
       .optional()
       .describe(
-        'Task options by handler. `retries`, `backoff`, `backoffMax`, `timeout`, `once`, `keepOrder` and `retain` apply to tasks that were submitted without them.',
+        'Task options by handler. `retries`, `backoff`, `backoffMax`, `timeout`, `once`, `keepOrder` and `retain` apply to tasks that were submitted without them. `sensitive` applies to all tasks of the handler, from then on.',
       ),
     durable: z
       .record(

@@ -11,7 +11,7 @@ import { translateError } from '@reeve/sdk/connecting';
 import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
-import { toRunOptions } from './handler-options.ts';
+import { toDeclarations, toRunOptions } from './handler-options.ts';
 import { interrupted } from './interrupted.ts';
 import { type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
 import type { ServedLiveLogs } from './live-logs.ts';
@@ -88,13 +88,16 @@ export class TurnWorkers {
     this.#requireCapacity();
     const record = buildRecord(registration);
     const runOptions = toRunOptions(registration);
+    const declarations = toDeclarations(registration);
     return this.#translated(async () => {
       const client = await this.#open(registration.leaseMs);
       try {
         await requireRoomForWorker(client, layout);
         const key = await this.#leaseKey(client);
         const workerId = `${registration.name ?? toWorkerName(record.host)}-${randomBytes(5).toString('hex')}`;
-        await new WorkerStore(client, workerId, layout).register(record);
+        const store = new WorkerStore(client, workerId, layout);
+        await store.declareSensitive(declarations);
+        await store.register(record);
         const { sessionKey: session, sessionTimeoutMs: leaseMs } = client;
         client.detach();
         const { slots } = record;
@@ -329,6 +332,7 @@ export class TurnWorkers {
       return await work();
     } catch (error) {
       if (TRANSIENT_CODES.has(codeOf(error) ?? '')) throw interrupted(error);
+      if (codeOf(error) === 'sensitive_refused') throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
       throw translateError(error, this.#options.servers, this.#options.layout.root);
     }
   }

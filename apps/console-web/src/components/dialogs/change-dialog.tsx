@@ -350,7 +350,7 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
 function TrialRetry({ taskId }: { readonly taskId: string }) {
   const [task, setTask] = useState<Pick<TaskSummary, 'state' | 'attempts'>>();
   useEffect(() => {
-    request<TaskSummary>(`/tasks/${taskId}?waitMs=30000`).then(
+    request<TaskSummary>(`/tasks/${taskId}?waitMs=30000&masked=true`).then(
       ({ state }) => setTask({ state, attempts: 0 }),
       () => {},
     );

@@ -1,4 +1,5 @@
 import type { BlobReference } from '@reeve/sdk';
+import { toMaskQuery } from '../../data/revealed.ts';
 import { sizeText } from './format.ts';
 import { TextBlock } from './text.tsx';
 
@@ -19,7 +20,7 @@ export function LargeValue({ taskId, of, blob }: LargeValueProps) {
           <>
             {' · '}
             <a
-              href={`/api/v1/tasks/${taskId}/value?${new URLSearchParams(typeof of === 'string' ? { of } : of)}`}
+              href={`/api/v1/tasks/${taskId}/value?${new URLSearchParams(typeof of === 'string' ? { of } : of)}&${toMaskQuery(taskId)}`}
               download={`${taskId}-${typeof of === 'string' ? of : 'step'}.json`}
               target="_blank"
               rel="noreferrer"

@@ -18,7 +18,7 @@ import {
 } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
-import { type Caller, formatAuthor, rejectReservedQueue, requireQueue, restrictFilter } from '../../auth/caller.ts';
+import { type Caller, formatAuthor, rejectReservedQueue, requireQueue } from '../../auth/caller.ts';
 import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { KEY_HEADER, readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
@@ -26,6 +26,7 @@ import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
+import { restrictSearch } from '../tasks/restrict-search.ts';
 
 const RATE_MAX = 10_000;
 
@@ -81,7 +82,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       if (body.do === 'move') checkTarget(caller, body.to);
       checkOptions(body);
       const { dryRun, limit: _, filter: requested, ...order } = body;
-      const filter = restrictFilter(caller, requested);
+      const filter = await restrictSearch(context, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
       const choice = { ...order, filter, upTo };

@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import { ReeveError } from '@reeve/sdk';
 import * as z from 'zod';
-import { redactTask } from '../../auth/redaction.ts';
+import { maskedField, showTask } from '../../sensitive/reveal.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { taskReport } from '../schemas/responses.ts';
@@ -23,16 +23,18 @@ export const FIND_TASK_ROUTE: ApiRoute = route({
       .enum(['all', 'commands'])
       .optional()
       .describe('"all" for a key with that scope, "commands" for a command.'),
+    ...maskedField,
   }),
   response: taskReport,
   run: async (context) => {
-    const { state, caller, query, signal } = context;
+    const { state, signal } = context;
+    const { masked: _, ...query } = context.query;
     const task = await state.reeve.find(query, { signal });
     // Deduplication keys can be guessed, so an API key must not learn of those in other queues.
     const report =
       task && (await readRequestedTask({ ...context, params: { id: task.taskId } }).catch(ignoreCodes('not_allowed')));
     if (report === undefined)
       throw new ReeveError({ code: 'task_unknown' }, `No task has the deduplication key "${excerpt(query.unique)}".`);
-    return redactTask(caller, report);
+    return showTask(context, report);
   },
 });

@@ -5,6 +5,10 @@ import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
+import { findMasks, readScrubber } from '../../sensitive/open-masker.ts';
+import { auditReveal, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
+import { type LogText, scrubLog } from '../../sensitive/scrub-log.ts';
+import type { Scrubber } from '../../sensitive/scrubber.ts';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
 import { AttemptLogs } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
@@ -30,6 +34,7 @@ const query = z.strictObject({
   follow: z.enum(['', 'true', 'false']).optional().meta({
     description: 'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
   }),
+  ...maskedField,
 });
 
 export const LOG_ROUTES: readonly ApiRoute[] = [
@@ -52,7 +57,7 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const started = splitAttempts(report).attempts;
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const parts = readOutput(context, { attempt, from });
+      const parts = readOutput(context, { attempt, from, scrubber: await findScrubber(context, report) });
       const headers = { 'x-log-attempt': attempt, 'x-log-state': locateLog(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
       if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
@@ -64,11 +69,23 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-type Text = Extract<LogPart, { readonly kind: 'text' }>;
 type LogRequest = RequestContext<z.infer<typeof query>, undefined>;
 
 function follows({ query: { follow } }: LogRequest): boolean {
   return follow !== undefined && follow !== 'false';
+}
+
+/** Returns undefined if the caller gets the log as it is. @throws ApiError `not_allowed` */
+async function findScrubber(context: LogRequest, report: TaskReport): Promise<Scrubber | undefined> {
+  const masks = await findMasks(context, report);
+  if (masks === undefined) return undefined;
+  if (wantsRealValues(context, report.spec.queue)) return void (await auditReveal(context, 'task', report.taskId));
+  const scrubber = await readScrubber(context, { report, masks });
+  if (scrubber !== undefined) return scrubber;
+  throw new ApiError(
+    { code: 'not_allowed', advice: 'Reveal it with the "reveal" right, or use "reeve tasks logs".' },
+    'This log may quote sensitive values that the console cannot remove.',
+  );
 }
 
 function buildSources(context: LogRequest): LogSources {
@@ -99,11 +116,17 @@ function noSuchAttempt(started: number): ApiError {
   return new ApiError({ code: 'not_found' }, `No such attempt. The task has had ${had}.`);
 }
 
+interface OutputOptions {
+  readonly attempt: number;
+  readonly from: number | undefined;
+  readonly scrubber: Scrubber | undefined;
+}
+
 /** Yields the output attempt by attempt. */
 async function* readOutput(
   context: LogRequest,
-  { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
-): AsyncGenerator<Text, void> {
+  { attempt: first, from, scrubber }: OutputOptions,
+): AsyncGenerator<LogText, void> {
   const { query: wanted, signal, whileWaiting } = context;
   const wait = (ms: number) =>
     whileWaiting(async (stopping) => {
@@ -113,9 +136,10 @@ async function* readOutput(
     });
   const sources = buildSources(context);
   for (let attempt = first; ; attempt += 1) {
-    const start = attempt === first && from !== undefined ? { from } : {};
+    const start = attempt === first ? (from ?? 0) : 0;
     const until = follows(context) ? 'to its end' : 'so far';
-    const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, ...start }));
+    const read = (at: number) => onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, from: at }));
+    const report = yield* scrubber === undefined ? read(start) : scrubLog(read, { scrubber, from: start });
     const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
     if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
   }
@@ -123,7 +147,7 @@ async function* readOutput(
 
 async function* onlyText(
   parts: AsyncGenerator<LogPart, TaskReport | undefined>,
-): AsyncGenerator<Text, TaskReport | undefined> {
+): AsyncGenerator<LogText, TaskReport | undefined> {
   for (;;) {
     const { done, value } = await parts.next();
     if (done === true) return value;
@@ -134,8 +158,8 @@ async function* onlyText(
 /** Yields the bytes before offset `to`. */
 async function* upTo(
   to = Number.POSITIVE_INFINITY,
-  parts: AsyncGenerator<Text, void>,
-  first?: IteratorResult<Text, void>,
+  parts: AsyncGenerator<LogText, void>,
+  first?: IteratorResult<LogText, void>,
 ): AsyncGenerator<Uint8Array> {
   for (let next = first ?? (await parts.next()); next.done !== true; next = await parts.next()) {
     const { from, bytes } = next.value;

@@ -1,7 +1,7 @@
 import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
 import { findSubmitOnlyOption, listOptions } from '@reeve/sdk/options';
 import * as z from 'zod';
-import { redactSchedule } from '../../auth/redaction.ts';
+import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
@@ -83,7 +83,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     response: responses.schedules,
     run: async ({ state, caller }) => {
       const { value } = await state.caches.schedules.get();
-      return { schedules: value.map((report) => redactSchedule(caller, report)) };
+      return { schedules: await showSchedules({ state, caller }, value) };
     },
   }),
   route({
@@ -93,8 +93,11 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     operationId: 'getSchedule',
     summary: 'Get a schedule',
     response: responses.schedule,
-    run: async ({ state, caller, params, signal }) =>
-      redactSchedule(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
+    query: z.strictObject(maskedField),
+    run: async (context) => {
+      const { state, params, signal } = context;
+      return showSchedule(context, await state.reeve.schedules.get(scheduleName(params), { signal }));
+    },
   }),
   route({
     method: 'GET',
@@ -169,7 +172,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, caller, params, body: { reason }, signal }) => {
       const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
       state.caches.schedules.expire();
-      return redactSchedule(caller, report);
+      return (await showSchedules({ state, caller }, [report]))[0];
     },
   }),
   route({
@@ -185,7 +188,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, caller, params, body: { missed }, signal }) => {
       const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
       state.caches.schedules.expire();
-      return redactSchedule(caller, report);
+      return (await showSchedules({ state, caller }, [report]))[0];
     },
   }),
   route({
@@ -203,7 +206,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
       await authorizeSubmit(context, body.task as TaskRequest);
       const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
       state.caches.schedules.expire();
-      return redactSchedule(caller, report);
+      return (await showSchedules({ state, caller }, [report]))[0];
     },
   }),
   route({

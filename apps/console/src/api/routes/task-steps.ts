@@ -3,6 +3,8 @@ import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
 import { redactSteps } from '../../auth/redaction.ts';
+import { isKnownPlain } from '../../sensitive/open-masker.ts';
+import { maskedField, rejectMask, showView } from '../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
@@ -10,7 +12,7 @@ import { authorField } from '../schemas/author-field.ts';
 import { taskCleanUps } from '../schemas/clean-ups.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
 import { waitField } from '../schemas/wait-field.ts';
-import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
+import { openRequestedTask, parseTaskId, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
   route({
@@ -21,13 +23,18 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     operationId: 'listTaskSteps',
     summary: 'List the recorded steps and pending signals of a durable task',
     description: 'Both lists are empty for a plain task.',
+    query: z.strictObject(maskedField),
     headers: SHARED_HEADER,
     response: taskSteps,
     run: async (context) => {
-      const { caller } = context;
-      const queue =
-        typeof caller.rights.payloads === 'object' ? (await readRequestedTask(context)).spec.queue : undefined;
-      return redactSteps(caller, await readRequestedSteps(context), queue);
+      const { state, caller, params } = context;
+      const steps = await readRequestedSteps(context);
+      const isEmpty = steps.entries.length + steps.signals.length === 0;
+      if (typeof caller.rights.payloads !== 'object' && (isEmpty || isKnownPlain(state, parseTaskId(params.id))))
+        return redactSteps(caller, steps);
+      const report = await readRequestedTask(context);
+      const shown = await showView(context, report, { real: steps, mask: (masker) => masker.maskSteps(steps) });
+      return { ...redactSteps(caller, shown, report.spec.queue), ...(shown.masked && { masked: true }) };
     },
   }),
   route({
@@ -77,6 +84,7 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller, body, params, signal } = context;
       const { name = '' } = params;
+      rejectMask(body.payload);
       const task = await openRequestedTask(context);
       return runOnce(context, async (derivedId) => {
         const id = body.id ?? derivedId;

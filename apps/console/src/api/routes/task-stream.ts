@@ -1,6 +1,9 @@
 import { onAbort } from '@reeve/base/signals';
+import type { FollowedEvent } from '@reeve/sdk';
+import { createStreamResponse, type SubmittedTask } from '@reeve/sdk/following';
 import { isStreamName, STREAM_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
+import { auditReveal, maskEvents, maskedError, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../schemas/stream-query.ts';
 import { readRequestedTask } from '../tasks/requested-task.ts';
@@ -15,7 +18,7 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
   operationId: 'streamTask',
   summary: 'Follow the streams, published state and outcome of a task',
   description:
-    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `waits`, `state`, `finished` or `unavailable`.',
+    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `waits`, `state`, `finished` or `unavailable`. Without the "reveal" right or `masked`, a sensitive value ends it as `unavailable`.',
   query: z.strictObject({
     name: z
       .union([streamName, z.array(streamName)])
@@ -27,13 +30,23 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .enum(['', 'true', 'false'])
       .optional()
       .describe('Also send the open signal waits, and each change of them.'),
+    ...maskedField,
   }),
   headers: LAST_EVENT_HEADER,
   response: z.string(),
   contentType: 'text/event-stream',
   run: async (context) => {
     const { state, query, signal, whileWaiting } = context;
-    const task = state.reeve.task((await readRequestedTask(context)).taskId);
+    const { taskId, spec } = await readRequestedTask(context);
+    const task = state.reeve.task(taskId) as SubmittedTask;
+    let auditing: Promise<void> | undefined;
+    const choose = async (masked: FollowedEvent, real: FollowedEvent) => {
+      if (query.masked) return masked;
+      if (!wantsRealValues(context, spec.queue)) throw maskedError(context, 'stream', taskId);
+      auditing ??= auditReveal(context, 'task', taskId);
+      await auditing;
+      return real;
+    };
     const { after, name } = query;
     const request = toStreamRequest(context);
     const isOn = (flag = 'false') => flag !== 'false';
@@ -42,7 +55,10 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     // The response counts as a stream until the client has left.
     return new Promise((resolve, reject) => {
       whileWaiting(async (stopping) => {
-        resolve(task.streamResponse(request, { ...options, signal: AbortSignal.any([signal, stopping]) }));
+        const until = { ...options, signal: AbortSignal.any([signal, stopping]) };
+        resolve(
+          createStreamResponse((given) => maskEvents(task.readEvents(given), { state, spec, choose }), request, until),
+        );
         if (!signal.aborted) await new Promise<void>((left) => onAbort(signal, left));
       }).catch(reject);
     });

@@ -1,10 +1,20 @@
 import type { TaskReport } from '@reeve/sdk';
 import { readTaskValue } from '@reeve/sdk/following';
+import { maskValue } from '@reeve/tasks';
 import * as z from 'zod';
 import { hasRight } from '../../auth/caller.ts';
-import { redactTask } from '../../auth/redaction.ts';
+import { findMasks, maskView } from '../../sensitive/open-masker.ts';
+import {
+  maskedError,
+  maskedField,
+  showTask,
+  showView,
+  type ViewContext,
+  wantsRealValues,
+} from '../../sensitive/reveal.ts';
 import { ApiError } from '../api-error.ts';
-import { type ApiRoute, type RequestContext, route } from '../route.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { maskedMark } from '../schemas/response-fields.ts';
 import { readRequestedTask } from '../tasks/requested-task.ts';
 
 export const TASK_VALUE_ROUTE: ApiRoute = route({
@@ -14,32 +24,45 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
   enforcesQueues: true,
   operationId: 'getTaskValue',
   summary: 'Get the whole result, payload or step result of a task',
-  description: 'Other responses hold a large value as a reference: `resultBlob`, `payloadBlob` or `valueBlob`.',
+  description:
+    'Other responses hold a large value as a reference: `resultBlob`, `payloadBlob` or `valueBlob`. A value with sensitive parts requires the "reveal" right or `masked`.',
   query: z.strictObject({
     of: z.enum(['result', 'payload']).optional().describe('The value to return. Default: result.'),
     step: z.string().optional().describe('Return the result of this step or signal wait of a durable task instead.'),
+    ...maskedField,
   }),
-  response: z.object({ value: z.unknown() }).meta({ id: 'TaskValue' }),
+  response: z.object({ value: z.unknown(), masked: maskedMark }).meta({ id: 'TaskValue' }),
   run: async (context) => {
     const {
       state,
       signal,
-      query: { of, step },
+      query: { of, step, masked },
     } = context;
     if (of !== undefined && step !== undefined)
       throw new ApiError({ code: 'invalid_argument' }, 'Give either "of" or "step".');
     const part = step === undefined ? (of ?? 'result') : { step };
-    return { value: await readTaskValue(state.reeve, await readRequestedTask(context), { part, signal }) };
+    const report = await readRequestedTask(context);
+    // The error about a task without a result quotes its message.
+    const hasFailed = part === 'result' && report.status?.error !== undefined;
+    const source = hasFailed ? await maskView(context, report, (masker) => masker.maskReport(report)) : undefined;
+    const value = await readTaskValue(state.reeve, source ?? report, { part, signal });
+    const shown = await showView(context, report, {
+      real: { value },
+      mask: (masker) => ({ value: masker.maskValue(value, typeof part === 'string' ? part : 'other') }),
+    });
+    if (shown.masked && !masked) throw maskedError(context, typeof part === 'string' ? part : 'step', report.taskId);
+    return shown;
   },
 });
 
-/** Redacts a report, or puts its large result in place of the reference. */
-export async function withResult(
-  { state, caller, signal }: RequestContext<unknown, unknown>,
-  report: TaskReport,
-): Promise<object> {
-  if (report.status?.resultBlob === undefined || !hasRight(caller, 'payloads', report.spec.queue))
-    return redactTask(caller, report);
-  const { resultBlob, ...status } = report.status;
-  return { ...report, status: { ...status, result: await state.reeve.tasks.readValue(resultBlob, { signal }) } };
+/** Answers a wait for a task, with a large result in place of its reference. A masked result is refused. */
+export async function withResult(context: ViewContext, found: TaskReport): Promise<object> {
+  const { state, caller, query, signal } = context;
+  const { taskId, spec, status } = found;
+  if (status === undefined || !hasRight(caller, 'payloads', spec.queue)) return showTask(context, found);
+  const { resultBlob, ...inline } = status;
+  const result = resultBlob === undefined ? status.result : await state.reeve.tasks.readValue(resultBlob, { signal });
+  const masks = query.masked || wantsRealValues(context, spec.queue) ? undefined : await findMasks(context, found);
+  if (masks !== undefined && maskValue(result, masks.result) !== result) throw maskedError(context, 'result', taskId);
+  return showTask(context, resultBlob === undefined ? found : { ...found, status: { ...inline, result } });
 }

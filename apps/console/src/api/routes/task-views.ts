@@ -12,6 +12,7 @@ import { archivedField, countWithArchived } from '../tasks/archived-counts.ts';
 import { findArchived, indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { previewWork } from '../tasks/payload-preview.ts';
 import { parseTaskId } from '../tasks/requested-task.ts';
+import { restrictSearch } from '../tasks/restrict-search.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
 
 const CHILDREN_DEFAULT = 50;
@@ -32,9 +33,9 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
     query: z.strictObject({ ...filterFields, archived: archivedField }),
     response: responses.taskCounts,
     run: async (context) => {
-      const { state, caller } = context;
+      const { state } = context;
       const { archived, ...requested } = context.query;
-      const [filter, now] = [restrictFilter(caller, requested), Date.now()];
+      const [filter, now] = [await restrictSearch(context, requested), Date.now()];
       const counts = archived
         ? await countWithArchived(context, filter, now)
         : countTasks(state.index.rows, filter, now);
@@ -70,7 +71,9 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
         id.filter((_, at) => specs[at]?.kind === 'missing'),
       );
       const visible = [...live, ...runs].filter(({ spec }) => caller.queues?.includes(spec.queue) ?? true);
-      return { previews: Object.fromEntries(visible.map(({ taskId, spec }) => [taskId, previewWork(spec.work)])) };
+      const sensitive = await state.sensitive.current();
+      const previews = visible.map(({ taskId, spec }) => [taskId, previewWork(spec.work, sensitive.findMasks(spec))]);
+      return { previews: Object.fromEntries(previews) };
     },
   }),
   route({

@@ -3,9 +3,9 @@ import { SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
-import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
-import { redactTask } from '../../auth/redaction.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
+import { maskedField, showTask } from '../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
@@ -21,6 +21,7 @@ import { listTasks, summarizeByIds } from '../tasks/archived-tasks.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit, findForeignIds } from '../tasks/authorize-submit.ts';
 import { openRequestedTask, parseTaskId, readAwaitedTask, readRequestedTask } from '../tasks/requested-task.ts';
+import { restrictSearch } from '../tasks/restrict-search.ts';
 import { submitLines } from '../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
 import { OMITTED } from '../tasks/task-summary.ts';
@@ -81,7 +82,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
         const visible = tasks.filter(({ spec }) => caller.queues?.includes(spec?.queue ?? '') ?? true);
         return { tasks: visible, ...partial, omitted: OMITTED, ...describeLoading(state) };
       }
-      const page = await listTasks(context, restrictFilter(caller, filter), { limit: size, before });
+      const page = await listTasks(context, await restrictSearch(context, filter), { limit: size, before });
       const found = { ...page, omitted: OMITTED };
       return { ...found, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
@@ -101,11 +102,14 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .describe(`Comma-separated fields to group by: ${GROUP_KEYS.join(', ')}. Default: state.`),
     }),
     response: responses.taskGroups,
-    run: async ({ state, caller, query: { by, ...filter } }) => ({
-      ...groupTasks(state.index.rows, restrictFilter(caller, filter), by),
-      ...describeLoading(state),
-      ...describeSearchRange(state, filter),
-    }),
+    run: async ({ state, caller, query: { by, ...requested } }) => {
+      const filter = await restrictSearch({ state, caller }, requested);
+      return {
+        ...groupTasks(state.index.rows, filter, by),
+        ...describeLoading(state),
+        ...describeSearchRange(state, requested),
+      };
+    },
   }),
   route({
     method: 'GET',
@@ -119,9 +123,9 @@ const READ_ROUTES: readonly ApiRoute[] = [
     query: z.strictObject({ ...filterFields, archived: archivedField }),
     response: responses.failures,
     run: async (context) => {
-      const { state, caller } = context;
+      const { state } = context;
       const { finishedSince, archived, ...requested } = context.query;
-      const filter = restrictFilter(caller, requested);
+      const filter = await restrictSearch(context, requested);
       const now = Date.now();
       const since = finishedSince ?? now - DAY_MS;
       const { groups, ...coverage } = archived
@@ -149,14 +153,17 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .min(0)
         .max(WAIT_MS_MAX)
         .default(0)
-        .describe('Long polling: wait up to this long for the task to finish. A large result is then included too.'),
+        .describe(
+          'Long polling: wait up to this long for the task to finish. A large result is then included too, and a sensitive one requires the "reveal" right or "masked".',
+        ),
+      ...maskedField,
     }),
     headers: SHARED_HEADER,
     response: responses.taskReport,
     run: async (requested) => {
-      const { caller, query, whileWaiting } = requested;
+      const { query, whileWaiting } = requested;
       // Read first, so that an unknown task fails without waiting.
-      if (query.waitMs === 0) return redactTask(caller, await readRequestedTask(requested));
+      if (query.waitMs === 0) return showTask(requested, await readRequestedTask(requested));
       const { context, report } = await readAwaitedTask(requested);
       if (report.status !== undefined) return withResult(context, report);
       await whileWaiting((stopping) => waitFor(context, query.waitMs, stopping));

@@ -4,11 +4,13 @@ import { omitOptions } from '@reeve/sdk/options';
 import { checkedWorkflow } from '@reeve/sdk/requests';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
-import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
+import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
 import { findWorkflowTasks, listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
 import { describeLoading } from '../../console-state.ts';
+import { findMasks } from '../../sensitive/open-masker.ts';
+import { maskedField, showView } from '../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
@@ -97,6 +99,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'getWorkflow',
     summary: 'Get a workflow run and the status of its steps',
+    query: z.strictObject(maskedField),
     headers: SHARED_HEADER,
     response: responses.workflowReport,
     run: async (context) => {
@@ -112,7 +115,15 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
             : listWorkflowTasks(state.index, { task, parent }, signal),
         readSteps: (id) => readRequestedSteps({ ...context, params: { id } }),
       });
-      return { ...report, task: redactTask(caller, task), ...describeLoading(state) };
+      const { masked, ...shown } = await showView(context, task, {
+        real: report,
+        mask: (masker) => ({ ...report, task: masker.maskReport(task), steps: masker.maskTexts(report.steps) }),
+      });
+      return {
+        ...shown,
+        task: { ...redactTask(caller, shown.task), ...(masked && { masked }) },
+        ...describeLoading(state),
+      };
     },
   }),
   route({
@@ -123,7 +134,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryWorkflow',
     summary: 'Retry a finished workflow',
     description:
-      'Reruns the steps that did not succeed or were undone, and the step in `from` with all steps that depend on it. `workflow` also requires the rights needed to submit it.',
+      'Reruns the steps that did not succeed or were undone, and the step in `from` with all steps that depend on it. `workflow` also requires the rights needed to submit it, and `reveal` if the workflow has sensitive values.',
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     body: z.strictObject({
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
@@ -165,9 +176,12 @@ async function authorizeCorrection(
   context: Parameters<typeof readRequestedTask>[0] & RequestContext<unknown, unknown>,
   given: unknown,
 ) {
-  const { work, queue } = (await readRequestedTask(context)).spec;
+  const task = await readRequestedTask(context);
+  const { work, queue } = task.spec;
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
   const workflow = await checkedWorkflow(name, given);
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
+  // Its steps could pass the sensitive input and results to any handler.
+  if ((await findMasks(context, task)) !== undefined) requireRight(context.caller, 'reveal', queue);
   return workflow;
 }

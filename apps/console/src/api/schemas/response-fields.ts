@@ -28,3 +28,8 @@ export const indexRange = {
 };
 
 export const reason = z.looseObject({ code: z.string(), message: z.string() }).meta({ id: 'Reason' });
+
+export const maskedMark = z
+  .literal(true)
+  .optional()
+  .describe('Present when "[reeve:masked]" stands for sensitive values in this response.');

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { blobField } from './blob-field.ts';
+import { maskedMark } from './response-fields.ts';
 
 // Response schemas of the routes for durable tasks.
 
@@ -83,6 +84,7 @@ export const taskSteps = z
       .array(signal.extend({ sentAt: time, wait: z.string().optional().describe('The wait that it answers.') }))
       .describe('Signals that no wait has consumed, oldest first.'),
     omitted: z.array(z.string()).optional().describe('Fields that are left out for lack of the "payloads" right.'),
+    masked: maskedMark,
   })
   .meta({ id: 'TaskSteps' });
 

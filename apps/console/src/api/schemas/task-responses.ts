@@ -2,7 +2,18 @@ import * as z from 'zod';
 import { blobField } from './blob-field.ts';
 import { cleanUpFields, type taskCleanUps } from './clean-ups.ts';
 import { problemDetails } from './problem-response.ts';
-import { count, indexRange, labels, loading, reason, recordTime, taskId, taskState, time } from './response-fields.ts';
+import {
+  count,
+  indexRange,
+  labels,
+  loading,
+  maskedMark,
+  reason,
+  recordTime,
+  taskId,
+  taskState,
+  time,
+} from './response-fields.ts';
 
 // Response schemas of the routes that list, describe and change tasks and workflows.
 
@@ -13,7 +24,9 @@ const errorSummary = z
     code: z.string(),
     message: z
       .string()
-      .describe('First line of the message. Numbers and file names that differ within a cause are removed.'),
+      .describe(
+        'First line of the message. Numbers and file names that differ within a cause are removed. A task with sensitive paths has only its code here.',
+      ),
     cause: z.string().describe('Id of the failure cause, for the "cause" filter.'),
   })
   .meta({ id: 'ErrorSummary' });
@@ -211,6 +224,7 @@ const taskSpec = z
     fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
     pinnedTo: z.string().optional().describe('Release whose workers alone run it.'),
     tags: labels.optional(),
+    sensitive: z.array(z.string()).optional().describe('The sensitive paths that it was submitted with.'),
     parent: taskId.optional(),
     childKey,
   })
@@ -273,6 +287,7 @@ export const taskReport = z
     reason: reason.optional().describe('Why the task is waiting.'),
     archived,
     omitted: z.array(z.string()).optional().describe('Fields removed because the caller lacks the "payloads" right.'),
+    masked: maskedMark,
   })
   .meta({ id: 'Task' });
 

@@ -1,4 +1,4 @@
-import { indexArchived, toHistoryFilter } from '@reeve/sdk/changing';
+import { toHistoryFilter } from '@reeve/sdk/changing';
 import { type Incomplete, toIncomplete } from '@reeve/sdk/following';
 import {
   countTasks,
@@ -12,7 +12,7 @@ import type { Outcome } from '@reeve/tasks';
 import * as z from 'zod';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
-import { queryHistory } from './archived-tasks.ts';
+import { indexMasked, queryHistory } from './archived-tasks.ts';
 
 type Context = RequestContext<unknown, unknown>;
 
@@ -93,7 +93,12 @@ async function readSample(context: Context, wanted: IndexFilter, outcomes: reado
   try {
     return await readShared(context, `history sample ${JSON.stringify(filter)}`, async ({ signal }) => {
       const page = await queryHistory({ state, signal }, 'list', { filter, limit: RUNS_MAX });
-      const index = page && indexArchived(page.runs.filter(({ taskId }) => !state.index.has(taskId)));
+      const index =
+        page &&
+        (await indexMasked(
+          context,
+          page.runs.filter(({ taskId }) => !state.index.has(taskId)),
+        ));
       return { ...(index && { index }), partialStates: page?.next === undefined ? [] : states };
     });
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { TaskId } from '@reeve/sdk';
 import { indexArchived, toHistoryFilter } from '@reeve/sdk/changing';
 import { getSession, type Incomplete, mergePages, toIncomplete } from '@reeve/sdk/following';
-import type { ArchivedRun, HistoryCalls, IndexedTask, IndexFilter, TaskIndex } from '@reeve/task-index';
+import { type ArchivedRun, type HistoryCalls, type IndexedTask, type IndexFilter, TaskIndex } from '@reeve/task-index';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
 import type { TaskSummary } from '../schemas/responses.ts';
@@ -28,6 +28,15 @@ export async function queryHistory<Name extends keyof HistoryCalls>(
   return known && getSession(state.reeve).history.call(name, body, { known, signal });
 }
 
+/** Indexes archived runs without their sensitive values. */
+export async function indexMasked(
+  { state }: Pick<Context, 'state'>,
+  runs: readonly ArchivedRun[],
+  index?: TaskIndex,
+): Promise<TaskIndex> {
+  return indexArchived(runs, index ?? new TaskIndex({ sensitive: await state.sensitive.lastKnown() }));
+}
+
 /** Returns a page of the tasks in the index and in history. */
 export async function listTasks(
   context: Context,
@@ -43,7 +52,7 @@ export async function listTasks(
     // Only the summaries are shared, because a page of runs can have megabytes.
     const archived = await readShared(context, `history ${JSON.stringify(request)}`, async ({ signal }) => {
       const page = await searchHistory({ state, signal }, request as HistoryCalls['list']['request']);
-      return page && { tasks: indexArchived(page.runs).page({}, range).tasks, next: page.next };
+      return page && { tasks: (await indexMasked(context, page.runs)).page({}, range).tasks, next: page.next };
     });
     if (archived === undefined) return live;
     return mergePages<Summary>([live, { ...archived, tasks: summarize(state.index, archived.tasks) }], range);
@@ -87,7 +96,7 @@ export async function summarizeByIds(context: Context, taskIds: readonly TaskId[
     context,
     taskIds.filter((taskId) => index.get(taskId) === undefined),
   );
-  const archived = runs.length === 0 ? undefined : indexArchived(runs);
+  const archived = runs.length === 0 ? undefined : await indexMasked(context, runs);
   const tasks = taskIds.flatMap((taskId) => index.get(taskId) ?? archived?.get(taskId) ?? []);
   return { tasks: summarize(index, tasks), ...partial };
 }
@@ -98,7 +107,7 @@ export async function indexArchivedChildren(context: Context, parent: TaskId): P
   let before: TaskId | undefined;
   while ((index?.size ?? 0) < CHILDREN_MAX) {
     const page = await queryHistory(context, 'list', { filter: { parent: [parent] }, limit: PAGE_MAX, before });
-    if (page !== undefined && page.runs.length > 0) index = indexArchived(page.runs, index);
+    if (page !== undefined && page.runs.length > 0) index = await indexMasked(context, page.runs, index);
     before = page?.next;
     if (before === undefined) break;
   }

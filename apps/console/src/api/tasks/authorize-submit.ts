@@ -22,6 +22,7 @@ import {
   requireQueue,
   requireQueueOfTask,
 } from '../../auth/caller.ts';
+import { rejectMask } from '../../sensitive/reveal.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
 
@@ -36,6 +37,8 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   const caller = narrowTo(context.caller, 'submit');
   const { queue = SPEC_DEFAULTS.queue } = request;
   if ('argv' in request || 'shell' in request) requireQueue(narrowTo(caller, 'commands'), queue);
+  if (depth === 0 && 'payload' in request) rejectMask(request.payload);
+  if ('signal' in request) rejectMask(request.signal);
   rejectReservedQueue(queue);
   requireQueue(caller, queue);
   if (caller.queues !== undefined) await checkReached({ ...context, caller }, request);

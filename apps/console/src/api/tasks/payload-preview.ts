@@ -1,13 +1,13 @@
 import { isRecord } from '@reeve/base';
-import { readInput, type Work } from '@reeve/tasks';
+import { MASK, maskValue, readInput, type TaskMasks, type Work } from '@reeve/tasks';
 
 const PREVIEW_MAX = 160;
 
 /** Summarizes a task's input in one line: its payload, a workflow's input, or a command line. */
-export function previewWork(work: Work): string {
+export function previewWork(work: Work, masks?: TaskMasks): string {
   if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
-  if (work.payloadBlob !== undefined) return `${work.payloadBlob.preview}…`;
-  const input = readInput(work);
+  if (work.payloadBlob !== undefined) return masks === undefined ? `${work.payloadBlob.preview}…` : MASK;
+  const input = readInput({ ...work, payload: maskValue(work.payload, masks?.payload ?? []) });
   if (input === undefined || input === null) return '';
   if (!isRecord(input)) return truncate(JSON.stringify(input));
   const fields = Object.entries(input).slice(0, PREVIEW_MAX);

@@ -1,0 +1,33 @@
+import { useEffect } from 'preact/hooks';
+import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { revealedTask } from '../data/revealed.ts';
+import type { Run } from '../data/run-events.ts';
+import { useStore } from '../data/store.ts';
+
+/** Says that sensitive values are masked, and offers a user with the right to reveal them. */
+export function RevealButton({ run: { task, journal } }: { readonly run: Run }) {
+  const isRevealed = useStore(revealedTask) === task.taskId;
+  if (isRevealed)
+    return (
+      <p class="row-actions">
+        <span class="detail">Sensitive values are shown. The audit log has recorded this.</span>
+        <button type="button" class="secondary" onClick={() => revealedTask.set(undefined)}>
+          Mask
+        </button>
+      </p>
+    );
+  if ('omitted' in task || !('masked' in task || (journal !== undefined && 'masked' in journal))) return null;
+  return (
+    <p class="row-actions">
+      <span class="detail">Sensitive values are masked.</span>
+      <GuardedButton needs="reveal" queues={[task.spec.queue]} onClick={() => revealedTask.set(task.taskId)}>
+        Reveal
+      </GuardedButton>
+    </p>
+  );
+}
+
+/** Masks the values again when the user leaves the task. */
+export function useMaskOnLeave(taskId: string): void {
+  useEffect(() => () => revealedTask.set(undefined), [taskId]);
+}

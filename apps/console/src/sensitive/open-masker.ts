@@ -1,0 +1,69 @@
+import { codeOf } from '@reeve/base';
+import type { TaskId, TaskReport } from '@reeve/sdk';
+import { readTaskValue } from '@reeve/sdk/following';
+import { findPayloadBlob, type TaskMasks } from '@reeve/tasks';
+import { readShared } from '../api/freshness.ts';
+import type { RequestContext } from '../api/route.ts';
+import type { ConsoleState } from '../console-state.ts';
+import { Scrubber } from './scrubber.ts';
+import { TaskMasker } from './task-masker.ts';
+
+export type ReadContext = Pick<RequestContext<unknown, unknown>, 'state' | 'freshness' | 'signal'>;
+
+/** A larger payload is not downloaded merely to scrub a text. */
+const DOWNLOAD_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Whether the index shows that a task has no sensitive paths, which spares a read of its spec. */
+export function isKnownPlain({ index, sensitive }: Pick<ConsoleState, 'index' | 'sensitive'>, taskId: TaskId): boolean {
+  return sensitive.isCurrent && index.isPlain(taskId);
+}
+
+/** Returns undefined for a task without sensitive paths. Rejects if the paths cannot be read. */
+export async function findMasks({ state }: Pick<ReadContext, 'state'>, { spec }: Pick<TaskReport, 'spec'>) {
+  return (await state.sensitive.current()).findMasks(spec);
+}
+
+/** Masks one view of a task. Returns undefined if the view has nothing to mask. */
+export async function maskView<View>(
+  context: ReadContext,
+  report: TaskReport,
+  mask: (masker: TaskMasker) => View,
+): Promise<View | undefined> {
+  const masks = await findMasks(context, report);
+  if (masks === undefined) return undefined;
+  const first = new TaskMasker(masks);
+  const view = mask(first);
+  if (first.texts === 0) return first.changes === 0 ? undefined : view;
+  const second = new TaskMasker(masks, await readScrubber(context, { report, masks, known: first.found }));
+  const scrubbed = mask(second);
+  return second.changes === 0 ? undefined : scrubbed;
+}
+
+interface ScrubberOptions {
+  readonly report: TaskReport;
+  readonly masks: TaskMasks;
+  /** Further sensitive values. */
+  readonly known?: readonly unknown[];
+}
+
+/** Collects the sensitive values of a task. Returns undefined unless it has found them all. */
+export async function readScrubber(
+  context: ReadContext,
+  { report, masks, known = [] }: ScrubberOptions,
+): Promise<Scrubber | undefined> {
+  const { reeve } = context.state;
+  const { taskId, spec } = report;
+  const blob = findPayloadBlob(spec.work);
+  if (masks.quotesOthers || (blob?.bytes ?? 0) > DOWNLOAD_BYTES_MAX) return undefined;
+  const collector = new TaskMasker(masks);
+  collector.maskReport(report);
+  try {
+    collector.maskSteps(await readShared(context, `steps ${taskId}`, (options) => reeve.task(taskId).steps(options)));
+    const load = (options: object) => readTaskValue(reeve, report, { ...options, part: 'payload' });
+    if (blob !== undefined) collector.maskValue(await readShared(context, `payload ${blob.id}`, load), 'payload');
+  } catch (error) {
+    if (codeOf(error) === undefined || context.signal.aborted) throw error;
+    return undefined;
+  }
+  return Scrubber.of([known, collector.found]);
+}

@@ -1,0 +1,129 @@
+/* Decides whether a response has real values or masks. Every route that shows a value of a task goes through here. */
+import type { FollowedEvent, ScheduleReport, TaskReport } from '@reeve/sdk';
+import { containsMask, MASK } from '@reeve/tasks';
+import * as z from 'zod';
+import { ApiError } from '../api/api-error.ts';
+import type { RequestContext } from '../api/route.ts';
+import { describeCaller, hasRight } from '../auth/caller.ts';
+import { redactSchedule, redactTask } from '../auth/redaction.ts';
+import { findMasks, maskView, type ReadContext } from './open-masker.ts';
+import { TaskMasker } from './task-masker.ts';
+
+/** The query parameter of the routes that can reveal. */
+export const maskedField = {
+  masked: z
+    .enum(['', 'true', 'false'])
+    .transform((text) => text !== 'false')
+    .optional()
+    .meta({ description: 'Mask sensitive values, even with the "reveal" right.' }),
+};
+
+export type ViewContext = RequestContext<{ readonly masked?: boolean | undefined }, unknown>;
+
+/** Marks a view in which something is masked. */
+export type Marked<View> = View & { readonly masked?: true };
+
+export function wantsRealValues({ caller, query }: ViewContext, queue: string): boolean {
+  return query.masked !== true && hasRight(caller, 'reveal', queue) && hasRight(caller, 'payloads', queue);
+}
+
+export function auditReveal({ state, caller, call }: ViewContext, of: 'task' | 'schedule', id: string) {
+  return state.audit.note({ caller, action: `${of}.reveal`, object: `${of}:${id}`, call });
+}
+
+interface ViewOptions<View> {
+  readonly real: View;
+  readonly mask: (masker: TaskMasker) => View;
+}
+
+/** Returns the masked form of a view of the task, or audits that the caller gets the real one. */
+export async function showView<View extends object>(
+  context: ViewContext,
+  report: TaskReport,
+  { real, mask }: ViewOptions<View>,
+): Promise<Marked<View>> {
+  const masked = await maskView(context, report, mask);
+  if (masked === undefined) return real;
+  if (!wantsRealValues(context, report.spec.queue)) return { ...masked, masked: true };
+  await auditReveal(context, 'task', report.taskId);
+  return real;
+}
+
+/** Returns a task as the caller may see it. */
+export async function showTask(context: ViewContext, report: TaskReport): Promise<object> {
+  const shown = await showView(context, report, { real: report, mask: (masker) => masker.maskReport(report) });
+  return redactTask(context.caller, shown);
+}
+
+/** Returns schedules as the caller may see them. It never reveals. */
+export async function showSchedules(
+  context: Pick<ViewContext, 'state' | 'caller'>,
+  reports: readonly ScheduleReport[],
+): Promise<readonly object[]> {
+  const masked = await maskSchedules(context, reports);
+  return masked.map((report) => redactSchedule(context.caller, report));
+}
+
+export async function showSchedule(context: ViewContext, report: ScheduleReport): Promise<object> {
+  await context.state.sensitive.current();
+  const [masked = report] = await maskSchedules(context, [report]);
+  if (masked === report || !wantsRealValues(context, report.task.queue)) return redactSchedule(context.caller, masked);
+  await auditReveal(context, 'schedule', report.name);
+  return redactSchedule(context.caller, report);
+}
+
+export async function maskSchedules(
+  { state }: { readonly state: Pick<ReadContext['state'], 'sensitive'> },
+  reports: readonly ScheduleReport[],
+): Promise<readonly Marked<ScheduleReport>[]> {
+  const handlers = await state.sensitive.lastKnown();
+  return reports.map((report) => {
+    const masks = handlers.findMasks(report.task);
+    if (masks === undefined) return report;
+    const masker = new TaskMasker(masks);
+    const masked = masker.maskSchedule(report);
+    return masker.changes === 0 ? report : { ...masked, masked: true };
+  });
+}
+
+interface EventOptions extends Pick<ReadContext, 'state'>, Pick<TaskReport, 'spec'> {
+  /** Chooses the form of an event that has a sensitive value. */
+  readonly choose: (masked: Marked<FollowedEvent>, real: FollowedEvent) => FollowedEvent | Promise<FollowedEvent>;
+}
+
+/** Masks the events of a task. Paths that are declared meanwhile apply from the next batch. */
+export async function* maskEvents(
+  batches: AsyncIterable<readonly FollowedEvent[]>,
+  { state, spec, choose }: EventOptions,
+): AsyncGenerator<readonly FollowedEvent[], void> {
+  for await (const batch of batches) {
+    const masks = await findMasks({ state }, { spec }).catch(() => null);
+    // The reader reconnects after any end.
+    if (masks === null) return;
+    if (masks === undefined) {
+      yield batch;
+      continue;
+    }
+    const events: FollowedEvent[] = [];
+    for (const event of batch) {
+      const masker = new TaskMasker(masks);
+      const masked = masker.maskEvent(event);
+      events.push(masker.changes === 0 ? event : await choose({ ...masked, masked: true }, event));
+    }
+    yield events;
+  }
+}
+
+/** For a caller that has asked for a value, and would take a mask for it. */
+export function maskedError({ caller }: Pick<ViewContext, 'caller'>, what: string, taskId: string): ApiError {
+  const advice = 'Use the "reveal" right, or add masked=true to the query to get it with masks.';
+  const message = `The ${what} of task ${taskId} has sensitive values. ${describeCaller(caller)} lacks the "reveal" right.`;
+  return new ApiError({ code: 'not_allowed', advice }, message);
+}
+
+/** @throws ApiError `invalid_argument` for a value that was copied from a masked view */
+export function rejectMask(payload: unknown): void {
+  if (!containsMask(payload)) return;
+  const advice = 'Enter the real value, or retry the original task, which still has it.';
+  throw new ApiError({ code: 'invalid_argument', advice }, `The payload contains ${MASK} in place of a value.`);
+}

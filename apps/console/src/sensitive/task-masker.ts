@@ -1,0 +1,155 @@
+import { isRecord } from '@reeve/base';
+import type { FollowedEvent, ScheduleReport, TaskReport, TaskSteps } from '@reeve/sdk';
+import {
+  type BlobReference,
+  type KeyPath,
+  MASK,
+  maskValue,
+  type TaskMasks,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
+import type { Scrubber } from './scrubber.ts';
+
+/** The fields of errors, attempts and tries that hold text from a handler. */
+const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'stack', 'log', 'note', 'stdout', 'stderr']);
+/** The fields that hold an error's own properties, such as a response body. */
+const PROPERTY_FIELDS: ReadonlySet<string> = new Set(['fields', 'errorProperties']);
+const LAST_ERROR = /(?<=; last error: ).*/s;
+
+/** Masks the views of one task. */
+export class TaskMasker {
+  /** The values that it has replaced. */
+  readonly found: unknown[] = [];
+  /** How often it has changed a value, a reference or a text. */
+  changes = 0;
+  /** The number of texts that it has met. */
+  texts = 0;
+  readonly #masks: TaskMasks;
+  readonly #scrubber: Scrubber | undefined;
+
+  /** @param scrubber without one, texts are masked as a whole */
+  constructor(masks: TaskMasks, scrubber?: Scrubber) {
+    this.#masks = masks;
+    this.#scrubber = scrubber;
+  }
+
+  maskValue(value: unknown, of: 'payload' | 'result' | 'other'): unknown {
+    return this.#maskAt(value, this.#masks[of]);
+  }
+
+  maskText(text: string): string {
+    const masked = text === '' ? text : (this.#scrubber?.scrubText(text) ?? MASK);
+    this.texts += 1;
+    if (masked !== text) this.changes += 1;
+    return masked;
+  }
+
+  maskReport(report: TaskReport): TaskReport {
+    const { spec, status, retry, published, attempts, progress } = report;
+    // The hashes of logged lines would confirm a guess.
+    const { logged: _, ...retried } = retry ?? {};
+    return {
+      ...report,
+      spec: this.#maskSpec(spec),
+      attempts: this.maskTexts(attempts),
+      ...(status && { status: this.maskStatus(status) }),
+      ...(retry && { retry: this.maskTexts(retried as typeof retry) }),
+      ...(progress && { progress: this.maskTexts(progress) }),
+      ...(published !== undefined && { published: this.maskValue(published, 'other') }),
+    };
+  }
+
+  maskStatus({ result, resultBlob, ...rest }: TaskStatus): TaskStatus {
+    return {
+      ...this.maskTexts(rest),
+      ...(result !== undefined && { result: this.maskValue(result, 'result') }),
+      ...(resultBlob && { resultBlob: this.#maskBlob(resultBlob, 'result') }),
+    };
+  }
+
+  maskSteps({ entries, signals }: TaskSteps): TaskSteps {
+    return {
+      entries: entries.map(({ value, valueBlob, signal, ...rest }) => ({
+        ...this.maskTexts(rest),
+        ...(value !== undefined && { value: this.maskValue(value, 'other') }),
+        ...(valueBlob && { valueBlob: this.#maskBlob(valueBlob, 'other') }),
+        ...(signal && { signal: this.#maskPayload(signal, 'other') }),
+      })),
+      signals: signals.map((signal) => this.#maskPayload(signal, 'other')),
+    };
+  }
+
+  maskEvent(event: FollowedEvent): FollowedEvent {
+    if (event.type === 'chunk' || event.type === 'published')
+      return { ...event, value: this.maskValue(event.value, 'other') };
+    if (event.type !== 'finished' || event.result === undefined) return event;
+    return { ...event, result: this.maskValue(event.result, 'result') };
+  }
+
+  /** The primary quotes the last error when it pauses a schedule. */
+  maskSchedule(report: ScheduleReport): ScheduleReport {
+    const { task, last, paused, reason } = report;
+    const maskQuote = (text: string) => text.replace(LAST_ERROR, (quote) => this.maskText(quote));
+    return {
+      ...report,
+      task: this.#maskSpec(task),
+      ...(last?.finishedAt !== undefined && { last: this.maskTexts(last) }),
+      ...(paused?.reason !== undefined && { paused: { ...paused, reason: maskQuote(paused.reason) } }),
+      ...(reason && { reason: { ...reason, message: maskQuote(reason.message) } }),
+    };
+  }
+
+  /** Masks the texts at any depth of a record that holds no payload or result. */
+  maskTexts<T>(record: T): T {
+    if (Array.isArray(record)) return record.map((item) => this.maskTexts(item)) as T;
+    if (!isRecord(record)) return record;
+    const members = Object.entries(record).map(([key, member]) => {
+      if (typeof member === 'string') return [key, TEXT_FIELDS.has(key) ? this.maskText(member) : member];
+      return [
+        key,
+        PROPERTY_FIELDS.has(key) ? this.#maskLeaves(this.maskValue(member, 'other')) : this.maskTexts(member),
+      ];
+    });
+    return Object.fromEntries(members) as T;
+  }
+
+  #maskLeaves(value: unknown): unknown {
+    if (Array.isArray(value)) return value.map((item) => this.#maskLeaves(item));
+    if (isRecord(value))
+      return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, this.#maskLeaves(member)]));
+    if ((typeof value !== 'string' && typeof value !== 'number') || value === MASK) return value;
+    const masked = this.maskText(String(value));
+    return masked === String(value) ? value : masked;
+  }
+
+  #maskSpec<Spec extends Pick<TaskSpec, 'work'>>(spec: Spec): Spec {
+    return spec.work.kind === 'command' ? spec : { ...spec, work: this.#maskPayload(spec.work, 'payload') };
+  }
+
+  #maskPayload<T extends { readonly payload?: unknown; readonly payloadBlob?: BlobReference }>(
+    holder: T,
+    of: 'payload' | 'other',
+  ): T {
+    const { payload, payloadBlob } = holder;
+    return {
+      ...holder,
+      ...(payload !== undefined && { payload: this.maskValue(payload, of) }),
+      ...(payloadBlob && { payloadBlob: this.#maskBlob(payloadBlob, of) }),
+    };
+  }
+
+  /** The preview is the start of the value, and a hash would confirm a guess. */
+  #maskBlob(blob: BlobReference, of: 'payload' | 'result' | 'other'): BlobReference {
+    if (this.#masks[of].length === 0) return blob;
+    this.changes += 1;
+    return { id: MASK, bytes: blob.bytes, sha256: MASK, preview: MASK };
+  }
+
+  #maskAt(value: unknown, paths: readonly KeyPath[]): unknown {
+    return maskValue(value, paths, (found) => {
+      this.found.push(found);
+      this.changes += 1;
+    });
+  }
+}

@@ -124,6 +124,8 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   eachHost: ({ eachHost }) => (eachHost ? true : undefined),
   parallel: ({ parallel }) => parallel,
   tags: ({ tagged }) => (tagged ? { customer: '42' } : undefined),
+  // Only the console reads it, and the simulator has none.
+  sensitive: () => undefined,
   retain: ({ retain = 0 }) => RETAIN_MODES[retain],
   notify: ({ notify }) => (notify ? 'https://example.com/hook' : undefined),
   retryOf: ({ retryOf }) => (retryOf ? '018bcfe5-6800-7000-8000-000000000000' : undefined),

@@ -194,7 +194,7 @@ interface HandlerArgument<Input, Payload, Result> extends HandlerParts<Input, Pa
 }
 
 interface WithPaths<Paths extends readonly string[], Value> {
-  readonly sensitive?: Paths & CheckedPaths<Paths, NoInfer<Value>>;
+  readonly sensitive?: Paths & NoInfer<CheckedPaths<Paths, Value>>;
 }
 
 /** A function that runs one attempt, and needs only an `AttemptContext`. */

@@ -90,6 +90,13 @@ console:
   publicUrl: ""
   # A Secret whose key "key" holds 64 hexadecimal digits that sign browser sessions. By default, the consoles derive one from the cluster.
   keySecretName: ""
+  # Single sign-on, which needs `publicUrl` and `grants`. `secretName` is a Secret whose key "client-secret" holds the client secret.
+  # `caSecretName` has a private CA in ca.crt.
+  oidc: { issuer: "", clientId: "", secretName: "", caSecretName: "" }
+  # The rights of users, such as "group:on-call=read,payloads,operate".
+  grants: []
+  # Whether sign-in links work.
+  links: true
   # Additional flags of "reeve console".
   args: []
   resources:

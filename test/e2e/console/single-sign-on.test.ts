@@ -68,8 +68,8 @@ test('a user gets the rights of their grants, and cannot create a key with more'
   expect(body).toContain('content="0;url=/tasks"');
   const rights = { read: 'all', operate: ['billing'], admin: 'all' };
   expect((await call(cookie, 'GET /session')).json).toMatchObject({ name: ADA.email, kind: 'user', rights });
-  expect((await call(cookie, 'PATCH /queues/billing', { paused: true })).status).toBe(200);
-  expect((await call(cookie, 'PATCH /queues/mail', { paused: true })).status).toBe(403);
+  expect((await call(cookie, 'PATCH /queues/billing', { paused: {} })).status).toBe(200);
+  expect((await call(cookie, 'PATCH /queues/mail', { paused: {} })).status).toBe(403);
   const create = (queues?: string[]) => call(cookie, 'POST /tokens', { name: 'of-ada', may: ['operate'], queues });
   expect([(await create()).status, (await create(['billing', 'mail'])).status]).toEqual([403, 403]);
   expect((await create(['billing'])).json).toMatchObject({ createdBy: ADA.email });

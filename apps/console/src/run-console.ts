@@ -177,6 +177,7 @@ async function announce(
 ): Promise<Pick<RunningConsole, 'link' | 'readOnlyLink'>> {
   const { origin: url } = findUrl(options);
   if (options.links === false) {
+    await links.add([], Date.now());
     await links.announce({ url, links: false });
     return { link: url, readOnlyLink: url };
   }

@@ -73,7 +73,7 @@ test('grants combine per right and queue, and only in their namespaces', () => {
   expect([reading.queues, operating.queues]).toEqual([undefined, ['billing', 'mail']]);
   expect([hasRight(reading, 'payloads'), hasRight(operating, 'payloads')]).toEqual([false, false]);
   expect([hasRight(reading, 'payloads', 'mail'), hasRight(reading, 'payloads', 'billing')]).toEqual([true, false]);
-  expect(restrictFilter(operating, { text: 'card' })).toEqual({ text: 'card', queue: ['mail'] });
+  expect(restrictFilter(operating, { text: ['card'] })).toEqual({ text: ['card'], queue: ['mail'] });
   expect(() => narrowTo(caller, 'admin')).toThrow(expect.objectContaining({ code: 'not_allowed' }));
 });
 

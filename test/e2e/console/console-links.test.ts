@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as openSession } from '@reeve/client';
+import { runConsole } from '@reeve/console';
 import { LinkStore } from '@reeve/console/links';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, fourLetterWord, TestProcess } from '@reeve/testkit';
@@ -30,6 +31,21 @@ async function run(...words: readonly string[]) {
 const newLink = async (...words: readonly string[]) => (await run('console', 'link', ...words)).stdout;
 const whoIs = async (cookie: string, { send }: TestConsole = consoles[0]) =>
   JSON.parse((await send('/api/v1/session', { headers: { cookie } })).body) as { may?: string[]; detail?: string };
+
+test('reeve console link explains that a console runs with --no-links', async () => {
+  const place = ['--connect', connect, '--root', '/no-links'];
+  const client = await openSession({ servers: connect });
+  await client.create('/no-links', Buffer.alloc(0)).finally(() => client.close());
+  const options = { connect, root: '/no-links', host: '127.0.0.1', port: 0, secret: randomBytes(32), links: false };
+  const running = await runConsole({ ...options, logger: { debug() {}, info() {}, warn() {}, error() {} } });
+  const child = new TestProcess(reeve('console', 'link', ...place), {});
+  const { code } = await child.exited.finally(() => running.stop());
+  expect([code, child.stderr, running.link]).toEqual([
+    5,
+    expect.stringContaining('--no-links'),
+    `http://127.0.0.1:${running.port}`,
+  ]);
+});
 
 describe('a sign-in link', () => {
   test('signs in one browser, even when several open it on different consoles', async () => {

@@ -3,7 +3,7 @@ import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import type { ConsoleOptions } from '@reeve/console';
 import { parseGrant } from '@reeve/console/grants';
 import { startReeve } from '@reeve/library/testing';
-import { atTestEnd, TestProcess, eventuallyPasses } from '@reeve/testkit';
+import { atTestEnd, eventuallyPasses, TestProcess } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
 import { CLIENT, IdentityProvider } from './identity-provider.ts';

@@ -72,6 +72,10 @@ export interface SignInSettings {
 }
 
 type Key = keyof SignInSettings;
+/** A setting, the condition under which it is wrong, and why. */
+type Rule = readonly [key: Key, isBroken: boolean, text: string];
+
+const OIDC_KEYS = ['oidcClient', 'oidcScopes', 'oidcGroupsClaim', 'oidcUserinfo', 'oidcCa', 'sessionLifetime'] as const;
 
 /**
  * Finds the settings that would be ignored or unsafe together.
@@ -83,34 +87,27 @@ export function findSignInConflicts(
   name: (key: Key) => string,
 ): readonly { readonly key: Key; readonly message: string }[] {
   const has = (key: Key) => settings[key] !== undefined;
-  const rule = (key: Key, isBroken: boolean, text: string) =>
-    has(key) && isBroken ? [{ key, message: `${name(key)} ${text}` }] : [];
   const requires = (needed: Key, keys: readonly Key[]) =>
-    keys.flatMap((key) => rule(key, !has(needed), `requires ${name(needed)}`));
+    keys.map((key): Rule => [key, !has(needed), `requires ${name(needed)}`]);
   const namesGroups = settings.grant?.some((grant) => /^[\s"']*group\s*:/i.test(grant)) === true;
-  const isOidc = has('oidcIssuer');
-  return [
-    ...requires('oidcIssuer', [
-      'oidcClient',
-      'oidcScopes',
-      'oidcGroupsClaim',
-      'oidcUserinfo',
-      'oidcCa',
-      'sessionLifetime',
-    ]),
+  const [isOidc, isProxied] = [has('oidcIssuer'), has('behindProxy')];
+  const rules: readonly Rule[] = [
+    ...requires('oidcIssuer', OIDC_KEYS),
     ...(['oidcClient', 'publicUrl', 'grant'] as const).flatMap((needed) => requires(needed, ['oidcIssuer'])),
     // A load balancer that does not authenticate passes on whatever a client sends in these headers.
-    ...(['userHeader', 'groupsHeader'] as const).flatMap((key) =>
-      rule(key, isOidc, `cannot be used with ${name('oidcIssuer')}`),
-    ),
+    ['userHeader', isOidc, `cannot be used with ${name('oidcIssuer')}`],
+    ['groupsHeader', isOidc, `cannot be used with ${name('oidcIssuer')}`],
     ...requires('behindProxy', ['userHeader', 'groupsHeader']),
     ...requires('groupsHeader', ['groupsSeparator']),
     ...requires('grant', ['groupsHeader']),
-    ...rule('grant', !isOidc && !has('behindProxy'), `requires ${name('oidcIssuer')} or ${name('behindProxy')}`),
-    ...rule(
+    ['grant', !isOidc && !isProxied, `requires ${name('oidcIssuer')} or ${name('behindProxy')}`],
+    [
       'grant',
-      namesGroups && !isOidc && has('behindProxy') && !has('groupsHeader'),
+      namesGroups && !isOidc && isProxied && !has('groupsHeader'),
       `names a group, which requires ${name('groupsHeader')}`,
-    ),
+    ],
   ];
+  return rules
+    .filter(([key, isBroken]) => has(key) && isBroken)
+    .map(([key, , text]) => ({ key, message: `${name(key)} ${text}` }));
 }

@@ -225,7 +225,8 @@ export class Guard {
   }
 
   #unauthenticated(message: string): ApiError {
-    const browser = this.acceptsLinks ? 'open the link from "reeve console link"' : 'open the console and sign in';
+    const usesLinks = this.acceptsLinks && this.#options.oidc === undefined;
+    const browser = usesLinks ? 'open the link from "reeve console link"' : 'open the console and sign in';
     const advice = `In a browser, ${browser}. In an application, send "Authorization: Bearer KEY".`;
     return new ApiError({ code: 'no_key', advice }, message);
   }

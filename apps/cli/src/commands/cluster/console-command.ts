@@ -93,6 +93,11 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   setFlagsFromString(HEAP_GROWTH);
   const { host, port: wanted, publicUrl: url, notifyTo, allowOrigin: allowOrigins } = raw;
   const signIn = await parseSignIn(raw);
+  if (signIn.oidc !== undefined && raw.keyFile === undefined && !raw.sharedKey)
+    logger.warn(
+      { event: 'console_secret_temporary' },
+      'without --key-file or --shared-key, sessions end at a restart and work on no other console',
+    );
   const secret = keySecret(raw.keyFile);
   const connection = { connect, ...place, auth, ...clientTls(tls) };
   const options = {

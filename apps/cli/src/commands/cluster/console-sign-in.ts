@@ -47,7 +47,7 @@ export function withSignIn(command: Command): Command {
       scopeList,
     )
     .option('--oidc-groups-claim <name>', 'Claim with the groups, such as realm_access.roles (default: groups)')
-    .option('--oidc-userinfo', 'Always query UserInfo (default: if the ID token lacks the address or the groups)')
+    .option('--oidc-userinfo', 'Always query UserInfo (default: if the ID token lacks email_verified or the groups)')
     .option('--no-oidc-userinfo', 'Never query UserInfo')
     .option('--oidc-ca <file>', "CA certificates of the provider, PEM (default: the system's)")
     .option(

@@ -210,7 +210,7 @@ function webConsole(f: Fields) {
     oidcSecret: f.secret.describe('Client secret. Default: `$REEVE_OIDC_SECRET`.'),
     oidcScopes: f.list(f.text).describe('Scopes to request. Default: `openid email profile`, and `groups` if offered.'),
     oidcGroupsClaim: f.text.describe('Claim with the groups. Default: `groups`.'),
-    oidcUserinfo: f.boolean.describe('Query UserInfo. Default: if the ID token lacks the address or the groups.'),
+    oidcUserinfo: f.boolean.describe('Query UserInfo. Default: if the ID token lacks `email_verified` or the groups.'),
     oidcCa: f.file.describe('CA certificates of the provider, PEM'),
     sessionLifetime: f
       .checked('duration', sessionLifetime)

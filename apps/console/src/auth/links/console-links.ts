@@ -31,13 +31,18 @@ export class ConsoleLinks {
   /** Creates a full-access link and a read-only link. */
   async make(now: number): Promise<{ readonly operate: LinkKey; readonly read: LinkKey }> {
     const keys = { operate: newLinkKey('operate'), read: newLinkKey('read') };
+    await this.add(Object.values(keys), now);
+    return keys;
+  }
+
+  /** Stores links. Also creates the znode under which consoles announce themselves. */
+  async add(keys: readonly LinkKey[], now: number): Promise<void> {
     try {
-      await this.#withStore((store) => store.add(Object.values(keys), now));
+      await this.#withStore((store) => store.add(keys, now));
     } catch (error) {
       if (!(error instanceof ReeveError) || error.code !== 'refused') throw error;
-      this.#localLinks = withLinks(this.#localLinks, Object.values(keys), now);
+      this.#localLinks = withLinks(this.#localLinks, keys, now);
     }
-    return keys;
   }
 
   /** Redeems a single-use link. */

@@ -10,7 +10,7 @@ export interface OidcOptions extends ProviderFetchOptions {
   readonly scopes?: readonly string[] | undefined;
   /** Default: `groups`. */
   readonly groupsClaim?: string | undefined;
-  /** Whether to query UserInfo. Default: if the ID token lacks the address or the groups. */
+  /** Whether to query UserInfo. Default: if the ID token lacks `email_verified` or the groups. */
   readonly userInfo?: boolean | undefined;
   /** The lifetime of a session. Default: 8 hours. */
   readonly sessionMs?: number | undefined;

@@ -70,12 +70,16 @@ export class Provider {
       const { configuration, tokens } = await this.#exchange(metadata, new URL(`${redirectUri}?${query}`), challenge);
       const claims = tokens.claims() as Claims;
       const user = readUser([claims], groupsClaim);
-      const isIncomplete = claims.email === undefined || (needsGroups && user.gaps?.includes('groups_missing'));
+      const isIncomplete =
+        claims.email_verified === undefined || (needsGroups && user.gaps?.includes('groups_missing'));
       if (!(userInfo ?? (isIncomplete && metadata.userinfo_endpoint !== undefined))) return user;
-      return readUser(
-        [claims, await oidc.fetchUserInfo(configuration, tokens.access_token, user.subject)],
-        groupsClaim,
-      );
+      const more = await oidc
+        .fetchUserInfo(configuration, tokens.access_token, user.subject)
+        .catch((error: unknown) => {
+          const message = `The provider's UserInfo is unusable (${messageOf(error)}). To rely on the ID token, set --no-oidc-userinfo.`;
+          throw findSignInError(error) ?? new SignInError({ code: 'provider_error' }, message);
+        });
+      return readUser([claims, more], groupsClaim);
     });
   }
 

@@ -108,6 +108,7 @@ const PROCESSES: readonly CommandRow[] = [
   ['agent', 'wo', '--host of-{role} --data-dir {files}/{role} --listen 127.0.0.1', { until: /started, connected to/ }],
   ['console', ALL, '--port 0', { until: /Read-only/ }],
   ['console link', 'o'],
+  ['console sign-out', 'o', 'nobody --namespace default', { exitCode: 3 }],
   ['coordinator status', `-${ALL}`],
   ['coordinator members list', `-${ALL}`],
   ['migrate', 'o', '--from {connect} --to {connect} --path /reeve/locks --dry-run --verify', { refusal: /--to-auth/ }],

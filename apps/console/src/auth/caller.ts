@@ -59,7 +59,7 @@ function missingRightError(caller: Caller, right: Right): ApiError {
   const advice =
     caller.kind === 'user'
       ? `Ask an administrator of the console for a grant with the "${right}" right.`
-      : `Sign in with a full-access link, or create an API key with: reeve token create NAME --may ${right}`;
+      : `Create an API key with that right: reeve token create NAME --may ${right}`;
   return new ApiError({ code: 'not_allowed', advice }, `${describeCaller(caller)} ${fact}.`);
 }
 

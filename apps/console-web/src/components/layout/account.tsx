@@ -3,7 +3,6 @@ import { listRights } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
 import { signOut } from '../../data/session.ts';
 import { Dialog } from '../dialogs/dialog.tsx';
-import { Facts } from '../panels/facts.tsx';
 import { Time } from '../text/text.tsx';
 
 interface Props {
@@ -53,10 +52,10 @@ export function Account({ session }: Props) {
 }
 
 /** What the provider or the proxy has reported about the user. */
-export function UserFacts({ user: { email, groups, notes } }: { readonly user: NonNullable<Session['user']> }) {
+export function UserFacts({ user: { groups, notes } }: { readonly user: NonNullable<Session['user']> }) {
   return (
     <>
-      <Facts of={[...(email ? [['Email', email] as const] : []), ['Groups', groups.join(', ') || 'None']]} />
+      <p>Groups: {groups.join(', ') || 'none'}</p>
       {notes.map((note) => (
         <p key={note} class="note">
           {note}

@@ -75,7 +75,8 @@ export async function findForeignIds(
 function rejectSharedKey({ name, request }: StepRequest): void {
   const isRefusing = typeof request.unique === 'object' && request.unique.then === 'refuse';
   if (isRefusing || buildSpec(request, 0).unique === undefined) return;
-  const advice = 'Put the deduplication key on the workflow, set then: "refuse", or use an API key for all queues.';
+  const advice =
+    'Put the deduplication key on the workflow, set then: "refuse", or get the "submit" right for all queues.';
   throw new ApiError(
     { code: 'not_allowed', advice },
     `The deduplication key of step ${name} could join or replace a task in a queue that the caller cannot access.`,

@@ -75,7 +75,7 @@ const DETAILS = Object.entries({
     'three-machines',
   ],
   'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
-  'e2e/history': ['archived-tasks', 'history-process'],
+  'e2e/history': ['archived-tasks', 'audit-details', 'history-process'],
   'e2e/http': ['task-tokens', 'token-targets'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
   'e2e/roles': ['namespaces'],

@@ -113,7 +113,9 @@ history:
   blobs: { url: "", secretName: "", caSecretName: "" }
   # Creates a service account for history with these annotations, such as eks.amazonaws.com/role-arn.
   serviceAccountAnnotations: {}
-  # The volume for SQLite. It must exceed --retain-size (10G) plus --min-free (1G), plus a day of large values.
+  # The retention period and the maximum size of the audit log. Defaults: 1y and 1G.
+  audit: { retain: "", retainSize: "" }
+  # The volume for SQLite. It must exceed --retain-size (10G), the audit log (1G) and --min-free (1G), plus a day of large values.
   storage: { size: 16Gi, className: "" }
   # A Secret with the keys tls.crt and tls.key, issued by the CA in `tls.secretName` for the history Service.
   tlsSecretName: ""

@@ -1,10 +1,9 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { type Client, connect, readMany } from '@reeve/client';
 import { ensurePath, Queue } from '@reeve/recipes';
-import { SignalAuditStore } from '@reeve/task-store';
+import { AuditLogStore } from '@reeve/task-store/audit';
 import { Layout } from '@reeve/tasks';
 import { atTestEnd, type Engine, engineKinds } from '@reeve/testkit';
-import { AuditStore } from '../../apps/console/src/audit/audit-store.ts';
 import { ConfigLayout } from '../../packages/coordination/configuration/src/store/config-layout.ts';
 import { ConfigStore } from '../../packages/coordination/configuration/src/store/config-store.ts';
 import { LASTING_MS } from './session-times.ts';
@@ -69,20 +68,18 @@ describe.each(engineKinds)('on $name, no reply is much larger than 256 KiB', ({ 
     await queue.stop();
   });
 
-  test('when the audit logs are read and compacted', async () => {
+  test('when the audit log is read', async () => {
     const { client, expectSmallReplies } = await open();
-    const store = new AuditStore(client, '/audited');
-    for (const at of numbers) {
-      const about = { text: String(at === COUNT - 1 ? '' : LARGE) };
-      const entry = { by: `user-${at}`, call: 'POST /tasks', about, firstAt: at, lastAt: at, times: 1 };
-      await store.add({ console: 'a', number: at + 1, entries: [entry] });
-    }
-    while ((await store.compact()) === 'more');
-    expect((await store.read())[0]?.by).toBe(`user-${COUNT - 1}`);
     const layout = new Layout('/audited');
-    await ensurePath(client, layout.signalAuditInbox('claimed'));
-    for (const at of numbers) await client.create(`${layout.signalAuditInbox('claimed')}/${at}`, LARGE);
-    expect(await new SignalAuditStore(client, layout).read()).toEqual([]);
+    for (const folder of [
+      layout.signalAuditInbox('claimed'),
+      layout.auditLog.inbox('claimed'),
+      layout.auditLog.earlierLog,
+    ]) {
+      await ensurePath(client, folder);
+      for (const at of numbers) await client.create(`${folder}/${at}`, LARGE);
+    }
+    expect((await new AuditLogStore(client, layout).read()).entries).toEqual([]);
     expectSmallReplies();
   });
 });

@@ -16,6 +16,8 @@ import type { Deployments, RepairEffect } from './workloads/deployment-records.t
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
+/** The batches and pages of the audit log. */
+const JSON_LINES = /\/audit-log\/[^/]+\/[^/]+$/;
 
 /** Records the history of a run, and feeds each commit to the ledger. */
 export class Recorder {
@@ -78,9 +80,8 @@ export class Recorder {
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
       if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
-      changes.push(
-        this.blobs.apply({ op: part.kind, path: part.path, data: 'data' in part ? parseJson(part.data) : undefined }),
-      );
+      const data = 'data' in part && !JSON_LINES.test(part.path) ? parseJson(part.data) : undefined;
+      changes.push(this.blobs.apply({ op: part.kind, path: part.path, data }));
     }
     const commit = {
       ...this.now(),

@@ -52,7 +52,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   configured_members_outdated:
     'The `server.N` lines differ from the current membership. Update them, or set `dynamicConfigFile`.',
   connection_limit_reached: 'Find the client with too many connections, or raise `maxClientCnxns` or `maxCnxns`.',
-  console_audit_unwritten: 'The preceding `console_changed` lines have the missing entries. Check the coordinators.',
+  console_audit_unwritten:
+    'Check the coordinators and the primary. `console_changed` lines have the listed entries too.',
   console_comparison_failed: CHECK_COORDINATOR,
   console_no_grants: 'Check `namespaces:` in the [grants](sign-in.md#grants).',
   console_provider_unusable: 'Check the identity provider and `--oidc-issuer`. No restart is needed once it is back.',
@@ -84,6 +85,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   handlers_held_up: 'Give the CPU-bound handler `isolate: true`, or make it yield.',
   handlers_unusable: 'Fix or restore the handler module.',
   hard_quota_exceeded: RAISE_QUOTA,
+  history_audit_gap: 'See the gap with `reeve audit`. Keep history running, or run a standby.',
   history_erasure_invalid: 'Upgrade the history process if the clients are newer, and delete the tasks again.',
   history_erasure_unrecorded: 'Run `reeve access apply` in that namespace with the current version.',
   history_commits_lost: 'Expected after a failover or restore of the database. `reeve history status` lists any gap.',

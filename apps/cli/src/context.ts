@@ -17,6 +17,16 @@ export interface Context {
   readonly stop: AbortSignal;
   /** Aborted with `stop`, and when the reader closes standard output. */
   readonly signal: AbortSignal;
+  /** Present for a command that is audited. */
+  readonly onChange?: (change: ReportedChange) => void;
+}
+
+/** A part of a command, for the audit log: the change of one of several objects, or the start of a bulk change. */
+export interface ReportedChange {
+  readonly name?: string;
+  readonly error?: unknown;
+  /** The number of selected tasks. */
+  readonly tasks?: number;
 }
 
 export function createContext(raw: RawSettings, stop: AbortSignal): Context {
@@ -47,7 +57,7 @@ export async function withReeve<T>(
   work: (reeve: Reeve) => Promise<T>,
   { connectTimeoutMs, ...wait }: ConnectWait = {},
 ): Promise<T> {
-  const { connect } = await import('@reeve/sdk/reeve');
+  const { connect, withoutAudit } = await import('@reeve/sdk/reeve');
   const { connect: servers, place, auth, tls } = settings;
   const options = { connect: servers, ...place, auth, connectTimeoutMs, ...clientTls(tls) };
   const reeve = await interruptible(
@@ -55,7 +65,7 @@ export async function withReeve<T>(
     stop,
   );
   try {
-    return await work(reeve);
+    return await work(withoutAudit(reeve));
   } finally {
     await reeve.close();
   }

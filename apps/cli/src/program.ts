@@ -1,6 +1,7 @@
 import { CodedError, codeOf, withoutPasswords } from '@reeve/base';
 import { requirePosix } from '@reeve/base/platform';
 import { type Command, CommanderError } from 'commander';
+import { AUDITED_COMMANDS } from './audit/audited-commands.ts';
 import { buildProgram } from './build-program.ts';
 import { addChrootHint } from './chroot.ts';
 import { type CliError, interrupted, usageError } from './cli-error.ts';
@@ -44,7 +45,11 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
     if (POSIX_COMMANDS.has(path)) requirePosix(`"reeve ${path}"`);
     const context = createContext(command.optsWithGlobals(), stop);
     try {
-      exitCode = (await work(context)) ?? EXIT_CODES.ok;
+      const audited = AUDITED_COMMANDS.get(path);
+      const running = audited
+        ? (await import('./audit/audit-command.ts')).runAudited({ path, command, audited }, context, work)
+        : work(context);
+      exitCode = (await running) ?? EXIT_CODES.ok;
     } catch (error) {
       const explained = await addChrootHint(error, context);
       throw await addRoleHint(explained, context.settings.root, command.name());

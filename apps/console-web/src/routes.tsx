@@ -20,6 +20,7 @@ import { TaskPage } from './pages/task.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { WorkflowsPage } from './pages/workflows.tsx';
 
+const AuditPage = lazy(async () => (await import('./pages/audit.tsx')).AuditPage);
 const ChartsPage = lazy(async () => (await import('./pages/charts.tsx')).ChartsPage);
 const FleetPage = lazy(async () => (await import('./pages/fleet.tsx')).FleetPage);
 const HandlerPage = lazy(async () => (await import('./pages/handler.tsx')).HandlerPage);
@@ -51,6 +52,7 @@ export const SECTIONS: readonly Section[] = [
   { href: '/machines', name: 'Machines', icon: 'server', page: MachinesPage, startsGroup: true },
   { href: '/fleets', name: 'Fleets', icon: 'box', page: FleetsPage },
   { href: '/access', name: 'Access', icon: 'lock', page: AccessPage, startsGroup: true },
+  { href: '/audit', name: 'Audit log', icon: 'list', page: AuditPage },
   { href: '/calls', name: 'API', icon: 'code', page: ApiPage },
 ];
 

@@ -7,6 +7,7 @@ import type { Reeve } from '@reeve/sdk';
 import { type ConnectOptions, connect } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
+import { withoutAudit } from '@reeve/sdk/reeve';
 import { type OpenTasks, surveyRows } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
 import type { Registry } from 'prom-client';
@@ -97,7 +98,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const { secret, notifyTo = [], tasksMax, logger, gateway, readCertificates } = options;
   const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
   const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
-  const reeve = await connect({ ...connection, logger });
+  const reeve = withoutAudit(await connect({ ...connection, logger }));
   // `live` is created below, because it needs the watcher.
   const tasks = followTasks(reeve, { tasksMax, logger, publish: (change) => live.publish(change) });
   const { index, watcher } = tasks;
@@ -146,6 +147,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     await following;
   };
   try {
+    await audit.start();
     const chosen = await ports.listen();
     const signIn = await announce(links, { ...options, port: chosen.port });
     return { ...chosen, ...signIn, isConnected: () => isConnected(state), readMetrics, stop };

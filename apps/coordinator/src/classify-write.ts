@@ -27,7 +27,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
   ...['sign-ins', 'sign-outs'],
   // A receipt is written with its tasks, which decide.
-  ...['outboxes', 'task-token-key'],
+  ...['outboxes', 'task-token-key', 'audit-log'],
 ]);
 
 /** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */

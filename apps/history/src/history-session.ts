@@ -20,6 +20,7 @@ import { BlobCollector } from './blobs/blob-collector.ts';
 import { BlobService, type BlobStore } from './blobs/blob-service.ts';
 import { StoreGuard, type StorePlace } from './blobs/store-guard.ts';
 import { StoreMonitor } from './blobs/store-monitor.ts';
+import type { AuditRetention } from './database/audit-table.ts';
 import type { Driver } from './database/driver.ts';
 import { HistoryWriter } from './database/history-writer.ts';
 import { RetentionGuard, type RetentionSettings } from './database/retention-guard.ts';
@@ -39,6 +40,7 @@ export interface SessionOptions extends Pick<RegistrarOptions, 'readCertificate'
   /** The first session of a process fails on a wrong store. A later one reports it, and waits for the right one. */
   readonly isFirst: boolean;
   readonly retention: RetentionSettings;
+  readonly auditRetention: AuditRetention;
   readonly confirmedCluster: string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -117,12 +119,12 @@ export class HistorySession {
   }
 
   /** Reads the token for each query, because a revocation replaces it. Returns null until the namespaces are known. */
-  async readToken(namespace: string): Promise<string | undefined | null> {
+  async readToken(namespace: string, kind: 'token' | 'auditToken'): Promise<string | undefined | null> {
     if (this.#reconciled === undefined) return null;
     // A client can find a new registration before this process has read it back.
     if (!this.registrations.has(namespace)) await this.#reconciled;
     if (!this.registrations.has(namespace)) return undefined;
-    const { token } = new HistoryLayout(namespaceRoot({ root: this.#options.root, namespace }));
+    const token = new HistoryLayout(namespaceRoot({ root: this.#options.root, namespace }))[kind];
     const znode = await this.client.getData(token, { timeoutMs: TOKEN_MS_MAX }).catch(ignoreCodes('no_node'));
     return znode?.data?.toString();
   }

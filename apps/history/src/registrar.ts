@@ -97,14 +97,15 @@ export class Registrar {
       ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),
     ];
     const { blobs } = new Layout(root);
-    const read = () => readAll(client, [paths.token, ...folders, blobs, own]);
+    const read = () => readAll(client, [paths.token, ...folders, paths.auditToken, blobs, own]);
     let results = await read();
     if (results.some(({ ok }) => !ok)) {
       await access.follow(client, root);
       const create = (path: string, data: Buffer | null = null) =>
         client.create(path, data).catch(ignoreCodes('node_exists'));
       await create(paths.folder);
-      await create(paths.token, Buffer.from(randomBytes(32).toString('hex')));
+      for (const token of [paths.token, paths.auditToken])
+        await create(token, Buffer.from(randomBytes(32).toString('hex')));
       await create(blobs, encodeHistoryRecord({ tree: randomBytes(6).toString('hex'), bytes: 0 }));
       // Readers take `servers` as the sign that the others exist.
       for (const path of [...folders, paths.servers]) await create(path);

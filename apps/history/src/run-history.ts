@@ -15,6 +15,7 @@ import { BLOB_TIMES } from './blobs/blob-fate.ts';
 import { openBackend } from './blobs/open-backend.ts';
 import type { S3Location } from './blobs/s3-location.ts';
 import type { StorePlace } from './blobs/store-guard.ts';
+import type { AuditRetention } from './database/audit-table.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
@@ -27,6 +28,8 @@ const RETAIN_MS = 30 * 86_400_000;
 /** A shorter retention is probably a number of months, typed with `m`. */
 const RETAIN_MS_PLAUSIBLE = 3 * 3_600_000;
 const RETAIN_BYTES = 10 * 1024 ** 3;
+const AUDIT_RETAIN_MS = 365 * 86_400_000;
+const AUDIT_RETAIN_BYTES = 1024 ** 3;
 const SESSION_TIMEOUT_MS = 10_000;
 const PROBE_MS_MAX = 2_000;
 const SESSION_BACKOFF: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
@@ -49,6 +52,10 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   readonly retainMs?: number | undefined;
   /** Default: 10 GiB. */
   readonly retainBytes?: number | undefined;
+  /** Default: a year. */
+  readonly auditRetainMs?: number | undefined;
+  /** Default: 1 GiB. */
+  readonly auditRetainBytes?: number | undefined;
   /** The limits that apply at once, even if they delete most of the archive. */
   readonly confirmed?: RetentionSettings['confirmed'];
   /** The number of history processes that should run. Default: two, once two have run together. */
@@ -108,6 +115,7 @@ class History {
   readonly #root: string;
   readonly #logger: Logger;
   readonly #retention: HistoryRetention;
+  readonly #auditRetention: AuditRetention;
   readonly #metrics = new HistoryMetrics();
   readonly #api: QueryApi;
   readonly #blobApi = new BlobApi(() => this.#session?.blobs);
@@ -125,9 +133,12 @@ class History {
     this.#root = options.root ?? '/reeve';
     this.#logger = options.logger ?? silent;
     this.#retention = { retainMs: options.retainMs ?? RETAIN_MS, retainBytes: options.retainBytes ?? RETAIN_BYTES };
+    const { auditRetainMs = AUDIT_RETAIN_MS, auditRetainBytes = AUDIT_RETAIN_BYTES } = options;
+    this.#auditRetention = { retainMs: auditRetainMs, retainBytes: auditRetainBytes };
     this.#api = new QueryApi({
+      auditRetainMs,
       driver: database.driver,
-      findToken: async (namespace) => (this.#session ? this.#session.readToken(namespace) : null),
+      findToken: async (namespace, kind) => (this.#session ? this.#session.readToken(namespace, kind) : null),
       checkGuard: (namespace) => (this.#session as HistorySession).checkArchive(namespace),
       readDeleted: (namespace) => {
         // A session has checked the query's token.
@@ -169,6 +180,7 @@ class History {
       isFirst: true,
       root: this.#root,
       retention: { ...this.#retention, confirmed: this.#options.confirmed },
+      auditRetention: this.#auditRetention,
       confirmedCluster: this.#options.confirmedCluster,
       clock: Date,
       driver,

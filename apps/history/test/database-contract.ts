@@ -10,6 +10,7 @@ import { type DatabaseOptions, openDatabase } from '../src/database/open-databas
 import { RetentionGuard, type RetentionSettings } from '../src/database/retention-guard.ts';
 import type { NewRun } from '../src/database/rows.ts';
 import { migrateSchema } from '../src/database/schema.ts';
+import { testAuditContract } from './audit-contract.ts';
 import { recordPlans } from './query-plans.ts';
 import { idOf, makeRun, range, START } from './runs.ts';
 
@@ -75,6 +76,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     expect(await list({ cause: ['code:timed_out'] }, 9)).toEqual([[3, 2, 1].map(idOf), undefined]);
     expect(await listAll({ text: ['ada'] })).toHaveLength(4);
   });
+  testAuditContract(() => driver);
 
   test('migrateSchema() keeps the id and the rows of an existing database', async () => {
     await writer.insert('a', [makeRun(1)]);

@@ -40,6 +40,12 @@
 {{- $_ := set $pod "volumes" (append ($pod.volumes | default list) $volume) }}
 {{- $mounts = append $mounts (dict "name" "s3-ca" "mountPath" "/etc/reeve/s3" "readOnly" true) }}
 {{- end }}
+{{- with ($values.audit).retain }}
+{{- $args = concat $args (list "--audit-retain" .) }}
+{{- end }}
+{{- with ($values.audit).retainSize }}
+{{- $args = concat $args (list "--audit-retain-size" .) }}
+{{- end }}
 {{- $_ := set $pod "args" (concat $args $values.args) }}
 {{- $_ = set $pod "env" $env }}
 {{- $_ = set $pod "volumeMounts" $mounts }}

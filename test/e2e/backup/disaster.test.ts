@@ -54,6 +54,12 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   expect(await fresh.succeed('tasks', 'get', elsewhere.taskId, '--payload', '--namespace', 'shop')).toEqual(payload);
   expect(JSON.stringify((await fresh.run('tasks', 'logs', talker.taskId)).json)).toContain('x'.repeat(20_000));
   expect((await fresh.run('token', 'list')).json).toMatchObject([{ name: 'ci' }]);
+  await eventuallyPasses(async () =>
+    expect((await fresh.run('audit', '--action', 'key')).json).toMatchObject([
+      { action: 'key.create', object: 'key:ci' },
+      { action: 'audit.gap', reason: 'coordinators_restored' },
+    ]),
+  );
   expect(await run(['status'], { ...fresh.env, REEVE_AUTH: '' })).toMatchObject({ code: 5 });
   const restoredAt = Date.now();
   await eventually(

@@ -46,6 +46,7 @@ const PAGES = [
   '/machines',
   '/fleets',
   '/access',
+  '/audit',
   '/calls',
   '/problems/task_unknown',
 ];

@@ -343,7 +343,7 @@ test('every acknowledged change is audited, even if the console is killed immedi
   const { console: link } = JSON.parse(victim.stdout) as { console: string };
   const place = new URL(link).origin;
   const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
-  const body = JSON.stringify({ handler: 'add', queue: 'sudden' });
+  const body = JSON.stringify({ argv: ['true'], queue: 'sudden' });
   const submit = async () => (await fetch(`${place}/api/v1/tasks`, { method: 'POST', headers, body })).status;
   const statuses = await Promise.all(Array.from({ length: 50 }, submit));
   victim.kill('SIGKILL');

@@ -209,7 +209,8 @@ const OPERATING: readonly CommandRow[] = [
   ['notify secret', 'o'],
   ['token list', ALL],
   ['token create', 'o', 'of-{role} --may read'],
-  ['token audit', ALL],
+  ['token audit', 'vmo'],
+  ['audit', 'vmo'],
   ['token revoke', 'o', 'known'],
 ];
 

@@ -3,7 +3,7 @@ import { AccessStore } from '@reeve/access';
 import { runWorker } from '@reeve/library';
 import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession, withSender } from '@reeve/sdk/following';
-import { SignalAuditStore } from '@reeve/task-store';
+import { AuditLogStore } from '@reeve/task-store/audit';
 import { atTestEnd, eventually, startProcess } from '@reeve/testkit';
 import { buildProgram } from '../../../apps/cli/src/build-program.ts';
 import { reeve } from '../fleet.ts';
@@ -104,18 +104,29 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
   );
 
   test(
-    'the signal of a submitter is audited, and the submitter cannot change the log or add a verified entry',
+    'the signal of a submitter is audited, and the submitter cannot read or change the log or add a verified entry',
     async () => {
       const task = await submitter().submit('approval');
       await task.sendSignal('approve', null, withSender({}, { source: 'http', by: 'ada' }));
-      const { connection, layout } = getSession(submitter());
+      await task.cancel();
+      const { connection, layout } = getSession(stage.sessions.get('operator') as Reeve);
       await connection.run(async (client) => {
-        const audit = new SignalAuditStore(client, layout);
-        const isMoved = async () => (await audit.listInboxes()).flat().length === 0;
+        const audit = new AuditLogStore(client, layout);
+        const isMoved = async () => (await audit.listInboxes()).length === 0;
         await eventually(isMoved, { what: 'the primary empties the inboxes', deadlineMs: TEST_MS });
-        const entries = (await audit.read()).filter(({ taskId }) => taskId === task.taskId);
-        expect(entries).toMatchObject([{ by: 'ada', isVerified: false }]);
-        await expect(client.setData(layout.signalAudit, null)).rejects.toMatchObject({ code: 'no_auth' });
+        const entries = (await audit.read()).entries.filter(({ object }) => object === `task:${task.taskId}`);
+        expect(entries).toMatchObject([
+          { action: 'task.signal', by: 'ada', unverified: true },
+          { action: 'task.cancel', unverified: true },
+        ]);
+      });
+      await getSession(submitter()).connection.run(async (client) => {
+        const { pages, inbox } = layout.auditLog;
+        for (const path of [layout.signalAudit, pages]) {
+          await expect(client.setData(path, null)).rejects.toMatchObject({ code: 'no_auth' });
+          await expect(client.getData(path)).rejects.toMatchObject({ code: 'no_auth' });
+        }
+        await expect(client.create(`${inbox('important')}/b-`, null)).rejects.toMatchObject({ code: 'no_auth' });
       });
     },
     TEST_MS,

@@ -14,7 +14,7 @@ const AGENT_FLAGS = [
 ];
 const HISTORY_FLAGS = [
   ...['data-dir', 'database', 'database-file', 'blobs', 'host', 'port', 'advertise', 'cert-file', 'key-file'],
-  ...['retain', 'retain-size', 'min-free', 'session-timeout'],
+  ...['retain', 'retain-size', 'audit-retain', 'audit-retain-size', 'min-free', 'session-timeout'],
 ];
 /** Repeatable flags of the form NAME=VALUE, and their keys. */
 const MAPS: Readonly<Record<string, string>> = { label: 'labels', resource: 'resources', devices: 'devices' };

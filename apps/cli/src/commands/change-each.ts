@@ -11,15 +11,20 @@ export interface Changed {
 
 /** Applies a change to each item in turn and prints each result. The first failure sets the exit code. */
 export async function changeEach<T>(
-  { output, signal, settings }: Context,
+  { output, signal, settings, onChange }: Context,
   items: readonly T[],
   { change, about }: { readonly change: (item: T) => Promise<Changed>; readonly about: (item: T) => object },
 ): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
   for (const item of items) {
     if (signal.aborted) return EXIT_CODES.interrupted;
+    const name = Object.values(about(item)).join();
     try {
-      const { value, text } = await change(item);
+      const { value, text } = await change(item).catch((error: unknown) => {
+        onChange?.({ name, error });
+        throw error;
+      });
+      onChange?.({ name });
       await output.show(value, () => text);
     } catch (error) {
       const report = toReport(await addRoleHint(error, settings.root));

@@ -1,21 +1,20 @@
-import type { AuditLog, TokenSummary } from '@reeve/console/answers';
+import type { TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { NewToken } from '../components/dialogs/new-token.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { StatusIcon } from '../components/text/status.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
 import { remove } from '../data/api.ts';
 import { useQuery } from '../data/use-query.ts';
 
-/** API keys and the audit log. */
+/** API keys. */
 export function AccessPage() {
   return (
     <>
       <h1>Access</h1>
       <Tokens />
-      <AuditTable />
     </>
   );
 }
@@ -93,41 +92,5 @@ function Revoke({ token: { name }, onClose, onDone }: RevokeProps) {
     <FormDialog title={`Revoke ${name}?`} verb="Revoke" command={command} onSubmit={revoke} onClose={onClose}>
       <p>Requests that use this API key will be rejected. This cannot be undone.</p>
     </FormDialog>
-  );
-}
-
-type Entry = AuditLog['entries'][number];
-
-const AUDIT_COLUMNS: readonly Column<Entry>[] = [
-  { head: 'Time', cell: ({ lastAt }) => <Time at={lastAt} /> },
-  { head: 'User', is: 'name', cell: ({ by, unverified }) => (unverified ? `${by} (unverified)` : by) },
-  {
-    head: 'Action',
-    cell: ({ call, times }) => (
-      <>
-        {call}{' '}
-        {times > 1 && (
-          <span class="detail">
-            <Count of={times} /> times
-          </span>
-        )}
-      </>
-    ),
-  },
-  { head: 'Details', cell: ({ about }) => <code>{JSON.stringify(about)}</code> },
-];
-
-function AuditTable() {
-  const { data, loadError } = useQuery<AuditLog>('/audit');
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
-  return (
-    <section aria-labelledby="changes">
-      <h2 id="changes">Audit log</h2>
-      {data.entries.length === 0 ? (
-        <Empty title="No signals, and no changes through the console or the HTTP API" />
-      ) : (
-        <Rows columns={AUDIT_COLUMNS} rows={data.entries} keyOf={(entry) => String(data.entries.indexOf(entry))} />
-      )}
-    </section>
   );
 }

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
+import type { TaskRequest } from '@reeve/sdk';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import * as z from 'zod';
 import type { Caller } from '../auth/caller.ts';
@@ -23,6 +24,8 @@ export interface RequestContext<Query, Body> {
   readonly freshness: 'now' | 'recent';
   /** Fires when the client disconnects. */
   readonly signal: AbortSignal;
+  /** Is told of each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
+  readonly onSubmit?: (request: TaskRequest, depth: number) => void;
   /** Runs a long wait without counting against the caller's concurrency limit. */
   readonly whileWaiting: <T>(wait: (stopping: AbortSignal) => Promise<T>) => Promise<T>;
 }
@@ -81,7 +84,7 @@ export interface ApiRoute extends RouteDescription {
   readonly bodyBytesMax?: number;
   /** Replaces `parseJsonBody`. */
   readonly parseBody?: (bytes: Buffer) => unknown;
-  /** Details for the audit log. Default: the path parameters. Returning `undefined` skips the entry. */
+  /** Details for the audit log, without payloads. Default: the path parameters. Returning `undefined` skips the entry. */
   readonly about?: (context: RequestContext<never, never>) => Readonly<Record<string, unknown>> | undefined;
   /** Returns a JSON value, an async iterable of JSON lines, a `Response`, a `TextResponse` or a `ExistingResponse`. */
   readonly run: (context: RequestContext<never, never>) => Promise<unknown>;

@@ -1,20 +1,18 @@
-import { randomUUID } from 'node:crypto';
-import { chunk, type Logger, messageOf } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
+import { hostname } from 'node:os';
+import { type Logger, messageOf } from '@reeve/base';
+import { setInterval } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
+import { type AuditReport, type AuditRequest, readAudit } from '@reeve/sdk/audit';
 import { getSession } from '@reeve/sdk/following';
-import { type AuditEntry, AuditStore, mergeRepeats } from './audit-store.ts';
+import { AuditWriter, ConsoleMarks } from '@reeve/task-store/audit';
+import { type AuditEvent, isCounted, toAuditEntry } from '@reeve/tasks/audit';
 
-/** Delay between a write and its compaction. */
-const COMPACT_MS = 1_000;
+export { ANONYMOUS } from '@reeve/tasks/audit';
+
 const WRITE_MS_MAX = 10_000;
-/** Maximum characters of details, so that one entry cannot push all others out of the log. */
-const ABOUT_MAX = 2_000;
-/** Maximum entries per batch. */
-const BATCH_MAX = 50;
-
-/** The name of a client without valid credentials. */
-export const ANONYMOUS = 'anonymous';
+const STOP_MS_MAX = 2_000;
+/** How soon a new session gets its mark. */
+const MARK_INTERVAL_MS = 10_000;
 
 export interface Actor {
   readonly name: string;
@@ -22,107 +20,75 @@ export interface Actor {
 }
 
 /** An event to record. No field may contain a payload, a secret or an error message. */
-export interface AuditNote {
+export interface AuditNote extends Omit<AuditEvent, 'by' | 'address' | 'unverified'> {
   readonly caller: Actor;
-  /** Such as `key.create`. */
-  readonly action: string;
-  /** Such as `key:ci`. */
-  readonly object?: string | undefined;
-  /** Default: `ok`. */
-  readonly outcome?: 'ok' | 'refused' | 'failed';
-  /** The route, such as `POST /tokens`. */
-  readonly call: string;
-  /** The error code of a refusal or failure. */
-  readonly reason?: string | undefined;
-  readonly about?: AuditEntry['about'];
 }
 
-/** Records changes made over HTTP, in the process log and in the coordinator. */
+/** A signal is recorded by its own transaction. */
+export function toSignalSender({ name, address }: Actor) {
+  return { source: 'http', by: name, ...(address !== undefined && { address }) } as const;
+}
+
+/** The audit log, as one console writes and reads it. */
 export class Audit {
   readonly #reeve: Reeve;
   readonly #logger: Logger;
-  /** Oldest first. */
-  #waiting: AuditEntry[] = [];
+  readonly #writer: AuditWriter;
   #timer: NodeJS.Timeout | undefined;
-  /** The write in flight, and the next write, which includes every entry added before it starts. */
-  #writing: Promise<void> = Promise.resolve();
-  #next: Promise<void> | undefined;
-  readonly #console = randomUUID();
-  #batches = 0;
+  #marking: Promise<void> | undefined;
 
   constructor(reeve: Reeve, logger: Logger) {
+    const { connection, layout } = getSession(reeve);
     this.#reeve = reeve;
     this.#logger = logger;
-  }
-
-  /** Records a change. Resolves when it is stored and never rejects. Concurrent changes share a write. */
-  note({ caller, call, about = {} }: AuditNote, now = Date.now()): Promise<void> {
-    const entry = { by: caller.name, call, about: truncateDetails(about), firstAt: now, lastAt: now, times: 1 };
-    this.#waiting.push(...mergeRepeats([entry, ...this.#waiting.splice(-1)]).toReversed());
-    this.#next ??= this.#writing.then(() => {
-      this.#next = undefined;
-      return this.#write();
+    this.#writer = new AuditWriter({
+      withClient: (work) => connection.run(work, { timeoutMs: WRITE_MS_MAX }),
+      layout,
+      logger,
     });
-    this.#writing = this.#next;
-    return this.#next;
   }
 
-  /** Returns recent changes, newest first. */
-  async read(): Promise<readonly AuditEntry[]> {
-    await this.#compact();
-    return this.#withStore((store) => store.read());
+  /** Leaves the mark by which the primary notices that this console has died. Never rejects. */
+  start(): Promise<void> {
+    this.#timer = setInterval(() => void this.#mark(), MARK_INTERVAL_MS).unref();
+    return this.#mark();
   }
 
-  /** Waits for pending writes and compacts them. Never rejects. */
+  /** Records an event. It waits briefly until a listed entry is stored, not at all for a counted one, and never rejects. */
+  note({ caller, ...facts }: AuditNote): Promise<void> {
+    const event = { ...facts, by: caller.name, address: caller.address };
+    const {
+      id: _,
+      firstAt: __,
+      lastAt: ___,
+      category,
+      ...entry
+    } = toAuditEntry(event, { id: '', firstAt: 0, lastAt: 0 });
+    if (!isCounted(category)) this.#logger.info({ event: 'console_changed', ...entry }, 'change made over HTTP');
+    return this.#writer.add(event);
+  }
+
+  read(request: AuditRequest, options: { readonly signal?: AbortSignal }): Promise<AuditReport> {
+    return readAudit(getSession(this.#reeve), request, { ...options, unwritten: this.#writer.unwritten });
+  }
+
+  /** Stores the remaining entries. If it cannot, the mark stays, and becomes a gap. Never rejects. */
   async stop(): Promise<void> {
-    await this.#writing;
-    if (this.#timer !== undefined) await this.#compact();
+    clearInterval(this.#timer);
+    if (await this.#writer.close()) await this.#changeMark((marks) => marks.clear(this.#writer.id));
   }
 
-  async #write(): Promise<void> {
-    const all = this.#waiting;
-    this.#waiting = [];
-    for (const { by, call, about, times } of all)
-      this.#logger.info({ event: 'console_changed', by, call, about, times }, 'change made over HTTP');
-    for (const entries of chunk(all, BATCH_MAX)) await this.#add(entries);
-    this.#scheduleCompaction();
+  #mark(): Promise<void> {
+    this.#marking ??= this.#changeMark((marks) => marks.set(this.#writer.id, hostname())).finally(() => {
+      this.#marking = undefined;
+    });
+    return this.#marking;
   }
 
-  async #add(entries: readonly AuditEntry[]): Promise<void> {
-    this.#batches += 1;
-    const batch = { console: this.#console, number: this.#batches, entries: entries.toReversed() };
-    try {
-      await this.#withStore((store) => store.add(batch));
-    } catch (error) {
-      this.#logger.warn(
-        { event: 'console_audit_unwritten', entries: entries.length, reason: messageOf(error) },
-        'cannot store audit entries; they appear only in the preceding log lines',
-      );
-    }
-  }
-
-  #scheduleCompaction(): void {
-    this.#timer ??= setTimeout(() => void this.#compact(), COMPACT_MS);
-  }
-
-  async #compact(): Promise<void> {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    try {
-      while ((await this.#withStore((store) => store.compact())) === 'more');
-    } catch (error) {
-      // Nothing is lost: the next compaction picks the batches up.
-      this.#logger.debug({ reason: messageOf(error) }, 'cannot compact the audit log');
-    }
-  }
-
-  #withStore<T>(work: (store: AuditStore) => Promise<T>): Promise<T> {
+  async #changeMark(change: (marks: ConsoleMarks) => Promise<void>): Promise<void> {
     const { connection, layout } = getSession(this.#reeve);
-    return connection.run((client) => work(new AuditStore(client, layout.root)), { timeoutMs: WRITE_MS_MAX });
+    await connection
+      .run((client) => change(new ConsoleMarks(client, layout)), { timeoutMs: STOP_MS_MAX })
+      .catch((error: unknown) => this.#logger.debug({ reason: messageOf(error) }, 'cannot update the audit mark'));
   }
-}
-
-function truncateDetails(about: AuditEntry['about']): AuditEntry['about'] {
-  const text = JSON.stringify(about);
-  return text.length <= ABOUT_MAX ? about : { start: `${text.slice(0, ABOUT_MAX)}…` };
 }

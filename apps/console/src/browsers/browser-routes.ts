@@ -11,11 +11,15 @@ import { changed } from '../api/schemas/responses.ts';
 import { sentSignal } from '../api/schemas/step-responses.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas/stream-query.ts';
 import { waitField } from '../api/schemas/wait-field.ts';
+import { type Actor, toSignalSender } from '../audit/audit.ts';
+import { auditChange } from '../audit/audit-request.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { maskEvents, rejectMask } from '../sensitive/reveal.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 export interface BrowserContext<Query, Body> extends TokenHolder {
+  /** For the audit log. */
+  readonly caller: Actor;
   readonly state: ConsoleState;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
@@ -91,7 +95,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       rejectMask(body.payload);
       const { id, wait } = body;
       const options = { signal, by: formatHolder(context), ...(id && { id }), ...(wait !== undefined && { wait }) };
-      const sender = { source: 'http', by: formatIssuer(context) } as const;
+      const sender = toSignalSender(context.caller);
       const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
       state.shared.forget('audit');
       return { taskId: task.taskId, name, duplicate };
@@ -109,11 +113,15 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       const { state, claims, body, signal } = context;
       if (!claims.cancel) throw notAllowed('cancel its task');
       const { task } = await openTask(context, 'task_unknown');
-      await task.cancel({ signal, by: formatHolder(context), ...(body.reason && { reason: body.reason }) });
-      const about = { id: task.taskId };
-      const caller = { name: formatIssuer(context) };
-      await state.audit.note({ caller, action: 'task.cancel', call: 'POST /tasks/{id}/cancel', about });
-      state.shared.forget('audit');
+      const change = {
+        state,
+        caller: context.caller,
+        call: 'POST /tasks/{id}/cancel',
+        listDetails: () => [{ id: task.taskId }],
+      };
+      await auditChange(change, () =>
+        task.cancel({ signal, by: formatHolder(context), ...(body.reason && { reason: body.reason }) }),
+      );
       return { taskId: task.taskId, done: 'cancelled' };
     },
   },
@@ -160,7 +168,7 @@ async function* narrowWaits(
   }
 }
 
-function formatIssuer({ issuer }: TokenHolder): string {
+export function formatIssuer({ issuer }: TokenHolder): string {
   return issuer === undefined ? 'a task token' : `a task token of ${issuer.name}`;
 }
 

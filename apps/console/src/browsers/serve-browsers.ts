@@ -7,13 +7,21 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ApiError } from '../api/api-error.ts';
 import { toRouteUrl } from '../api/route.ts';
 import { validate } from '../api/schemas/validate.ts';
-import { readBearer } from '../auth/guard.ts';
+import type { Actor } from '../audit/audit.ts';
+import { recallCaller, rememberCaller } from '../audit/request-caller.ts';
+import { type Guard, readBearer } from '../auth/guard.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { closeOnRevocation } from '../http/close-on-revocation.ts';
 import type { RequestDrain } from '../http/request-drain.ts';
 import { hasJsonLines } from '../http/request-timeout.ts';
 import type { BrowserBudget } from './browser-budget.ts';
-import { BROWSER_BODY_BYTES_MAX, BROWSER_ROUTES, type BrowserContext, type BrowserRoute } from './browser-routes.ts';
+import {
+  BROWSER_BODY_BYTES_MAX,
+  BROWSER_ROUTES,
+  type BrowserContext,
+  type BrowserRoute,
+  formatIssuer,
+} from './browser-routes.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 /** Every stream may have this much unsent, so that slow readers of backlogs do not hold up live chunks. */
@@ -36,6 +44,7 @@ const MESSAGES: Partial<Record<ReeveErrorCode, string>> = {
 
 interface BrowserOptions {
   readonly state: ConsoleState;
+  readonly guard: Pick<Guard, 'findAddress'>;
   readonly budget: BrowserBudget;
   readonly drain: RequestDrain;
 }
@@ -46,6 +55,7 @@ export function addBrowserRoutes(app: FastifyInstance, options: BrowserOptions):
   const admit = async (request: FastifyRequest, reply: FastifyReply) => {
     try {
       const holder = await options.state.taskTokens.verify(readBearer(request.headers) ?? '');
+      rememberCaller(request, { name: formatIssuer(holder), address: options.guard.findAddress(request) });
       options.budget.countRequest(holder.claims.taskId, Date.now());
       holders.set(request, holder);
     } catch (error) {
@@ -93,7 +103,8 @@ async function serve(
     closeOnRevocation(reply, holder.recheck);
   }
   const signal = isStream ? AbortSignal.any([gone.signal, drain.stopSignal(reply.raw)]) : gone.signal;
-  const context = { ...holder, state, params: request.params, headers: request.headers, query, body, signal };
+  const caller = recallCaller(request) as Actor;
+  const context = { ...holder, state, caller, params: request.params, headers: request.headers, query, body, signal };
   const endRequest = budget.requests.take(taskId);
   try {
     const response = await route.run(context as BrowserContext<never, never>);

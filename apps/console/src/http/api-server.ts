@@ -13,6 +13,7 @@ import { isPublicRoute } from '../api/routes/public-routes.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
 import { pickSubmitSchema, submitRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
+import { auditProblem, auditRequest } from '../audit/audit-request.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
 import { BROWSER_LIMITS } from '../browsers/browser-budget.ts';
 import { addBrowserRoutes } from '../browsers/serve-browsers.ts';
@@ -70,7 +71,10 @@ export function createServer(options: ServerOptions): FastifyInstance {
   });
   app.server.maxConnections = CONNECTIONS_MAX;
   addBodyParsers(app);
-  app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, options.logger));
+  app.setErrorHandler((error, request, reply) => {
+    auditProblem(options, request, error);
+    return sendProblem(reply, error, options.logger);
+  });
   const drain = new RequestDrain();
   // Fastify answers new requests with 503 meanwhile, and closes all connections afterwards.
   app.addHook('preClose', () => drain.drain(DRAIN_MS_MAX));
@@ -93,7 +97,7 @@ function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestD
     const waiting = route.contentType === 'text/event-stream' ? limits.streaming : limits.waiting;
     addRoute(app, route, { ...options, working, waiting, drain });
   }
-  addBrowserRoutes(app, { state, budget: limits.browsers, drain });
+  addBrowserRoutes(app, { state, guard: options.guard, budget: limits.browsers, drain });
   app.get('/healthz', async (_request, reply) => {
     const isUp = await isConnected(state);
     return reply
@@ -204,13 +208,11 @@ function addRoute(
         throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');
       if (isLines && route.lines !== undefined) {
         const lines = { ...context, query: {}, body: undefined };
-        await auditRequest(route, lines);
         return sendLines(reply, route.lines(await receiveLines(request), lines), logger);
       }
       const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
       const whole = { ...context, query, body: parseBody(route, request.body) };
-      const response = await route.run(whole as RequestContext<never, never>);
-      await auditRequest(route, whole);
+      const response = await auditRequest(route, whole, (given) => route.run(given as RequestContext<never, never>));
       if (route.contentType === 'text/event-stream') return reply.send(response);
       if (response instanceof TextResponse) return sendText(reply, response);
       if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)
@@ -259,16 +261,6 @@ function sendProblem(reply: FastifyReply, error: unknown, logger: Logger): Fasti
   if (retryAfter !== undefined) reply.header('retry-after', retryAfter);
   if (problem.status === 401) reply.header('www-authenticate', 'Bearer realm="reeve"');
   return reply.code(problem.status).type('application/problem+json').send(JSON.stringify(problem));
-}
-
-/** Records a change in the audit log before the response is sent. Worker traffic is too frequent to record. */
-async function auditRequest(route: ApiRoute, context: RequestContext<unknown, unknown>): Promise<void> {
-  if (route.method === 'GET' || route.may === 'work') return;
-  const about = route.about === undefined ? context.params : route.about(context as RequestContext<never, never>);
-  if (about === undefined) return;
-  const { state, caller } = context;
-  await state.audit.note({ caller, action: route.operationId, call: `${route.method} ${route.path}`, about });
-  state.shared.forget('audit');
 }
 
 function rejectSchema(): never {

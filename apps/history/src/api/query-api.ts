@@ -2,6 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { tryParseJson } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
+import { listAudit, readAuditEnds } from '../database/audit-table.ts';
 import type { Driver } from '../database/driver.ts';
 import { HistoryReader } from '../database/history-reader.ts';
 import { describeFailure } from '../database/open-database.ts';
@@ -31,8 +32,9 @@ type Handlers = {
 
 export interface QueryApiOptions {
   readonly driver: Driver;
+  readonly auditRetainMs: number;
   /** Resolves to null while the process is starting. */
-  readonly findToken: (namespace: string) => Promise<string | undefined | null>;
+  readonly findToken: (namespace: string, kind: 'token' | 'auditToken') => Promise<string | undefined | null>;
   /** Rejects if the cluster may not read the archive. */
   readonly checkGuard: (namespace: string) => Promise<void>;
   /** Returns the deleted tasks that no reply may show. */
@@ -54,7 +56,7 @@ export class QueryApi {
     if (namespace === undefined || request.method !== 'POST' || !Object.hasOwn(REQUESTS, call)) {
       return fail('not_found', 'Not found. Use GET /healthz, GET /metrics or POST /v1/namespaces/<namespace>/<call>.');
     }
-    const token = await this.#options.findToken(namespace).catch(() => null);
+    const token = await this.#options.findToken(namespace, 'token').catch(() => null);
     if (token === null) return fail('database_unavailable', 'History cannot read its token from the coordinators.');
     if (token === undefined || !isEqual(request.headers.authorization ?? '', `Bearer ${token}`)) {
       return fail('unauthorized', 'Missing or invalid history token for this namespace.');
@@ -78,6 +80,11 @@ export class QueryApi {
       const [issue] = parsed.error.issues;
       return fail('invalid_request', `Invalid ${issue?.path.join('.') || 'body'}: ${issue?.message}`.slice(0, 300));
     }
+    if ('token' in parsed.data) {
+      const token = await this.#options.findToken(namespace, 'auditToken');
+      if (!token || !isEqual(parsed.data.token, token))
+        return fail('unauthorized', 'Invalid audit token for this namespace.');
+    }
     const reader = new HistoryReader(this.#options.driver, namespace);
     await this.#options.checkGuard(namespace);
     const readDeleted = () => this.#options.readDeleted(namespace);
@@ -93,9 +100,17 @@ export class QueryApi {
       log: async (request) => ((await readDeleted()).has(request.taskId) ? {} : reader.log(request)),
       statistics: (request) => reader.statistics(request),
       export: (request) => dropDeleted(() => reader.export(request)),
+      audit: (request) => this.#listAudit(namespace, request),
       status: () => this.#options.readStatus(namespace),
     };
     return toJsonReply(200, await handlers[call](parsed.data));
+  }
+
+  async #listAudit(namespace: string, { queries }: HistoryCalls['audit']['request']) {
+    const { driver, auditRetainMs } = this.#options;
+    const listings = [];
+    for (const query of queries) listings.push(await listAudit(driver, namespace, query));
+    return { listings, endsAt: await readAuditEnds(driver, namespace), retainedSince: Date.now() - auditRetainMs };
   }
 }
 

@@ -1,5 +1,6 @@
 import type { HistoryCalls } from '@reeve/task-index';
 import { isTaskId, OUTCOMES, type TaskId } from '@reeve/tasks';
+import { AUDIT_CATEGORIES, AUDIT_LIMIT_MAX, AUDIT_OUTCOMES } from '@reeve/tasks/audit';
 import * as z from 'zod';
 
 const VALUES_MAX = 100;
@@ -40,6 +41,18 @@ const filter = z
   })
   .partial();
 
+const auditQuery = z.strictObject({
+  since: time.optional(),
+  until: time.optional(),
+  by: z.string().max(1_024).optional(),
+  object: z.string().max(1_024).optional(),
+  action: values.optional(),
+  outcome: z.array(z.enum(AUDIT_OUTCOMES)).max(VALUES_MAX).optional(),
+  category: z.array(z.enum(AUDIT_CATEGORIES)).max(AUDIT_CATEGORIES.length).optional(),
+  limit: z.int().min(1).max(AUDIT_LIMIT_MAX),
+  before: z.strictObject({ firstAt: time, id: z.string().regex(/^[\w-]{1,64}$/) }).optional(),
+});
+
 /** Unknown fields are rejected, because ignoring a filter would return wrong tasks. */
 export const REQUESTS: { readonly [Call in keyof HistoryCalls]: z.ZodType<HistoryCalls[Call]['request']> } = {
   get: z.strictObject({ taskIds: z.array(taskId).max(VALUES_MAX) }),
@@ -62,5 +75,6 @@ export const REQUESTS: { readonly [Call in keyof HistoryCalls]: z.ZodType<Histor
     })
     .refine(({ from, to, stepMs }) => (to - from) / stepMs <= INTERVALS_MAX, `at most ${INTERVALS_MAX} intervals`),
   export: z.strictObject({ after: z.strictObject({ taskId, run: count }).optional() }),
+  audit: z.strictObject({ token: z.string(), queries: z.array(auditQuery).max(AUDIT_CATEGORIES.length + 1) }),
   status: z.strictObject({}),
 };

@@ -2,6 +2,7 @@ import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks';
 import type { ArchiveGuard } from '../archive-guard.ts';
+import type { AuditRetention } from '../database/audit-table.ts';
 import { describeFailure } from '../database/open-database.ts';
 import type { RetentionGuard } from '../database/retention-guard.ts';
 import { erasesNamespace } from './eraser.ts';
@@ -16,6 +17,7 @@ const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3
 
 interface TermContext extends ArchiverContext {
   readonly retention: RetentionGuard;
+  readonly auditRetention: AuditRetention;
   readonly guard: ArchiveGuard;
   /** Runs before each claim, so also after a failover. It rejects if the database is not the one of the cluster. */
   readonly beforeClaim: () => Promise<void>;
@@ -114,6 +116,7 @@ export class Archiver {
       const pruned = isRoot ? await this.#prune() : 'done';
       const archived = await archiver.archive(isReady);
       await archiver.advance();
+      await archiver.audit.archive(isReady);
       if (member.failures > 0) logger.info({ event: 'history_resumed', namespace: name }, 'archiving resumed');
       member.failures = 0;
       return pruned === 'more' ? pruned : archived;
@@ -162,12 +165,16 @@ export class Archiver {
   }
 
   async #prune(): Promise<'more' | 'done'> {
-    const { writer, retention, clock } = this.#context;
+    const { writer, retention, auditRetention, clock } = this.#context;
     if (clock.now() < this.#pruneAt) return 'done';
     await retention.review(clock.now());
     // Deletion must keep up with the batches that all namespaces add in a round.
     for (let step = 0; step <= this.#members.size * BATCHES_PER_TURN; step += 1) {
-      if ((await writer.prune(retention, clock.now())) === 'more') continue;
+      const results = [
+        await writer.prune(retention, clock.now()),
+        await writer.pruneAudit(auditRetention, clock.now()),
+      ];
+      if (results.includes('more')) continue;
       this.#pruneAt = clock.now() + PRUNE_INTERVAL_MS;
       return 'done';
     }

@@ -4,6 +4,7 @@ import { appendGap } from '@reeve/task-store';
 import { type HistoryGap, HistoryLayout, Layout, namespaceRoot, type TaskId } from '@reeve/tasks';
 import type { NewRun } from '../database/rows.ts';
 import { ArchiveCursor } from './archive-cursor.ts';
+import { AuditArchiver } from './audit-archiver.ts';
 import { Eraser, erasesNamespace } from './eraser.ts';
 import { LogFetcher } from './log-fetcher.ts';
 import type { ArchiverContext, NamespaceContext } from './namespace-context.ts';
@@ -17,6 +18,7 @@ export const BATCHES_PER_TURN = 5;
 /** Archives the finished runs of one namespace, and carries out its erasures. Calls must not overlap. */
 export class NamespaceArchiver {
   readonly eraser: Eraser;
+  readonly audit: AuditArchiver;
   readonly #context: ArchiverContext;
   readonly #name: string;
   readonly #layout: Layout;
@@ -44,6 +46,7 @@ export class NamespaceArchiver {
     };
     this.#cursor = new ArchiveCursor(shared);
     this.eraser = new Eraser(shared);
+    this.audit = new AuditArchiver(shared);
   }
 
   get lag(): { readonly runs: number; readonly ms: number } {

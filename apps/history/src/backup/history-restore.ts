@@ -1,5 +1,6 @@
 import { eachLimited } from '@reeve/base';
 import type { ExportedRun } from '@reeve/task-index';
+import type { AuditEntry } from '@reeve/tasks/audit';
 import { type BlobBackend, hasBlob, parseBlobId, writeBlob } from '../blobs/blob-backend.ts';
 import { SqlBlobCatalog } from '../blobs/blob-catalog.ts';
 import type { BlobEntry } from '../blobs/blob-fate.ts';
@@ -8,6 +9,7 @@ import { openBackend } from '../blobs/open-backend.ts';
 import { PostgresBackend } from '../blobs/postgres-backend.ts';
 import type { S3Location } from '../blobs/s3-location.ts';
 import { toMarkerKey } from '../blobs/store-guard.ts';
+import { insertAudit } from '../database/audit-table.ts';
 import { type Driver, type Sql, toList } from '../database/driver.ts';
 import { insertRuns } from '../database/history-writer.ts';
 import { type DatabaseOptions, openDatabase } from '../database/open-database.ts';
@@ -94,6 +96,12 @@ export class HistoryRestore {
     await this.#whileRestoring(async (sql) => {
       for (const batch of splitByTask(runs)) await insertRuns(sql, namespace, batch);
     });
+  }
+
+  /** Like `addRuns`. */
+  async addAudit(namespace: string, entries: readonly AuditEntry[]): Promise<void> {
+    await this.#driver.requireSpace();
+    await this.#whileRestoring((sql) => insertAudit(sql, namespace, entries));
   }
 
   /** Stores the blobs that the store lacks, and returns their number. */

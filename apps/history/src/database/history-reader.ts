@@ -78,11 +78,14 @@ export class HistoryReader {
 
 /**
  * Returns the size that retention limits: the pages in use on SQLite, or an estimate from the rows on PostgreSQL, and
- * the blobs of the runs.
+ * the blobs of the runs. The audit log has its own limit.
  */
 export async function measureDatabase(driver: Driver): Promise<number> {
-  const [sum] = await driver.query<{ bytes: number | null; blobs: number | null }>(
-    'SELECT sum(bytes) AS bytes, sum(blob_bytes) AS blobs FROM reeve_namespaces',
+  const [sum] = await driver.query<{ bytes: number | null; blobs: number | null; audit: number | null }>(
+    `SELECT sum(bytes) AS bytes, sum(blob_bytes) AS blobs, (SELECT sum(bytes) FROM reeve_audit_totals) AS audit
+      FROM reeve_namespaces`,
   );
-  return ((await driver.measure()) ?? sum?.bytes ?? 0) + (sum?.blobs ?? 0);
+  const measured = await driver.measure();
+  const bytes = measured === undefined ? (sum?.bytes ?? 0) : Math.max(0, measured - (sum?.audit ?? 0));
+  return bytes + (sum?.blobs ?? 0);
 }

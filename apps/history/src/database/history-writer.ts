@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
+import { type AuditRetention, eraseAudit, pruneAudit } from './audit-table.ts';
 import { type Driver, type Sql, type SqlValue, toList } from './driver.ts';
 import { measureDatabase, OLDEST_FINISH } from './history-reader.ts';
 import { addToIdRanges } from './id-ranges.ts';
@@ -85,7 +86,7 @@ export class HistoryWriter {
    * numbers start again when an id is reused or the tree is copied. Such a run gets the task's next number.
    */
   insert(namespace: string, runs: readonly NewRun[]): Promise<number> {
-    return this.#write((sql) => insertRuns(sql, namespace, runs));
+    return this.transact((sql) => insertRuns(sql, namespace, runs));
   }
 
   /** Like `insert`, but leaves out the runs that cannot be stored, so that they do not block the others. */
@@ -158,7 +159,7 @@ export class HistoryWriter {
 
   /** Deletes all runs of the tasks. They stay counted in the aggregates. */
   async eraseTasks(namespace: string, taskIds: readonly TaskId[]): Promise<void> {
-    await this.#write(async (sql) => {
+    await this.transact(async (sql) => {
       const where = `task_id IN ${toList(taskIds)}`;
       await deleteRuns(sql, namespace, { where, values: taskIds });
       await sql.query(`${ERASE_BLOBS} AND ${where}`, [namespace, ...taskIds]);
@@ -167,7 +168,7 @@ export class HistoryWriter {
 
   /** Deletes a part of a namespace. Call it again until it returns `done`. */
   eraseNamespace(namespace: string): Promise<'more' | 'done'> {
-    return this.#write(async (sql) => {
+    return this.transact(async (sql) => {
       const keys = await readOldest(sql, namespace);
       await deleteKeys(sql, namespace, keys);
       if (keys.length === DELETED_PER_STEP) return 'more';
@@ -181,6 +182,7 @@ export class HistoryWriter {
           ...owners.map(({ task_id }) => task_id),
         ]);
       if (owners.length === DELETED_PER_STEP) return 'more';
+      if ((await eraseAudit(sql, namespace)) === 'more') return 'more';
       for (const table of ['reeve_aggregates', 'reeve_id_ranges', 'reeve_namespaces'])
         await sql.query(`DELETE FROM ${table} WHERE namespace = ?`, [namespace]);
       return 'done';
@@ -222,6 +224,11 @@ export class HistoryWriter {
     return hasMore ? 'more' : 'done';
   }
 
+  /** Deletes some entries of the audit log that exceed its limits. Call it again until it returns `done`. */
+  pruneAudit(retention: AuditRetention, now: number): Promise<'more' | 'done'> {
+    return this.#whileClaimed((sql) => pruneAudit(sql, retention, now));
+  }
+
   /** Fails if the database rejects even a plain run. Then no task is at fault, and all must wait for a repair. */
   async #probe(namespace: string): Promise<void> {
     const now = Date.now();
@@ -242,11 +249,11 @@ export class HistoryWriter {
     const [names, values] = [Object.keys(columns), [namespace, ...Object.values(columns)]];
     const text = `INSERT INTO reeve_namespaces (namespace, ${names}) VALUES ${toList(values)}
       ON CONFLICT (namespace) DO UPDATE SET ${names.map((name) => `${name} = excluded.${name}`)}`;
-    await this.#write((sql) => sql.query(text, values));
+    await this.transact((sql) => sql.query(text, values));
   }
 
   /** Commits `work` so that the next transaction notices its loss. */
-  async #write<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
+  async transact<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
     const result = await this.#whileClaimed((sql) => this.#stamp(sql).then(() => work(sql)));
     this.#acknowledged = this.#started;
     return result;

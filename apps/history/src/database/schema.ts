@@ -74,6 +74,22 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
     ['ALTER TABLE reeve_namespaces ADD COLUMN guard TEXT'],
     ['ALTER TABLE reeve_blobs ADD COLUMN given_up INTEGER'],
     ['ALTER TABLE reeve_runs ADD COLUMN step_tries TEXT'],
+    listAuditStatements(key),
+  ];
+}
+
+function listAuditStatements(key: string): string[] {
+  return [
+    `CREATE TABLE reeve_audit (namespace ${key} NOT NULL, id ${key} NOT NULL, category ${key} NOT NULL,
+      first_at BIGINT NOT NULL, times BIGINT NOT NULL, actor_key ${key} NOT NULL, object_key ${key},
+      bytes BIGINT NOT NULL, entry TEXT NOT NULL, PRIMARY KEY (id, namespace))`,
+    ...['category', 'actor_key', 'object_key'].map(
+      (name) =>
+        `CREATE INDEX reeve_audit_${name} ON reeve_audit (namespace, ${name}, first_at, id) WHERE ${name} IS NOT NULL`,
+    ),
+    `CREATE TABLE reeve_audit_totals (namespace ${key} NOT NULL, category ${key} NOT NULL,
+      bytes BIGINT NOT NULL DEFAULT 0, ends_at BIGINT NOT NULL DEFAULT 0, origin TEXT, archived BIGINT NOT NULL DEFAULT 0,
+      PRIMARY KEY (namespace, category))`,
   ];
 }
 

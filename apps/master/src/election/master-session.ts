@@ -30,6 +30,7 @@ import {
   type PrimaryRecord,
   type TaskId,
 } from '@reeve/tasks';
+import { AuditController } from '../controllers/audit-controller.ts';
 import { BacklogController } from '../controllers/backlog-controller.ts';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import { CancellationController } from '../controllers/cancellation-controller.ts';
@@ -48,7 +49,6 @@ import { PermitReader, PermitWriter } from '../controllers/permit-controllers.ts
 import { RateController, type RateControllerOptions } from '../controllers/rate-controller.ts';
 import { RetryController, type RetryControllerOptions } from '../controllers/retry-controller.ts';
 import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
-import { SignalAuditController } from '../controllers/signal-audit-controller.ts';
 import type { MasterSettings } from '../master-options.ts';
 import { RestoreGuard } from '../restore/restore-guard.ts';
 import { Assigner } from '../scheduling/assigner.ts';
@@ -232,6 +232,7 @@ export class MasterSession {
       this.#layout.permits,
       this.#layout.signals,
       ...this.#layout.signalAuditFolders,
+      ...this.#layout.auditLog.folders,
     ]);
     // Agents may lack the permission to create it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
@@ -376,7 +377,7 @@ export class MasterSession {
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
     const masters = new MastersFollower(this.#client, this.#layout);
-    const audit = new SignalAuditController({ ...parts, logger });
+    const audit = new AuditController({ ...parts, logger });
     const { rates, all: limiting } = createLimitControllers({ ...parts, state, limits: this.#limits });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: new BatchStore(parts) });

@@ -17,7 +17,7 @@ const NAMESPACES = 'namespaces';
 /** Folders that any role may need but not every role may create. */
 const FOLDERS = ['config', 'config/followers', 'services', 'queues', 'locks', 'semaphores', 'barriers', 'elections'];
 /** Secrets that are replaced when an identity loses access: those of history, of the log servers, and of task tokens. */
-const TOKENS = ['history/token', 'fleet-token', 'task-token-key'];
+const TOKENS = ['history/token', 'history/audit-token', 'fleet-token', 'task-token-key'];
 const TOKEN_BYTES = 32;
 const TRIES_MAX = 10;
 const PASSES_MAX = 5;

@@ -23,8 +23,8 @@ const BUCKET_FOLDERS = [
 ] as const;
 
 /**
- * Each role's permissions beyond reading. All roles may read everything but `CONFIDENTIAL`, and operators may do
- * everything.
+ * Each role's permissions beyond reading. All roles may read everything but `CONFIDENTIAL` and `AUDIT_ENTRIES`, and
+ * operators may do everything.
  */
 type Rights = Partial<Record<Exclude<Role, 'operator'>, string>>;
 
@@ -93,6 +93,17 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'signal-audit': { master: 'cw' },
     'signal-audit/claimed': { master: 'd', submitter: 'c' },
     'signal-audit/verified': { master: 'd' },
+    // As with signals, only the primary writes the log. History runs with the same role.
+    'audit-log': { master: 'c' },
+    'audit-log/important': { master: 'd' },
+    'audit-log/routine': { master: 'd' },
+    'audit-log/claimed': { master: 'd', submitter: 'c', worker: 'c' },
+    'audit-log/consoles': { master: 'd' },
+    'audit-log/pages': { master: 'cdw' },
+    'audit-log/pages/*': { master: 'w' },
+    'audit-log/archived': { master: 'w' },
+    'audit-log/copied': { master: 'w' },
+    'history/audit-token': {},
     'checkpoints/*': { master: 'd', worker: 'c' },
     'checkpoints/*/*': { worker: 'w' },
     progress: { master: 'd', worker: 'cd' },
@@ -152,6 +163,10 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
  */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['notify/**', 'lease-key']);
 
+/** The audit log and the token for its archive. Senders may read only the inboxes themselves, to check their size. */
+const AUDIT_ENTRIES =
+  /^(?:audit(?:\/\*)?|signal-audit(?:\/.+\/\*)?|audit-log\/(?:pages|copied|.+\/\*)|history\/audit-token)$/;
+
 /** The identities that hold each role, in ACL notation such as `sasl:ada`. */
 export type RoleHolders = Readonly<Partial<Record<Role, readonly string[]>>>;
 
@@ -169,6 +184,7 @@ export function mayDo(role: Role, letter: Letter, kind: string): boolean {
   if (role === 'operator') return true;
   // Its readers can create tokens that signal and cancel any task.
   if (letter === 'r' && kind === 'task-token-key') return role === 'submitter';
+  if (letter === 'r' && AUDIT_ENTRIES.test(kind)) return role === 'master' || role === 'viewer';
   if (letter === 'r') return !CONFIDENTIAL.has(kind);
   return RIGHTS.get(kind)?.[role]?.includes(letter) ?? false;
 }

@@ -43,6 +43,12 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/notify/secret', 'o', 'o', 'o', 'o'],
   ['/lease-key', 'o', 'o', 'o', 'o'],
   ['/task-token-key', 'o', 'o', 'o', 'os'],
+  ['/audit-log/important', 'o', 'om', 'o', 'omwsv'],
+  ['/audit-log/claimed', 'ows', 'om', 'o', 'omwsv'],
+  ['/audit-log/pages', 'om', 'om', 'om', 'omv'],
+  ['/audit-log/pages/access-0', 'o', 'o', 'om', 'omv'],
+  ['/audit', 'o', 'o', 'o', 'omv'],
+  ['/history/audit-token', 'o', 'o', 'o', 'omv'],
 ];
 
 let servers: string;
@@ -80,6 +86,7 @@ beforeAll(async () => {
     '/notify/secret',
     '/lease-key',
     '/task-token-key',
+    ...['/audit-log/pages/access-0', '/audit', '/history', '/history/audit-token'],
   ];
   for (const path of [...made, ...others]) await plain.create(`${ROOT}${path}`, null);
   for (const role of [...ROLES, 'stranger']) clients.set(role, await open(role));

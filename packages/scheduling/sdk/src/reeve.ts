@@ -7,6 +7,7 @@ import { Keys } from './admin/key-limits.ts';
 import { Queues } from './admin/queues.ts';
 import { Tasks } from './admin/tasks.ts';
 import { TenantWeights } from './admin/weights.ts';
+import { closeAudit, enableAudit } from './audit/audited.ts';
 import type { CallOptions } from './connection/call.ts';
 import { resolveSecurity } from './connection/connection-security.ts';
 import { recordTarget, resolveNamespace, resolveTarget } from './connection/connection-target.ts';
@@ -45,6 +46,8 @@ import type { Placed } from './submit/unique-submitter.ts';
 import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
 import type { PublishedChange, TaskChange } from './watch/task-changes.ts';
 import { Workflows } from './workflows/workflows.ts';
+
+export { withoutAudit } from './audit/audited.ts';
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -117,6 +120,7 @@ export class Reeve {
     const history = new HistoryClient(connection, layout);
     this.#session = { connection, layout, history };
     keepSession(this, this.#session);
+    enableAudit(connection);
     this.queues = new Queues(this.#session);
     this.tasks = new Tasks(this.#session);
     this.#connection = connection;
@@ -284,7 +288,8 @@ export class Reeve {
 
   /** Closes the connection. Pending operations reject with `closed`. Idempotent. */
   close(): Promise<void> {
-    return this.#connection.close();
+    const close = () => this.#connection.close();
+    return closeAudit(this.#connection)?.then(close) ?? close();
   }
 
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {

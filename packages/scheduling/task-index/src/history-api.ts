@@ -1,4 +1,5 @@
 import type { Declarations, JournalEntry, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { AuditEnds, AuditListing, AuditQuery } from '@reeve/tasks/audit';
 import type { IndexFilter } from './index-filter.ts';
 import type { Aggregate } from './statistics/aggregate.ts';
 
@@ -103,6 +104,16 @@ export interface HistoryCalls {
   readonly export: {
     readonly request: { readonly after?: Pick<ArchivedRun, 'taskId' | 'run'> | undefined };
     readonly response: { readonly runs: readonly ExportedRun[]; readonly next?: Pick<ArchivedRun, 'taskId' | 'run'> };
+  };
+  /** A listing of the audit log for each query. `token` is the namespace's audit token. */
+  readonly audit: {
+    readonly request: { readonly token: string; readonly queries: readonly AuditQuery[] };
+    /** Entries before `retainedSince` have expired. */
+    readonly response: {
+      readonly listings: readonly AuditListing[];
+      readonly endsAt: AuditEnds;
+      readonly retainedSince: number;
+    };
   };
   readonly status: { readonly request: Record<string, never>; readonly response: HistoryStatus };
 }

@@ -114,7 +114,7 @@ export class HistoryStore {
    * erasures are still collected for it.
    */
   async disable(options?: RequestOptions): Promise<'disabled' | 'running'> {
-    const { servers, token, cursor, gaps, archivers, standby } = this.#layout;
+    const { servers, token, auditToken, cursor, gaps, archivers, standby } = this.#layout;
     const remove = (path: string) => this.#client.delete(path, options).catch(ignoreCodes('no_node'));
     try {
       await remove(servers);
@@ -122,7 +122,7 @@ export class HistoryStore {
       if (codeOf(error) === 'not_empty') return 'running';
       throw error;
     }
-    for (const path of [cursor, token, gaps, archivers, standby]) await remove(path);
+    for (const path of [cursor, token, auditToken, gaps, archivers, standby]) await remove(path);
     return 'disabled';
   }
 

@@ -47,7 +47,6 @@ export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-siz
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SensitiveStore } from './sensitive-store.ts';
-export { SignalAuditStore } from './signal-audit-store.ts';
 export { forwardSignals } from './signal-starts/forward-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';
 export { type SendResult, type SignalSender, SignalStore } from './signal-store.ts';

@@ -19,7 +19,7 @@ export async function initialise(client: Coordination, layout: Layout, options?:
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress, layout.sensitive];
   // A submitter may not create these, and can send a signal as soon as it can submit.
-  const ofSubmitters = [layout.signals, ...layout.signalAuditFolders, layout.outboxes];
+  const ofSubmitters = [layout.signals, ...layout.signalAuditFolders, ...layout.auditLog.folders, layout.outboxes];
   const plain = [layout.masters, ...ofWorkers, ...ofSubmitters, ...listFamilyFolders(layout)];
   const filled = [
     ...BUCKET_FOLDERS.map((name) => layout[name]),

@@ -67,7 +67,7 @@ export type SendResult =
   | { readonly oldProcess: string };
 
 /** The sender of a signal, for the audit log. */
-export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by'>;
+export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by' | 'address'>;
 
 interface OutgoingSignal extends ReceivedSignal {
   readonly id: string;

@@ -51,6 +51,7 @@ export * from './placement/pins.ts';
 export * from './placement/resources.ts';
 export { offers, runsOnce, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
 export * from './placement/worker-demands.ts';
+export * from './records/audit-layout.ts';
 export * from './records/backups.ts';
 export * from './records/blobs.ts';
 export * from './records/canceller.ts';

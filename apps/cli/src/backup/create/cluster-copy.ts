@@ -6,6 +6,7 @@ import type { HistoryCalls } from '@reeve/task-index';
 import { HistoryStore, NamespaceStore, readBlobRecord } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { findPayloadBlob, Layout, namespaceRoot } from '@reeve/tasks';
+import { AUDIT_CATEGORIES, AUDIT_LIMIT_MAX, type AuditPosition } from '@reeve/tasks/audit';
 import { type Context, withClient } from '../../context.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, StoredFile } from '../repository/manifest.ts';
@@ -19,6 +20,8 @@ import { toSnapshotClient } from './snapshot-client.ts';
 
 /** One task id in 4,096 has this random end. A part of the archive ends there, whichever runs were added or deleted. */
 const PART_END = '000';
+/** Likewise for the audit log, by the time of an entry. */
+const AUDIT_ENTRIES_PER_PART = 4_093;
 
 type HistoryPart = NonNullable<Manifest['history']>;
 
@@ -124,7 +127,8 @@ export class ClusterCopy {
       const runs = isWanted
         ? await this.#withSource(name, 'history', (source) => this.#copyRuns(name, source))
         : undefined;
-      namespaces.push({ name, ...position, ...(runs && { cursor, runs }) });
+      const audit = runs && (await this.#withSource(name, 'audit log', (source) => this.#copyAudit(source)));
+      namespaces.push({ name, ...position, ...(runs && { cursor, runs }), ...(audit && { audit }) });
     }
     const databaseId = await this.#findDatabaseId();
     if (databaseId !== undefined) return { databaseId, namespaces };
@@ -153,6 +157,24 @@ export class ClusterCopy {
       after = page.next;
     } while (after !== undefined);
     return { ...(await writer.finish()), count };
+  }
+
+  async #copyAudit(source: NamespaceSource): Promise<HistoryPart['namespaces'][number]['audit']> {
+    const writer = new FileWriter(this.#options.objects);
+    let count = 0;
+    for (const category of AUDIT_CATEGORIES) {
+      let before: AuditPosition | undefined;
+      do {
+        const page = await source.listAudit({ category: [category], limit: AUDIT_LIMIT_MAX, before });
+        for (const entry of page?.entries ?? []) {
+          await writer.writeLine(entry);
+          if (entry.firstAt % AUDIT_ENTRIES_PER_PART === 0) await writer.cut();
+          count += 1;
+        }
+        before = page?.next;
+      } while (before !== undefined);
+    }
+    return count === 0 ? undefined : { ...(await writer.finish()), count };
   }
 
   /** Until the first upload, only the registrations of the history processes name the database. */

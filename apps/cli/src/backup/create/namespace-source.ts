@@ -1,10 +1,12 @@
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { queryAuditArchive } from '@reeve/sdk/audit';
 import { getSession } from '@reeve/sdk/following';
 import type { HistoryCalls } from '@reeve/task-index';
 import { BlobClient, BlobError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { type BlobReference, namespaceRoot } from '@reeve/tasks';
+import type { AuditListing, AuditQuery } from '@reeve/tasks/audit';
 import { type Context, withReeve } from '../../context.ts';
 
 /** Bridges a restart of history. */
@@ -16,6 +18,8 @@ export interface NamespaceSource {
   /** `deleted`: no task needs it any more. `lost`: one does, but the store lacks it or has other data. */
   downloadBlob(blob: BlobReference): Promise<Buffer | 'deleted' | 'lost'>;
   exportRuns(request: HistoryCalls['export']['request']): Promise<HistoryCalls['export']['response'] | undefined>;
+  /** Returns undefined if history has no audit log. */
+  listAudit(query: AuditQuery): Promise<AuditListing | undefined>;
   listAgents(): Promise<{ readonly token: string; readonly addresses: readonly string[] }>;
 }
 
@@ -42,6 +46,8 @@ export function withNamespaceSource<T>(
     return work({
       downloadBlob: (blob) => persist(() => blobs.download(blob, signal).catch(toAbsence)),
       exportRuns: (request) => persist(() => history.call('export', request, { signal })),
+      listAudit: async (query) =>
+        (await persist(() => queryAuditArchive(getSession(reeve), [query], { signal })))?.listings[0],
       listAgents: () =>
         connection.run(
           async (client) => {

@@ -39,6 +39,8 @@ const manifestSchema = z.object({
           lastErasure: count,
           guard: z.string().optional(),
           runs: file.extend({ count }).optional(),
+          /** One entry of the audit log per line. */
+          audit: file.extend({ count }).optional(),
         }),
       ),
     })
@@ -89,8 +91,8 @@ export function decodeManifest(id: string, data: Buffer): ListedBackup {
 
 /** Lists the files of a backup, other than its blobs. */
 export function listFiles({ coordinator, blobs, releases, history }: Manifest): readonly StoredFile[] {
-  const runs = history?.namespaces.flatMap((namespace) => namespace.runs ?? []) ?? [];
-  return [coordinator, blobs.index, ...releases.map(({ archive }) => archive), ...runs];
+  const archives = history?.namespaces.flatMap(({ runs, audit }) => [runs ?? [], audit ?? []].flat()) ?? [];
+  return [coordinator, blobs.index, ...releases.map(({ archive }) => archive), ...archives];
 }
 
 /** Sorts the newest first. A damaged backup comes before the readable ones that its id says are older. */

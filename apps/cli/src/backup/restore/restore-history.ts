@@ -1,5 +1,6 @@
 import type { HistoryRestore } from '@reeve/history/backup';
 import type { ExportedRun } from '@reeve/task-index';
+import type { AuditEntry } from '@reeve/tasks/audit';
 import type { Manifest } from '../repository/manifest.ts';
 import type { Repository } from '../repository/repository.ts';
 import { readBlobIndex, readFile, readLines } from '../repository/stored-files.ts';
@@ -34,6 +35,13 @@ export async function restoreHistory(target: HistoryRestore, source: RestoreSour
       signal.throwIfAborted();
       await target.addRuns(archive.name, page as readonly ExportedRun[]);
       progress.advance(page.length);
+    }
+  }
+  for (const { name, audit } of namespaces) {
+    if (!isEmpty || audit === undefined) continue;
+    for await (const page of readLines(readFile(repository, audit), RUNS_PER_TRANSACTION)) {
+      signal.throwIfAborted();
+      await target.addAudit(name, page as readonly AuditEntry[]);
     }
   }
   let blobs = 0;

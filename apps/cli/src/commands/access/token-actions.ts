@@ -1,11 +1,14 @@
-import type { AuditEntry, Right, Token, TokenStore } from '@reeve/console/tokens';
+import type { Right, Token, TokenStore } from '@reeve/console/tokens';
+import type { AuditEntry } from '@reeve/tasks/audit';
 import { quote, usageError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
+import { type Context, withClient, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
+
+const AUDIT_ENTRIES_PER_CATEGORY = 500;
 
 /** Parsed options of `reeve token create`. */
 export interface RawToken {
@@ -44,12 +47,19 @@ export async function revokeToken(context: Context, name: string): Promise<ExitC
 }
 
 export async function showAudit(context: Context): Promise<ExitCode> {
-  const { output } = context;
-  const { AuditStore } = await import('@reeve/console/tokens');
-  const entries = await withClient(context, (client) => new AuditStore(client, context.settings.root).read());
+  const { output, signal } = context;
+  const [{ readAudit }, { getSession }] = await Promise.all([
+    import('@reeve/sdk/audit'),
+    import('@reeve/sdk/following'),
+  ]);
+  const request = { limit: AUDIT_ENTRIES_PER_CATEGORY, perCategory: true };
+  const { entries, incomplete } = await withReeve(context, (reeve) =>
+    readAudit(getSession(reeve), request, { signal }),
+  );
+  if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
   if (output.format === 'json') for (const entry of entries) await output.json(entry);
   else if (entries.length > 0) await output.line(renderTable(AUDIT_COLUMNS, entries, output));
-  else output.note('The audit log is empty. It lists changes made through the HTTP API, and signals.');
+  else output.note('The audit log is empty.');
   return EXIT_CODES.ok;
 }
 
@@ -58,6 +68,8 @@ const AUDIT_COLUMNS = [
   { head: 'BY', text: ({ by, unverified }: AuditEntry) => (unverified ? `${by} (unverified)` : by) },
   { head: 'CALL', text: ({ call, times }: AuditEntry) => (times === 1 ? call : `${call} (${times} times)`) },
   { head: 'DETAILS', text: ({ about }: AuditEntry) => JSON.stringify(about) },
+  { head: 'OBJECT', text: ({ object = '' }: AuditEntry) => object },
+  { head: 'OUTCOME', text: ({ outcome }: AuditEntry) => outcome },
 ];
 
 const COLUMNS = [

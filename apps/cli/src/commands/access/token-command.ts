@@ -33,9 +33,7 @@ export function addToken(program: Command, act: Act): void {
       act(self, async (context) => (await import('./token-actions.ts')).listTokens(context)),
     );
   withSettings(
-    token
-      .command('audit')
-      .description('Show the audit log of signals and of changes made through the HTTP API, newest first.'),
+    token.command('audit').description('Show the latest entries of the audit log. To query it, use "reeve audit".'),
   )
     .addHelpText('after', examples('reeve token audit'))
     .action((_raw, self: Command) =>

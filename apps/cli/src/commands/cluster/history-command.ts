@@ -8,10 +8,11 @@ import { quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { readUrlFile } from '../../input/database-file.ts';
-import { duration, sessionDuration } from '../../input/duration.ts';
+import { duration, parseDuration, sessionDuration } from '../../input/duration.ts';
 import { isLoopback, isWildcard } from '../../input/listen-host.ts';
 import { archiveSize, memoryWithin } from '../../input/memory.ts';
 import { port, wholeNumber } from '../../input/numbers.ts';
+import { optionValue } from '../../input/option-value.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { toHealth } from '../../processes/parent.ts';
@@ -33,6 +34,8 @@ interface RawHistory extends RawStart {
   readonly plain?: true;
   readonly retain?: number;
   readonly retainSize?: number;
+  readonly auditRetain?: number;
+  readonly auditRetainSize?: number;
   readonly confirmRetain?: number;
   readonly confirmCluster?: string;
   readonly confirmRetainSize?: number;
@@ -53,6 +56,15 @@ const STOP_MS_MAX = 10_000;
 const HEAP_GROWTH = '--heap-growing-percent=30';
 /** Optimizing SQLite takes tens of MiB. With V8's default budget, creating the schema already starts it. */
 const WASM_TIERING = '--wasm-tiering-budget=500000000';
+
+const AUDIT_RETAIN_MS_MIN = 86_400_000;
+
+/** A shorter period is probably a number of months, typed with `m`, and would delete the log at once. */
+const auditDuration = optionValue((text) => {
+  const ms = parseDuration(text);
+  if (ms >= AUDIT_RETAIN_MS_MIN) return ms;
+  throw usageError('The audit log must be kept for at least a day', '"m" means minutes. For months, write 6mo.');
+});
 
 const processCount = wholeNumber({ min: 1, max: PROCESSES_MAX });
 
@@ -84,6 +96,12 @@ export function addHistory(program: Command, act: Act): void {
     .option(
       '--retain-size <amount>',
       'Maximum size of the database and the blobs of its tasks (default: 10G)',
+      archiveSize,
+    )
+    .option('--audit-retain <duration>', 'Retention period of the audit log, at least 1d (default: 1y)', auditDuration)
+    .option(
+      '--audit-retain-size <amount>',
+      'Maximum size of the audit log, besides --retain-size (default: 1G)',
       archiveSize,
     )
     .option('--confirm-retain <duration>', 'Apply this --retain at once, even if it deletes most tasks', duration)
@@ -194,6 +212,8 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     port: raw.port,
     retainMs: raw.retain,
     retainBytes: toBytes(raw.retainSize),
+    auditRetainMs: raw.auditRetain,
+    auditRetainBytes: toBytes(raw.auditRetainSize),
     confirmedCluster: raw.confirmCluster?.trim(),
     confirmed: { retainMs: raw.confirmRetain, retainBytes: toBytes(raw.confirmRetainSize) },
     sessionTimeoutMs: raw.sessionTimeout,

@@ -98,6 +98,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
       !(await confirm(context, formatQuestion(what, { ...raw, tasks: taskIds.length, all: counts.tasks })))
     )
       return EXIT_CODES.ok;
+    context.onChange?.({ tasks: taskIds.length });
     return changeAll(context, reeve, { raw, what, upTo, ...selection });
   });
 }

@@ -167,6 +167,8 @@ function history(f: Fields) {
     advertise: f.host.describe('Host name or address that clients connect to'),
     retain: f.duration.describe('Retention period of archived tasks. Default: `30d`.'),
     retainSize: size.describe('Maximum size of the database and its blobs. Default: `10G`.'),
+    auditRetain: f.duration.describe('Retention period of the audit log, at least `1d`. Default: `1y`.'),
+    auditRetainSize: size.describe('Maximum size of the audit log, besides `retainSize`. Default: `1G`.'),
     confirmRetain: f.duration.describe('Apply this `retain` at once, even if it deletes most tasks'),
     confirmRetainSize: size.describe('Apply this `retainSize` at once, even if it deletes most tasks'),
     confirmCluster: f.text.describe('Serve this cluster the tasks that were archived under the roles of a lost one'),

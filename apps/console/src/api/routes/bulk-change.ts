@@ -76,7 +76,8 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     headers: KEY_HEADER,
     response: responses.changePreview,
     lineResponse: responses.changeLine,
-    about: ({ body: { dryRun, upTo: _, ...rest } }) => (dryRun === true ? undefined : rest),
+    // The reason is stored with the tasks, and must disappear with them.
+    about: ({ body: { dryRun, upTo: _, reason: __, ...rest } }) => (dryRun === true ? undefined : rest),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);

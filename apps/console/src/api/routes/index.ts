@@ -1,5 +1,6 @@
 import { TURN_ROUTES } from '../../remote-workers/turn-routes.ts';
 import type { ApiRoute } from '../route.ts';
+import { AUDIT_ROUTE } from './audit.ts';
 import { CHANGE_ROUTES } from './bulk-change.ts';
 import { CLUSTER_ROUTES } from './cluster.ts';
 import { KEY_ROUTES } from './concurrency-keys.ts';
@@ -41,5 +42,6 @@ export const ROUTES: readonly ApiRoute[] = [
   TASK_TOKEN_ROUTE,
   ...CHANGE_ROUTES,
   ...TOKEN_ROUTES,
+  AUDIT_ROUTE,
   ...TURN_ROUTES,
 ];

@@ -200,7 +200,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     description: 'Also requires the rights needed to submit the task.',
     body: schedule,
     response: responses.schedule,
-    about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task) }),
+    about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task as TaskRequest) }),
     run: async (context) => {
       const { state, caller, params, body, signal } = context;
       await authorizeSubmit(context, body.task as TaskRequest);

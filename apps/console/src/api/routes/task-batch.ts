@@ -8,7 +8,6 @@ import { authorField } from '../schemas/author-field.ts';
 import { submitted } from '../schemas/responses.ts';
 import { pickTaskSchema } from '../schemas/task-request.ts';
 import { validate } from '../schemas/validate.ts';
-import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit, findForeignIds } from '../tasks/authorize-submit.ts';
 import { toSubmitResponse } from '../tasks/submit-task.ts';
 
@@ -30,7 +29,7 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
     by: authorField,
   }),
   response: z.object({ tasks: z.array(submitted) }).meta({ id: 'SubmittedTasks' }),
-  about: ({ body }) => (body.dryRun ? undefined : summarizeSubmission(undefined)),
+  about: ({ body }) => (body.dryRun ? undefined : { tasks: 'batch' }),
   run: async (context) => {
     const { state, caller, body, signal } = context;
     const requests = body.tasks.map((task, index) => withCallerTrace(parseTask(task, index), context.headers));

@@ -1,6 +1,7 @@
 import { getSession, RetryInspector } from '@reeve/sdk/changing';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
+import { toSignalSender } from '../../audit/audit.ts';
 import { formatAuthor } from '../../auth/caller.ts';
 import { redactSteps } from '../../auth/redaction.ts';
 import { isKnownPlain } from '../../sensitive/open-masker.ts';
@@ -91,7 +92,7 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
         const { wait } = body;
         const by = formatAuthor(caller, body.by);
         const options = { signal, by, ...(id !== undefined && { id }), ...(wait !== undefined && { wait }) };
-        const sender = { source: 'http', by: caller.name } as const;
+        const sender = toSignalSender(caller);
         const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
         state.shared.forget('audit');
         return { taskId: task.taskId, name, duplicate };

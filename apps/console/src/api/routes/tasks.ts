@@ -3,6 +3,7 @@ import { SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
+import { auditSubmits } from '../../audit/audit-request.ts';
 import { formatAuthor } from '../../auth/caller.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { maskedField, showTask } from '../../sensitive/reveal.ts';
@@ -187,14 +188,15 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     response: responses.submitted,
     lineResponse: responses.batchLine,
     status: 201,
-    about: ({ body }) => summarizeSubmission(body),
+    about: ({ body }) => summarizeSubmission(body as TaskRequest),
     headers: SUBMIT_KEY_HEADER,
     run: (context) => submitByKey(context, context.body as TaskRequest),
     lines: (input, context) => {
       const { state, caller, signal } = context;
       const withKey = keyLines(context);
       const prepare = async (request: TaskRequest, line: number) => {
-        await authorizeSubmit(context, request);
+        const submits = { context, call: 'POST /tasks', about: {}, isStream: true };
+        await auditSubmits(submits, (audited) => authorizeSubmit(audited, request));
         return withKey(withCallerTrace(request, context.headers), line);
       };
       const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
@@ -215,7 +217,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     response: responses.submitted,
     status: 201,
     statusIfFound: 200,
-    about: ({ body }) => summarizeSubmission(body),
+    about: ({ body }) => summarizeSubmission(body as TaskRequest),
     run: async (context) => {
       const task = await submit(context, { ...(context.body as TaskRequest), id: parseTaskId(context.params.id) });
       return SubmittedTask.hasMade(task) ? toSubmitResponse(task) : new ExistingResponse(toSubmitResponse(task));

@@ -4,7 +4,6 @@ import * as z from 'zod';
 import { formatAuthor, requireRight } from '../../auth/caller.ts';
 import { RIGHTS } from '../../auth/rights.ts';
 import { hashKey, isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../../auth/tokens/token-store.ts';
-import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { deriveApiKey, KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { IDEMPOTENCY_MS } from '../idempotency/idempotency-store.ts';
 import { type ApiRoute, route } from '../route.ts';
@@ -42,16 +41,6 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     summary: 'List API keys, without their secrets',
     response: responses.tokens,
     run: async ({ state }) => ({ tokens: (await state.tokens.list()).map(withoutHash) }),
-  }),
-  route({
-    method: 'GET',
-    path: '/audit',
-    may: 'admin',
-    operationId: 'getAuditLog',
-    summary: 'List recent signals and changes made over HTTP, newest first',
-    headers: SHARED_HEADER,
-    response: responses.audit,
-    run: async (context) => ({ entries: await readShared(context, 'audit', () => context.state.audit.read()) }),
   }),
   route({
     method: 'POST',

@@ -1,3 +1,4 @@
+import { AUDIT_CATEGORIES, AUDIT_OUTCOMES } from '@reeve/tasks/audit';
 import * as z from 'zod';
 import { RIGHTS } from '../../auth/rights.ts';
 import { count, time } from './response-fields.ts';
@@ -62,19 +63,39 @@ export const newToken = token
 export type CreatedToken = z.infer<typeof newToken>;
 export const revoked = z.object({ name: z.string(), done: z.literal('revoked') }).meta({ id: 'RevokedToken' });
 
+const category = z.enum(AUDIT_CATEGORIES);
+
+const auditEntry = z
+  .object({
+    id: z.string(),
+    category,
+    by: z.string(),
+    unverified: z.literal(true).optional().describe('Present if the sender chose `by` itself.'),
+    address: z.string().optional().describe('IP address of an HTTP client.'),
+    action: z.string().describe('Such as `key.create`.'),
+    object: z.string().optional().describe('Such as `key:ci`.'),
+    outcome: z.enum(AUDIT_OUTCOMES),
+    reason: z.string().optional().describe('Error code, or the cause of a gap.'),
+    call: z.string().describe('Method and route, command, or SDK method.'),
+    about: z.record(z.string(), z.unknown()).describe('Details such as names and the filter.'),
+    firstAt: time,
+    lastAt: time,
+    times: count.describe('Number of identical events from `firstAt` to `lastAt`.'),
+  })
+  .meta({ id: 'AuditEntry' });
+
 export const audit = z
   .object({
-    entries: z.array(
-      z.object({
-        by: z.string(),
-        call: z.string().describe('Method and route, or the command or SDK method that sent a signal.'),
-        about: z.record(z.string(), z.unknown()).describe('Details such as names and the filter.'),
-        firstAt: time,
-        lastAt: time,
-        times: count.describe('Number of consecutive identical requests.'),
-        unverified: z.literal(true).optional().describe('Present if the sender of a signal chose `by` itself.'),
-      }),
-    ),
+    entries: z.array(auditEntry),
+    next: z.string().optional().describe('Pass it as `before` to get the next page.'),
+    shortened: z.array(category).optional().describe('The categories that have more entries than `perCategory`.'),
+    gaps: z
+      .array(auditEntry)
+      .describe('The latest 100 periods within the requested time in which entries may be missing.'),
+    endsAt: z.record(z.string(), time).describe('By category, the time up to which entries have been deleted.'),
+    archived: z.boolean().describe('Whether history has answered. Otherwise these are only recent entries.'),
+    incomplete: z.object({ code: z.literal('history_unavailable'), message: z.string() }).optional(),
+    absentConsoles: z.array(z.string()).optional().describe('Hosts of consoles that have lost their session.'),
   })
   .meta({ id: 'AuditLog' });
 export type AuditLog = z.infer<typeof audit>;

@@ -1,11 +1,12 @@
-import type * as z from 'zod';
-import type { taskRequest } from '../schemas/task-request.ts';
+import type { TaskRequest } from '@reeve/sdk';
+import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
+import type { AuditDetails } from '@reeve/tasks/audit';
 
-/** Summarizes a submission for the audit log, which merges consecutive identical entries. */
-export function summarizeSubmission(body: z.infer<typeof taskRequest> | undefined): Record<string, unknown> {
-  if (body === undefined) return { tasks: 'batch' };
-  const { queue = 'default' } = body;
-  return 'handler' in body
-    ? { handler: body.handler, queue }
-    : { command: body.shell === undefined ? body.argv[0] : 'sh', queue };
+/** Names the work of a task for the audit log. The payload, the arguments and the environment stay out. */
+export function summarizeSubmission(request: TaskRequest): AuditDetails {
+  const { queue = SPEC_DEFAULTS.queue } = request;
+  if (!('handler' in request))
+    return { command: 'shell' in request && request.shell ? 'sh' : request.argv?.[0], queue };
+  const workflow = parseWorkflowName(request.handler);
+  return workflow === undefined ? { handler: request.handler, queue } : { workflow, queue };
 }

@@ -26,7 +26,7 @@ import { rejectMask } from '../../sensitive/reveal.ts';
 import { ApiError } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
 
-type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal'>;
+type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal' | 'onSubmit'>;
 
 /** Maximum depth to which nested workflows are inspected. */
 const DEPTH_MAX = 8;
@@ -36,6 +36,7 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   // The route may have admitted the caller for another right, which applies in more queues.
   const caller = narrowTo(context.caller, 'submit');
   const { queue = SPEC_DEFAULTS.queue } = request;
+  context.onSubmit?.(request, depth);
   if ('argv' in request || 'shell' in request) requireQueue(narrowTo(caller, 'commands'), queue);
   if (depth === 0 && 'payload' in request) rejectMask(request.payload);
   if ('signal' in request) rejectMask(request.signal);

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
 import { withCallerTrace, withSender } from '@reeve/sdk/following';
+import { toSignalSender } from '../../audit/audit.ts';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
@@ -34,7 +35,7 @@ async function submitWithSignal(
   { state, caller }: RequestContext<unknown, unknown>,
   { handler, payload, signal: given, ...options }: SignalledRequest,
 ): Promise<TaskHandle> {
-  const signal = withSender({ ...given, by: formatAuthor(caller, given.by) }, { source: 'http', by: caller.name });
+  const signal = withSender({ ...given, by: formatAuthor(caller, given.by) }, toSignalSender(caller));
   const task = await state.reeve.submit(handler, payload, { ...options, signal });
   state.shared.forget('audit');
   return task;

@@ -1,6 +1,5 @@
-/** API keys (called tokens in commands and routes) and the audit log. */
+/** API keys (called tokens in commands and routes). */
 
-export { type AuditEntry, AuditStore } from '../../audit/audit-store.ts';
 export type { Right } from '../rights.ts';
 export {
   isTokenName,

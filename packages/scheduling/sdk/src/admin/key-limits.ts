@@ -12,6 +12,7 @@ import {
   LIMIT_NAME_ADVICE,
   toLimitSetting,
 } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
@@ -69,11 +70,23 @@ export class Keys {
       const advice = `Use a whole number from 0 to ${AT_ONCE_MAX}. To remove the limit, call keys.remove().`;
       throw invalidArgument(`Invalid limit ${quoteValue(limit)}.`, { advice });
     }
-    await this.#connection.run(async (client, request) => {
-      // Applications set their limits on every start, which must not fill the history.
-      if (flattenKeyLimits(await this.#read(client, request)).get(key) === limit) return;
-      await setSetting(client, this.#layout, { key: setting, value: limit, by, ...request });
-    }, options);
+    await this.#audited(
+      {
+        action: 'limit.set',
+        call: 'keys.set()',
+        object: `limit:${key}`,
+        by: options.by,
+        about: { limit },
+        isChange: Boolean,
+      },
+      () =>
+        this.#connection.run(async (client, request) => {
+          // Applications set their limits on every start, which must not fill the history.
+          if (flattenKeyLimits(await this.#read(client, request)).get(key) === limit) return false;
+          await setSetting(client, this.#layout, { key: setting, value: limit, by, ...request });
+          return true;
+        }, options),
+    );
     return { key, limit };
   }
 
@@ -95,9 +108,13 @@ export class Keys {
   /** Removes a limit, and resolves to whether it existed. A key then has the limit of its family. */
   async remove(key: string, options?: KeyLimitOptions): Promise<boolean> {
     const change = { key: requireSetting(key), by: options?.by ?? 'sdk' };
-    return this.#connection.run(
-      (client, request) => removeSetting(client, this.#layout, { ...change, ...request }),
-      options,
+    return this.#audited(
+      { action: 'limit.remove', call: 'keys.remove()', object: `limit:${key}`, by: options?.by, isChange: Boolean },
+      () =>
+        this.#connection.run(
+          (client, request) => removeSetting(client, this.#layout, { ...change, ...request }),
+          options,
+        ),
     );
   }
 
@@ -115,6 +132,10 @@ export class Keys {
       'limits',
     );
     return new Map(Object.entries(familySettings.safeParse(document ?? {}).data ?? {}));
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
   }
 }
 

@@ -1,6 +1,7 @@
 import { DURATION_MS_MAX, parseDurationMs } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { UNKNOWN_QUEUE } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import type { Duration } from '../options/submit-options.ts';
@@ -81,24 +82,43 @@ export class Queues {
   async pause(queue: string, options: QueueOptions & { readonly reason?: string | undefined } = {}): Promise<void> {
     const change = { of: { queue }, by: checkChange(queue, options, [...OPTIONS, 'reason']), reason: options.reason };
     requireText(change.reason, 'reason');
-    await this.#run((client, { layout, request }) => pauseTasks(client, layout, { ...change, ...request }), options);
+    await this.#audited(
+      { action: 'queue.pause', call: 'queues.pause()', object: `queue:${queue}`, by: options.by },
+      () => this.#run((client, { layout, request }) => pauseTasks(client, layout, { ...change, ...request }), options),
+    );
   }
 
   /** Resumes a queue, if it is paused. */
   async resume(queue: string, options: QueueOptions = {}): Promise<void> {
     const change = { of: { queue }, by: checkChange(queue, options, OPTIONS) };
-    await this.#run((client, { layout, request }) => resumeTasks(client, layout, { ...change, ...request }), options);
+    await this.#audited(
+      { action: 'queue.resume', call: 'queues.resume()', object: `queue:${queue}`, by: options.by },
+      () => this.#run((client, { layout, request }) => resumeTasks(client, layout, { ...change, ...request }), options),
+    );
   }
 
   /** Changes the given settings, and keeps the others. Running tasks continue. */
   async set(queue: string, settings: QueueSettings, options: QueueOptions = {}): Promise<void> {
     const change = { queue, by: checkChange(queue, options, OPTIONS), ...parseSettings(settings) };
-    await this.#run((client, { layout, request }) => updateQueue(client, layout, { ...change, ...request }), options);
+    await this.#audited(
+      {
+        action: 'queue.update',
+        call: 'queues.set()',
+        object: `queue:${queue}`,
+        by: options.by,
+        about: { ...settings },
+      },
+      () => this.#run((client, { layout, request }) => updateQueue(client, layout, { ...change, ...request }), options),
+    );
   }
 
   #run<T>(work: (client: Coordination, scan: ScanOptions) => Promise<T>, options: CallOptions | undefined): Promise<T> {
     const { connection, layout } = this.#session;
     return connection.run((client, request) => work(client, { layout, request }), options);
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#session.connection, root: this.#session.layout.root }, call, change);
   }
 }
 

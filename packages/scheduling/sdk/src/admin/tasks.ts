@@ -1,5 +1,6 @@
 import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { listWithArchived } from '../history/list-archived.ts';
@@ -171,7 +172,11 @@ export class Tasks {
   async repin(which: string | TaskFilter, options: RepinOptions & BulkOptions): Promise<unknown> {
     requireFields(options, 'option', ['to', 'force', 'signal', ...(typeof which === 'string' ? [] : BULK_OPTIONS)]);
     await requireRepinTarget(this.#session, options);
-    if (typeof which === 'string') return void (await repinTask(this.#session, taskIdOf(which), options));
+    if (typeof which === 'string')
+      return void (await this.#audited(
+        { action: 'task.repin', call: 'tasks.repin()', object: `task:${which}`, about: { to: options.to } },
+        () => repinTask(this.#session, taskIdOf(which), options),
+      ));
     const { to, ...rest } = options;
     return this.#change('repin', which, to === null ? rest : { ...rest, to });
   }
@@ -181,8 +186,15 @@ export class Tasks {
     return this.#change('delete', filter, options);
   }
 
-  async #change(action: Change, given: TaskFilter, options: AnyOptions): Promise<BulkResult> {
+  async #change(action: Change, filter: TaskFilter, options: AnyOptions): Promise<BulkResult> {
     checkOptions(action, options);
+    const { by, to, limit, dryRun } = options;
+    const apply = () => this.#apply(action, filter, options);
+    const call = { action: `tasks.${action}`, call: `tasks.${action}()`, by, about: { filter, to, limit } } as const;
+    return dryRun === true ? apply() : this.#audited(call, apply);
+  }
+
+  async #apply(action: Change, given: TaskFilter, options: AnyOptions): Promise<BulkResult> {
     const { signal = new AbortController().signal, dryRun, limit, includeOnce, by = 'sdk', ...rest } = options;
     const upTo = parseUpTo(options.upTo);
     // A release selects tasks by itself.
@@ -209,6 +221,10 @@ export class Tasks {
       ...(incomplete && { incomplete }),
       ...(warning && { warning }),
     };
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#session.connection, root: this.#session.layout.root }, call, change);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   WEIGHT_RULE,
   WEIGHTS,
 } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnAboutOldMasters } from '../query/old-masters.ts';
@@ -66,19 +67,27 @@ export class TenantWeights {
   ): Promise<ChangedWeight> {
     const key = requireSetting(fairnessKey);
     if (!isWeight(weight)) throw invalidArgument(`Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
-    const warnings = await this.#connection.run(async (client, request) => {
-      await setSetting(client, this.#layout, { key, value: weight, by, ...request });
-      return warnAboutOldMasters(client, this.#layout, { feature: 'fairness', subject: 'weights', ...request });
-    }, options);
+    const warnings = await this.#audited(
+      { action: 'weight.set', call: 'weights.set()', object: `tenant:${fairnessKey}`, by, about: { weight } },
+      () =>
+        this.#connection.run(async (client, request) => {
+          await setSetting(client, this.#layout, { key, value: weight, by, ...request });
+          return warnAboutOldMasters(client, this.#layout, { feature: 'fairness', subject: 'weights', ...request });
+        }, options),
+    );
     return { fairnessKey: `${fairnessKey}`, weight, warnings };
   }
 
   /** Restores the default weight of a tenant, and returns whether it had another. */
   async remove(fairnessKey: string | number, { by = 'sdk', ...options }: WeightOptions = {}): Promise<boolean> {
     const key = requireSetting(fairnessKey);
-    return await this.#connection.run(
-      (client, request) => removeSetting(client, this.#layout, { key, by, ...request }),
-      options,
+    return await this.#audited(
+      { action: 'weight.remove', call: 'weights.remove()', object: `tenant:${fairnessKey}`, by, isChange: Boolean },
+      () =>
+        this.#connection.run(
+          (client, request) => removeSetting(client, this.#layout, { key, by, ...request }),
+          options,
+        ),
     );
   }
 
@@ -111,6 +120,10 @@ export class TenantWeights {
       WEIGHTS,
     );
     return parseWeights({ ...(document as object) });
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
   }
 }
 

@@ -17,6 +17,7 @@ import {
   type NamespaceRecord,
   namespaceRoot,
 } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
@@ -75,18 +76,27 @@ export class Namespaces {
    */
   async create(name: string, options?: CallOptions): Promise<CreatedNamespace> {
     checkName(name);
-    return this.#connection.run(async (client, request) => {
-      const store = new NamespaceStore(client, this.#root, request);
-      const result = await store.create(name);
-      const stored = await store.existing(name);
-      await this.#addFolders(client, name);
-      if (stored.record.roles === 'to_inherit') {
-        await inheritRoles(client, { from: this.#root, to: this.#rootOf(name) }, request);
-        await store.rolesInherited(name);
-      }
-      const report = await this.#buildReport(client, stored, request);
-      return { ...report, result: result === 'created' ? 'created' : 'unchanged' };
-    }, options);
+    return this.#audited(
+      {
+        action: 'namespace.create',
+        call: 'namespaces.create()',
+        object: `namespace:${name}`,
+        isChange: ({ result }) => result === 'created',
+      },
+      () =>
+        this.#connection.run(async (client, request) => {
+          const store = new NamespaceStore(client, this.#root, request);
+          const result = await store.create(name);
+          const stored = await store.existing(name);
+          await this.#addFolders(client, name);
+          if (stored.record.roles === 'to_inherit') {
+            await inheritRoles(client, { from: this.#root, to: this.#rootOf(name) }, request);
+            await store.rolesInherited(name);
+          }
+          const report = await this.#buildReport(client, stored, request);
+          return { ...report, result: result === 'created' ? 'created' : 'unchanged' };
+        }, options),
+    );
   }
 
   /** Lists all namespaces, starting with the default one. */
@@ -126,9 +136,13 @@ export class Namespaces {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
       throw invalidArgument(`Invalid \`${bound}\` limit ${quoteValue(max)}: expected a positive integer or null.`);
     }
-    await this.#connection.run(
-      (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
-      options,
+    await this.#audited(
+      { action: 'namespace.limit', call: 'namespaces.limit()', object: `namespace:${name}`, about: { ...change } },
+      () =>
+        this.#connection.run(
+          (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
+          options,
+        ),
     );
     return this.get(name, options);
   }
@@ -152,7 +166,10 @@ export class Namespaces {
     const place = { root: this.#root, namespace: name };
     try {
       await this.#connection.repeat(call, (client) => new NamespaceStore(client, this.#root, call.request).known(name));
-      await this.#connection.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run());
+      await this.#audited(
+        { action: 'namespace.delete', call: 'namespaces.delete()', object: `namespace:${name}` },
+        () => this.#connection.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run()),
+      );
     } finally {
       call.dispose();
     }
@@ -191,6 +208,10 @@ export class Namespaces {
       workers: workers.length,
       unfinished: sizes.reduce((sum, { asked, finished }) => sum + Math.max(0, asked - finished), 0),
     };
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#connection, root: this.#root }, call, change);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Layout, RateTarget } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { warnOnce, warnUnknownOptions } from '../options/warnings.ts';
@@ -55,9 +56,19 @@ export class Rates {
     requireOptions(options, "Example: rates.set({ queue: 'mail' }, '10/s', { burst: 1 }).");
     warnUnknownOptions(options, SET_OPTIONS);
     const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: options.by ?? 'sdk' };
-    const limit = await this.#connection.run(
-      (client, request) => setRateLimit(client, this.#layout, { ...change, ...request }),
-      options,
+    const limit = await this.#audited(
+      {
+        action: 'rate.set',
+        call: 'rates.set()',
+        object: `rate:${change.target.name}`,
+        by: options.by,
+        about: { ...change.target, rate },
+      },
+      () =>
+        this.#connection.run(
+          (client, request) => setRateLimit(client, this.#layout, { ...change, ...request }),
+          options,
+        ),
     );
     for (const warning of limit.warnings) warnOnce(warning);
     return limit;
@@ -73,10 +84,25 @@ export class Rates {
   /** Removes a rate limit, and resolves to whether it existed. A key then has the limit of its family. */
   async remove(subject: RateSubject, options?: RateOptions): Promise<boolean> {
     const change = { target: toTarget(subject), by: options?.by ?? 'sdk' };
-    return this.#connection.run(
-      (client, request) => removeRateLimit(client, this.#layout, { ...change, ...request }),
-      options,
+    return this.#audited(
+      {
+        action: 'rate.remove',
+        call: 'rates.remove()',
+        object: `rate:${change.target.name}`,
+        by: options?.by,
+        about: { ...change.target },
+        isChange: Boolean,
+      },
+      () =>
+        this.#connection.run(
+          (client, request) => removeRateLimit(client, this.#layout, { ...change, ...request }),
+          options,
+        ),
     );
+  }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
   }
 }
 

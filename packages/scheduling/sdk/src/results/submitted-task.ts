@@ -19,6 +19,7 @@ import {
   type WaitingReason,
 } from '@reeve/tasks';
 import { describeKeptOutcomes } from '@reeve/tasks/journal';
+import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
@@ -182,7 +183,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   cancel(options?: CancelOptions): Promise<void> {
-    return this.cancelAs('operator', options);
+    return this.#audited('cancel', options?.by, () => this.cancelAs('operator', options));
   }
 
   async cancelAs(canceller: Canceller, { by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
@@ -204,7 +205,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     throw finished(this.taskId, status, 'Only a waiting or running task can be cancelled.');
   }
 
-  async start(options?: CallOptions): Promise<void> {
+  start(options?: CallOptions): Promise<void> {
+    return this.#audited('start', undefined, () => this.#start(options));
+  }
+
+  async #start(options?: CallOptions): Promise<void> {
     const { state, status, retry } = await this.#describe(options);
     if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
     if (state === 'running') return;
@@ -225,7 +230,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
 
   /** Like `retry`, for a workflow whose steps or definition change. */
   async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
-    const { taskId, cleanUps, kept, awaitedAgain, notUndone, warning } = await this.#rerun(change, options);
+    const { taskId, cleanUps, kept, awaitedAgain, notUndone, warning } = await this.#audited('retry', options?.by, () =>
+      this.#rerun(change, options),
+    );
     return {
       taskId,
       cleanUps,
@@ -237,7 +244,13 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & RetryResult> {
-    return this.#rerun(undefined, options);
+    return this.#audited('retry', options?.by, () => this.#rerun(undefined, options));
+  }
+
+  #audited<T>(verb: 'cancel' | 'start' | 'retry', by: string | undefined, change: () => Promise<T>): Promise<T> {
+    const { connection, layout } = this.#context;
+    const call = { action: `task.${verb}`, call: `task.${verb}()`, object: `task:${this.taskId}`, by } as const;
+    return audited({ connection, root: layout.root }, call, change);
   }
 
   async #rerun(

@@ -3,6 +3,7 @@ import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import { TaskChangesStore } from '@reeve/task-store';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout, TaskId } from '@reeve/tasks';
+import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { readTaskFates } from '../results/task-fates.ts';
@@ -77,10 +78,14 @@ export class Schedules {
   put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport>;
   async put(name: string, request: AnyScheduleRequest, options?: CallOptions): Promise<PutReport> {
     const schedule = await buildSchedule(name, request);
-    return this.#change(name, options, async (context, before) => {
-      await requireFeatures(context.store, [schedule]);
-      return putSchedule(context, schedule, { before });
-    });
+    return this.#audited(
+      { action: 'schedule.put', call: 'schedules.put()', object: `schedule:${name}`, isChange: isChanged },
+      () =>
+        this.#change(name, options, async (context, before) => {
+          await requireFeatures(context.store, [schedule]);
+          return putSchedule(context, schedule, { before });
+        }),
+    );
   }
 
   /** Lists the names of all schedules, sorted. */
@@ -126,13 +131,15 @@ export class Schedules {
     const at = Date.now();
     const { newTaskId, taskIdOf } = await import('../submit/task-id.ts');
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
-    return this.#run(options, async (store, { buildTickSpec }) => {
-      const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
-      const takenBy = await submitExtraTasks(store, { name }, ({ schedule }) => [
-        { taskId, spec: buildTickSpec(schedule, tick, at) },
-      ]);
-      return takenBy === undefined ? { taskId } : { taskId: takenBy, joined: true };
-    });
+    return this.#audited({ action: 'schedule.run', call: 'schedules.run()', object: `schedule:${name}` }, () =>
+      this.#run(options, async (store, { buildTickSpec }) => {
+        const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
+        const takenBy = await submitExtraTasks(store, { name }, ({ schedule }) => [
+          { taskId, spec: buildTickSpec(schedule, tick, at) },
+        ]);
+        return takenBy === undefined ? { taskId } : { taskId: takenBy, joined: true };
+      }),
+    );
   }
 
   /**
@@ -142,33 +149,46 @@ export class Schedules {
   async backfill(name: string, backfill: BackfillOptions): Promise<readonly BackfilledTick[]> {
     const { from: _, until: __, rerun: ___, parallel, mode, ...options } = backfill;
     let plan: readonly PlannedBackfill[] | undefined;
-    return this.#run(options, async (store, library, scan) => {
-      // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
-      plan ??= await planBackfill(await readExisting(store, name), backfill, { library, scan });
-      const ticks = plan;
-      if (mode !== 'dry')
-        await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
-          buildBackfillTasks(schedule, ticks, { library, parallel }),
-        );
-      return ticks.map(({ report }) => report);
-    });
+    return this.#audited(
+      {
+        action: 'schedule.backfill',
+        call: 'schedules.backfill()',
+        object: `schedule:${name}`,
+        isChange: () => mode !== 'dry',
+      },
+      () =>
+        this.#run(options, async (store, library, scan) => {
+          // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
+          plan ??= await planBackfill(await readExisting(store, name), backfill, { library, scan });
+          const ticks = plan;
+          if (mode !== 'dry')
+            await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
+              buildBackfillTasks(schedule, ticks, { library, parallel }),
+            );
+          return ticks.map(({ report }) => report);
+        }),
+    );
   }
 
   /** Pauses a schedule until `resume()`. */
   async pause(name: string, { reason, ...options }: CallOptions & { readonly reason?: string } = {}) {
     const since = Date.now();
-    return this.#edit(name, options, (schedule) => {
-      const { afterPause: _, ...rest } = schedule;
-      return schedule.paused ? schedule : { ...rest, paused: { since, ...(reason && { reason }) } };
-    });
+    return this.#audited({ action: 'schedule.pause', call: 'schedules.pause()', object: `schedule:${name}` }, () =>
+      this.#edit(name, options, (schedule) => {
+        const { afterPause: _, ...rest } = schedule;
+        return schedule.paused ? schedule : { ...rest, paused: { since, ...(reason && { reason }) } };
+      }),
+    );
   }
 
   /** Resumes a schedule. With `missed: 'submit'`, the ticks of the pause are handled by the schedule's `missed` policy. */
   async resume(name: string, { missed, ...options }: CallOptions & { readonly missed?: 'submit' | undefined } = {}) {
-    return this.#edit(name, options, ({ paused, ...schedule }) => {
-      if (paused === undefined) return schedule;
-      return { ...schedule, ...(missed === 'submit' && { afterPause: 'missed' as const }) };
-    });
+    return this.#audited({ action: 'schedule.resume', call: 'schedules.resume()', object: `schedule:${name}` }, () =>
+      this.#edit(name, options, ({ paused, ...schedule }) => {
+        if (paused === undefined) return schedule;
+        return { ...schedule, ...(missed === 'submit' && { afterPause: 'missed' as const }) };
+      }),
+    );
   }
 
   /** Deletes a schedule. Its tasks keep running, unless `tasks` is `cancel`. Rejects with `schedule_unknown`. */
@@ -176,16 +196,18 @@ export class Schedules {
     name: string,
     { tasks, ...options }: CallOptions & { readonly tasks?: 'cancel' | undefined } = {},
   ): Promise<void> {
-    await this.#run(options, async (store, _, { client, request }) => {
-      let unfinished: readonly TaskId[] = [];
-      const remove = async () => {
-        const stored = await readExisting(store, name);
-        unfinished = stored.ticks?.record.unfinished ?? [];
-        return store.remove(stored);
-      };
-      await requireWritten(retryOnConflict(remove), this.#layout);
-      if (tasks === 'cancel') await new TaskChangesStore(client, this.#layout).cancel(unfinished, request);
-    });
+    await this.#audited({ action: 'schedule.delete', call: 'schedules.delete()', object: `schedule:${name}` }, () =>
+      this.#run(options, async (store, _, { client, request }) => {
+        let unfinished: readonly TaskId[] = [];
+        const remove = async () => {
+          const stored = await readExisting(store, name);
+          unfinished = stored.ticks?.record.unfinished ?? [];
+          return store.remove(stored);
+        };
+        await requireWritten(retryOnConflict(remove), this.#layout);
+        if (tasks === 'cancel') await new TaskChangesStore(client, this.#layout).cancel(unfinished, request);
+      }),
+    );
   }
 
   /** Validates several schedules, then creates or updates them. With `prune`, deletes the others from the same source. */
@@ -194,7 +216,15 @@ export class Schedules {
     options: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
     const wanted = await buildSchedules(requests);
-    return this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout }, wanted, options));
+    return this.#audited(
+      {
+        action: 'schedule.apply',
+        call: 'schedules.apply()',
+        about: { names: Object.keys(requests) },
+        isChange: (reports) => options.mode !== 'dry' && reports.some(isChanged),
+      },
+      () => this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout }, wanted, options)),
+    );
   }
 
   async #edit(name: string, options: CallOptions, change: (schedule: Schedule) => Schedule): Promise<ScheduleReport> {
@@ -236,6 +266,10 @@ export class Schedules {
       return work(new stores.ScheduleStore(client, this.#layout, request), library, scan);
     }, options);
   }
+
+  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
+    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
+  }
 }
 
 interface ReportContext {
@@ -256,4 +290,8 @@ async function buildReports(
 async function buildOneReport(stored: StoredSchedule, reporting: ReportContext): Promise<ScheduleReport> {
   const [report] = await buildReports([stored], reporting);
   return report as ScheduleReport;
+}
+
+function isChanged({ result }: { readonly result: string }): boolean {
+  return result !== 'unchanged';
 }

@@ -11,6 +11,7 @@ const BYTES_MAX = 64 * 1024;
 const request = z.object({
   source: z.enum(['sdk', 'cli', 'http']),
   by: z.string().max(1_000).exactOptional(),
+  address: z.string().max(100).exactOptional(),
   taskId: z.string().max(36),
   name: z.string().max(128),
 });
@@ -21,6 +22,8 @@ const log = z.object({ v: z.literal(1), entries: z.array(entry) });
 export interface SignalAuditRequest {
   readonly source: 'sdk' | 'cli' | 'http';
   readonly by?: string;
+  /** Of an HTTP client. */
+  readonly address?: string;
   readonly taskId: string;
   readonly name: string;
 }

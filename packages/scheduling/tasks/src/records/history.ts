@@ -12,6 +12,8 @@ export class HistoryLayout {
   readonly standby: string;
   /** The bearer token for queries about this namespace, as text. */
   readonly token: string;
+  /** The second token that queries of the audit log need. Producers and workers cannot read it. */
+  readonly auditToken: string;
   /** A `HistoryCursor`. While it exists, the primary retains tasks that are not archived. */
   readonly cursor: string;
   /** The latest `HistoryGap` records. */
@@ -28,6 +30,7 @@ export class HistoryLayout {
     this.servers = `${this.folder}/servers`;
     this.standby = `${this.folder}/standby`;
     this.token = `${this.folder}/token`;
+    this.auditToken = `${this.folder}/audit-token`;
     this.cursor = `${this.folder}/cursor`;
     this.gaps = `${this.folder}/gaps`;
     this.erasures = `${this.folder}/erasures`;

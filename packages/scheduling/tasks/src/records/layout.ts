@@ -1,4 +1,5 @@
 import { SIGNAL_AUDIT_INBOXES, type SignalAuditInbox } from '../durable/signal-audit.ts';
+import { AuditLayout } from './audit-layout.ts';
 import type { TaskId } from './task.ts';
 
 /** Tasks, statuses and retries are spread over this many buckets, so that no child list nears the 1 MB packet limit. */
@@ -73,6 +74,7 @@ export class Layout {
   readonly deletions: string;
   /** Holds the audit log of signals. Its children are the inboxes. */
   readonly signalAudit: string;
+  readonly auditLog: AuditLayout;
   readonly progress: string;
   readonly uniques: string;
   /** Markers of tasks that need a completion notification. */
@@ -117,6 +119,7 @@ export class Layout {
     this.requests = `${root}/requests`;
     this.deletions = `${root}/requests/deletions`;
     this.signalAudit = `${root}/signal-audit`;
+    this.auditLog = new AuditLayout(root);
     this.progress = `${root}/progress`;
     this.uniques = `${root}/uniques`;
     this.notices = `${root}/notices`;

@@ -1,0 +1,82 @@
+import { messageOf } from '@reeve/base';
+import { AuditWriter } from '@reeve/task-store/audit';
+import { Layout } from '@reeve/tasks';
+import { type AuditEvent, toOutcome } from '@reeve/tasks/audit';
+import type { Command } from 'commander';
+import type { Work } from '../commands/action.ts';
+import { FILTER_OPTIONS } from '../commands/tasks/filter-options.ts';
+import { type Context, type ReportedChange, withClient, withoutNamespace } from '../context.ts';
+import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
+import { localIdentity } from '../input/local-identity.ts';
+import { toReport } from '../report-error.ts';
+import type { AuditedCommand } from './audited-commands.ts';
+
+interface Invocation {
+  readonly path: string;
+  readonly command: Command;
+  readonly audited: AuditedCommand;
+}
+
+type Ending = Pick<AuditEvent, 'outcome' | 'reason'>;
+
+/** Runs a command that changes something, and records it in the audit log, also if it fails or is interrupted. */
+export async function runAudited(invocation: Invocation, context: Context, work: Work): Promise<ExitCode | undefined> {
+  const { dryRun, wait } = invocation.command.opts();
+  if (dryRun === true) return work(context);
+  const changes: ReportedChange[] = [];
+  const record = (ending: Ending) => store(context, invocation, listEvents(invocation, changes, ending));
+  try {
+    const exitCode = await work({ ...context, onChange: (change) => void changes.push(change) });
+    // The exit code may be that of a wait after the change, or mean that only some tasks were changed.
+    await record(exitCode ? { outcome: 'unknown', reason: `exit_${exitCode}` } : {});
+    return exitCode;
+  } catch (error) {
+    const { code, exitCode } = toReport(error);
+    const wasAttempted = changes.length > 0 || (exitCode !== EXIT_CODES.usage && code !== 'unreachable');
+    const ending = toEnding(error);
+    if (wasAttempted) await record(wait && ending.outcome === 'failed' ? { ...ending, outcome: 'unknown' } : ending);
+    throw error;
+  }
+}
+
+function toEnding(error: unknown): Ending {
+  const isDenied = Object(Object(error).facts).reason === 'no_auth';
+  const reason = isDenied ? 'no_auth' : toReport(error).code;
+  return { outcome: toOutcome(reason), reason };
+}
+
+function listEvents({ path, command, audited }: Invocation, changes: readonly ReportedChange[], ending: Ending) {
+  const { action, kind, bulk, options = [], describe } = audited;
+  const raw = command.opts();
+  const pick = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, raw[name]]));
+  const { names: described, about: extra } = describe?.(command.processedArgs) ?? {};
+  const names = described ?? [command.processedArgs[0] ?? []].flat().map(String);
+  const about = { ...pick(options), ...extra };
+  const event = { by: localIdentity(), unverified: true, action, call: `reeve ${path}`, about } as const;
+  if (bulk !== undefined && names.length === 0) {
+    // Without a report, it has found no tasks, or was not confirmed.
+    if (changes.length === 0 && ending.outcome === undefined) return [];
+    const selection = { filter: pick(FILTER_OPTIONS), ...pick(['all', 'limit']), tasks: changes[0]?.tasks };
+    return [{ ...event, ...ending, action: bulk, about: { ...about, ...selection } }];
+  }
+  const each = changes.map(({ name, error }) => ({ name, ending: error === undefined ? {} : toEnding(error) }));
+  const objects = each.length > 0 ? each : names.map((name) => ({ name, ending }));
+  if (kind === undefined || objects.length === 0) return [{ ...event, ...ending }];
+  return objects.map((one) => ({ ...event, ...one.ending, object: `${kind}:${one.name}` }));
+}
+
+async function store(context: Context, { audited }: Invocation, events: readonly AuditEvent[]): Promise<void> {
+  if (events.length === 0) return;
+  // Ctrl-C must not skip the entry of a change that has taken effect.
+  const own = { ...(audited.isClusterWide ? withoutNamespace(context) : context), stop: new AbortController().signal };
+  const layout = new Layout(own.settings.root);
+  const problem = await withClient(own, async (client) => {
+    // The coordinators may hold only configuration, and no namespace with a log.
+    if ((await client.exists(layout.primary)) === undefined) return undefined;
+    const writer = new AuditWriter({ withClient: (work) => work(client), layout });
+    await Promise.all(events.map((event) => writer.add(event)));
+    return (await writer.close()) ? undefined : 'the coordinators have not accepted its entry';
+  }).catch(messageOf);
+  if (problem !== undefined && events.some(({ outcome }) => outcome === undefined))
+    context.output.note(`Warning: the audit log lacks this change: ${problem}`);
+}

@@ -1,0 +1,42 @@
+import type { Command } from 'commander';
+import { wholeNumber } from '../../input/numbers.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+import type { RawAudit } from './show-audit.ts';
+
+/** `reeve audit`: queries the audit log. */
+export function addAudit(program: Command, act: Act): void {
+  const command = program
+    .command('audit')
+    .summary('Query the audit log')
+    .description(
+      'Show changes, sign-ins and refusals, newest first. Without options, it shows the latest 20 entries of each category.',
+    )
+    .option('--since <time>', 'Only entries at or after this time, such as 2h, yesterday or 2026-01-31')
+    .option('--until <time>', 'Only entries before this time')
+    .option('--by <name>', 'Only entries of this user or API key')
+    .option('--action <actions>', 'Only these actions, such as key.create, or their subject, such as key', addWords)
+    .option('--object <object>', 'Only entries about this object, such as key:ci or a task id')
+    .option('--outcome <outcomes>', 'Only these outcomes: ok, refused, failed, unknown', addWords)
+    .option('--category <categories>', 'Only these categories, such as access, changes or sessions', addWords)
+    .option('--limit <number>', 'Maximum number of entries (default: 100)', wholeNumber({ min: 1, max: 1_000_000 }))
+    .option('--all', 'Show every matching entry')
+    .option('--before <position>', 'Continue a listing at the position that it printed');
+  withSettings(command)
+    .addHelpText(
+      'after',
+      examples(
+        'reeve audit',
+        'reeve audit --action key --since 90d',
+        'reeve audit --by ada@example.com --outcome refused',
+        'reeve audit --since 2026-01-01 --until 2026-02-01 --all --json',
+      ),
+    )
+    .action((raw: RawAudit, self: Command) =>
+      act(self, async (context) => (await import('./show-audit.ts')).showAudit(context, raw)),
+    );
+}
+
+function addWords(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...text.split(',').map((word) => word.trim().toLowerCase())];
+}

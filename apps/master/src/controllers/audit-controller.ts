@@ -1,0 +1,139 @@
+import { type Clock, codeOf, type Logger, messageOf } from '@reeve/base';
+import type { Coordination, TransactionPart } from '@reeve/client';
+import type { PrimaryStore } from '@reeve/task-store';
+import { type AuditBacklog, AuditLogStore, ConsoleMarks } from '@reeve/task-store/audit';
+import type { Layout } from '@reeve/tasks';
+import { toGapEntry } from '@reeve/tasks/audit';
+import type { Controller, EventType } from './controller.ts';
+
+/** Each run rewrites the last pages, so the entries of this period share one. */
+const INTERVAL_MS = 1_000;
+const STALLED_INTERVAL_MS = 60_000;
+/** A console that has had no session for this long counts as dead. */
+const CONSOLE_GRACE_MS = 120_000;
+/** A console's oldest unwritten count is younger than this when its session ends. */
+const CONSOLE_LAG_MS = 60_000;
+const PARTIAL_MOVES_MAX = 20;
+const NO_BACKLOG: AuditBacklog = { items: [], entries: [], signals: [] };
+
+export interface AuditControllerOptions {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Moves audit entries from their inboxes into the log, which senders may not write, and reports lost consoles as gaps. */
+export class AuditController implements Controller {
+  readonly #options: AuditControllerOptions;
+  readonly #log: AuditLogStore;
+  readonly #sources: readonly string[];
+  /** The consoles without a session: when this term has noticed that, and from when entries may be missing. */
+  #absent = new Map<string, { readonly since: number; readonly from: number }>();
+  /** True at first, because an earlier term may have left entries. */
+  #hasChanges = true;
+  #isFirstRun = true;
+  #isBusy = false;
+  #notBefore = 0;
+
+  constructor(options: AuditControllerOptions) {
+    this.#options = options;
+    this.#log = new AuditLogStore(options.client, options.layout);
+    const { auditLog, signalAudit } = options.layout;
+    this.#sources = [`${signalAudit}/`, `${auditLog.folder}/`, `${auditLog.earlierLog}/`];
+  }
+
+  get dueAt(): number | undefined {
+    if (this.#isBusy) return undefined;
+    if (this.#hasChanges) return this.#notBefore;
+    const since = Math.min(...[...this.#absent.values()].map((one) => one.since));
+    return Number.isFinite(since) ? Math.max(this.#notBefore, since + CONSOLE_GRACE_MS) : undefined;
+  }
+
+  changed(path: string, type: EventType): void {
+    const { consoles, earlierLog } = this.#options.layout.auditLog;
+    const isNews = type === 'created' ? this.#sources.some((source) => path.startsWith(source)) : path === earlierLog;
+    if (isNews || path.startsWith(consoles)) this.#hasChanges = true;
+  }
+
+  work(): (() => Promise<void>) | undefined {
+    const { clock, logger } = this.#options;
+    const { dueAt } = this;
+    if (dueAt === undefined || clock.now() < dueAt) return undefined;
+    this.#hasChanges = false;
+    this.#isBusy = true;
+    return async () => {
+      const problem = await this.#run().catch(toProblem);
+      if (problem !== undefined) {
+        logger.warn({ event: 'signal_audit_stalled', reason: problem }, 'cannot store audit entries; retrying');
+        this.#hasChanges = true;
+      }
+      this.#notBefore = clock.now() + (problem === undefined ? INTERVAL_MS : STALLED_INTERVAL_MS);
+      this.#isBusy = false;
+    };
+  }
+
+  /** Returns the reason if entries remain. */
+  async #run(): Promise<string | undefined> {
+    let items = await this.#log.listInboxes();
+    let problem: string | undefined;
+    do {
+      const backlog = await this.#log.readMovable(items);
+      problem ??= await this.#move(backlog).catch(toProblem);
+      // Signals are rejected once their inbox is full, so they must leave it even while the log cannot be written.
+      if (problem === undefined || (await this.#write(await this.#log.planSignalMove(backlog))) === undefined)
+        for (const { name, ...facts } of backlog.signals)
+          this.#options.logger.info({ event: 'signal_sent', signal: name, ...facts }, 'a signal was sent to a task');
+      items = items.slice(Math.max(1, backlog.items.length));
+    } while (items.length > 0);
+    return problem ?? this.#reportLostConsoles();
+  }
+
+  async #move(backlog: AuditBacklog, extra: readonly TransactionPart[] = []): Promise<string | undefined> {
+    const { store } = this.#options;
+    for (let tries = 0; tries < PARTIAL_MOVES_MAX; tries += 1) {
+      const { parts, isPartial } = await this.#log.planMove(backlog, `${store.since}-${store.epoch}`);
+      const problem = await this.#write(isPartial ? parts : [...parts, ...extra]);
+      if (problem !== undefined || !isPartial) return problem;
+    }
+    return 'consoles of version 1.2 write faster than their entries are copied';
+  }
+
+  async #write(parts: readonly TransactionPart[]): Promise<string | undefined> {
+    if (parts.length === 0) return undefined;
+    const [refusal] = await this.#options.store.write({ items: [parts], toParts: (item) => item });
+    return refusal && `another client has changed the audit log (${refusal.code})`;
+  }
+
+  async #reportLostConsoles(): Promise<string | undefined> {
+    const { client, layout, clock } = this.#options;
+    const marks = (await new ConsoleMarks(client, layout).list()).filter(({ isConnected }) => !isConnected);
+    const now = clock.now();
+    // A console may have died at any time since the previous term's last write.
+    const seenAt = this.#isFirstRun && marks.length > 0 ? (await this.#log.readIndex()).writtenAt : now;
+    this.#isFirstRun = false;
+    const noticed = { since: now, from: Math.min(seenAt || now, now) - CONSOLE_LAG_MS };
+    this.#absent = new Map(marks.map(({ id }) => [id, this.#absent.get(id) ?? noticed]));
+    for (const { id, path, host } of marks) {
+      const { since, from } = this.#absent.get(id) ?? noticed;
+      if (now < since + CONSOLE_GRACE_MS) continue;
+      const gap = toGapEntry(`lost-${id}-${since}`.slice(-64), {
+        reason: 'console_lost',
+        from,
+        to: since,
+        about: { host },
+      });
+      const problem = await this.#move({ ...NO_BACKLOG, entries: [gap] }, [{ op: 'delete', path }]);
+      if (problem !== undefined) return problem;
+      this.#absent.delete(id);
+    }
+    return undefined;
+  }
+}
+
+/** Other errors end the term. A wrong ACL would end every term, and stop all scheduling. */
+function toProblem(error: unknown): string {
+  if (codeOf(error) === 'no_auth' || codeOf(error) === 'record_refused') return messageOf(error);
+  throw error;
+}

@@ -1,0 +1,81 @@
+import { hostname } from 'node:os';
+import { codeOf } from '@reeve/base';
+import type { AuditWriter } from '@reeve/task-store/audit';
+import { Layout } from '@reeve/tasks';
+import type { AuditEvent } from '@reeve/tasks/audit';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { getSession } from '../connection/session-access.ts';
+import { ReeveError } from '../reeve-error.ts';
+
+/** Nothing was attempted. */
+const INVALID = ['invalid_argument', 'invalid_task', 'invalid_schedule'];
+
+/** By the root of their namespace. */
+type Writers = Map<string, Promise<AuditWriter>>;
+
+const writersByConnection = new WeakMap<ReconnectingClient, Writers>();
+
+export interface AuditedCall<Result> extends Pick<AuditEvent, 'action' | 'object' | 'call' | 'about'> {
+  readonly by?: string | undefined;
+  /** Returns false for a call that has changed nothing. Applications repeat some calls on every start. */
+  readonly isChange?: (result: Result) => boolean;
+}
+
+interface Target {
+  readonly connection: ReconnectingClient;
+  readonly root: string;
+}
+
+/** Records the changes that are made through a connection from now on. */
+export function enableAudit(connection: ReconnectingClient): void {
+  writersByConnection.set(connection, new Map());
+}
+
+/** For the CLI and the console, which record their changes themselves, with more facts. */
+export function withoutAudit<Reeve extends object>(reeve: Reeve): Reeve {
+  writersByConnection.delete(getSession(reeve).connection);
+  return reeve;
+}
+
+/** Returns undefined if there is nothing to wait for. */
+export function closeAudit(connection: ReconnectingClient): Promise<unknown> | undefined {
+  const writers = [...(writersByConnection.get(connection)?.values() ?? [])];
+  writersByConnection.delete(connection);
+  return writers.length === 0 ? undefined : Promise.all(writers.map(async (writer) => (await writer).close()));
+}
+
+/** Runs a change and records its outcome. The audit log never makes a change fail. */
+export async function audited<Result>(
+  target: Target,
+  { by, isChange, ...facts }: AuditedCall<NoInfer<Result>>,
+  change: () => Promise<Result>,
+): Promise<Result> {
+  const opening = openWriter(target);
+  if (opening === undefined) return change();
+  const event = { ...facts, by: typeof by === 'string' ? by : `sdk@${hostname()}`, unverified: true } as const;
+  try {
+    const result = await change();
+    if (isChange?.(result) !== false) await (await opening).add(event);
+    return result;
+  } catch (error) {
+    const isDenied = error instanceof ReeveError && error.facts.reason === 'no_auth';
+    const reason = isDenied ? 'no_auth' : (codeOf(error) ?? 'error');
+    const [writer, { toOutcome }] = await Promise.all([opening, import('@reeve/tasks/audit')]);
+    // The caller may have run out of time already.
+    if (!INVALID.includes(reason)) void writer.add({ ...event, outcome: toOutcome(reason), reason });
+    throw error;
+  }
+}
+
+function openWriter({ connection, root }: Target): Promise<AuditWriter> | undefined {
+  const writers = writersByConnection.get(connection);
+  if (writers === undefined) return undefined;
+  // Most applications never load it.
+  const writer =
+    writers.get(root) ??
+    import('@reeve/task-store/audit').then(
+      ({ AuditWriter }) => new AuditWriter({ withClient: (work) => connection.run(work), layout: new Layout(root) }),
+    );
+  writers.set(root, writer);
+  return writer;
+}

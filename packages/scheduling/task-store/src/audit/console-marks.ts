@@ -1,0 +1,61 @@
+import { fallBackOn, ignoreCodes, tryParseJson } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import type { Layout } from '@reeve/tasks';
+import { addPlainFolders } from '../initialise.ts';
+import { readAll } from '../read-records.ts';
+
+export interface ConsoleMark {
+  readonly id: string;
+  readonly path: string;
+  readonly host: string;
+  /** Whether the console has a session. */
+  readonly isConnected: boolean;
+}
+
+/**
+ * A console holds counts in memory, so its death may lose entries. It keeps a persistent mark with an ephemeral child,
+ * and deletes both once it has stored everything. A mark without a child is evidence of a possible gap.
+ */
+export class ConsoleMarks {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+
+  constructor(client: Coordination, layout: Layout) {
+    this.#client = client;
+    this.#layout = layout;
+  }
+
+  /** Idempotent. Call it again in each new session. */
+  async set(id: string, host: string): Promise<void> {
+    const client = this.#client;
+    const { consoles, folders } = this.#layout.auditLog;
+    const [mark, session] = [`${consoles}/${id}`, `${consoles}/${id}/${client.sessionId}`];
+    if ((await client.exists(session)) !== undefined) return;
+    await addPlainFolders(client, folders);
+    const child = { op: 'create', path: session, data: null, mode: 'ephemeral' } as const;
+    const parent = { op: 'create', path: mark, data: Buffer.from(JSON.stringify({ host })) } as const;
+    await client.multi((await client.exists(mark)) === undefined ? [parent, child] : [child]);
+  }
+
+  async clear(id: string): Promise<void> {
+    const mark = `${this.#layout.auditLog.consoles}/${id}`;
+    const sessions = await this.#client.getChildren(mark).catch(ignoreCodes('no_node'));
+    if (sessions === undefined) return;
+    const paths = [...sessions.map((name) => `${mark}/${name}`), mark];
+    await this.#client.multi(paths.map((path) => ({ op: 'delete', path })));
+  }
+
+  async list(): Promise<readonly ConsoleMark[]> {
+    const { consoles } = this.#layout.auditLog;
+    const ids = await this.#client.getChildren(consoles).catch(fallBackOn('no_node', []));
+    const results = await readAll(
+      this.#client,
+      ids.map((id) => `${consoles}/${id}`),
+    );
+    return results.flatMap((result, at) => {
+      if (!('data' in result)) return [];
+      const [id, host] = [ids[at] as string, String(Object(tryParseJson(result.data)).host)];
+      return { id, path: `${consoles}/${id}`, host, isConnected: result.stat.numChildren > 0 };
+    });
+  }
+}

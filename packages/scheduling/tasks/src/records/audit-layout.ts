@@ -1,0 +1,38 @@
+/** Only operators may write to the first two, so the path of an entry proves how far it can be trusted. */
+export const AUDIT_INBOXES = ['important', 'routine', 'claimed'] as const;
+
+export type AuditInbox = (typeof AUDIT_INBOXES)[number];
+
+/** The znodes of a namespace's audit log. */
+export class AuditLayout {
+  readonly folder: string;
+  /** Holds the `AuditIndex`. Its children are the pages. */
+  readonly pages: string;
+  /** Holds history's `AuditCursor`. */
+  readonly archived: string;
+  /** Holds the fingerprints of the entries that were copied from the lists of version 1.2. */
+  readonly copied: string;
+  /** Holds a mark for each console that may have entries in memory. */
+  readonly consoles: string;
+  /** The list that consoles of version 1.2 write. */
+  readonly earlierLog: string;
+
+  constructor(root: string) {
+    this.folder = `${root}/audit-log`;
+    this.pages = `${this.folder}/pages`;
+    this.archived = `${this.folder}/archived`;
+    this.copied = `${this.folder}/copied`;
+    this.consoles = `${this.folder}/consoles`;
+    this.earlierLog = `${root}/audit`;
+  }
+
+  /** Parents first. */
+  get folders(): readonly string[] {
+    return [this.folder, this.pages, this.archived, this.copied, this.consoles, ...AUDIT_INBOXES.map(this.inbox)];
+  }
+
+  /** Holds the batches that the primary has not moved into the pages yet. */
+  readonly inbox = (name: AuditInbox): string => `${this.folder}/${name}`;
+
+  readonly page = (name: string): string => `${this.pages}/${name}`;
+}

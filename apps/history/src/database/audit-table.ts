@@ -75,7 +75,8 @@ export async function saveAuditCursor(sql: Sql, at: Section & { origin: string; 
 /** Deletes some expired entries, or the oldest of the largest category. Call it again until it returns `done`. */
 export async function pruneAudit(sql: Sql, retention: AuditRetention, now: number): Promise<'more' | 'done'> {
   const totals = await sql.query<Total>('SELECT namespace, category, bytes FROM reeve_audit_totals WHERE bytes > 0');
-  for (const total of totals) {
+  // A gap may have begun long before the retention period, and still reach into it.
+  for (const total of totals.filter(({ category }) => category !== 'gaps')) {
     if ((await deleteOldest(sql, total, { before: Math.max(0, now - retention.retainMs) })) > 0) return 'more';
   }
   const surplus = totals.reduce((sum, { bytes }) => sum + bytes, 0) - retention.retainBytes;

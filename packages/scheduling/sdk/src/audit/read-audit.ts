@@ -62,7 +62,8 @@ export async function readAudit(
   const queries: AuditQuery[] = [{ since, until: query.until, category: ['gaps'], limit: GAPS_MAX }, ...parts];
   const archive = await queryAuditArchive(session, queries, options).catch(toIncomplete);
   const stored = archive && 'listings' in archive ? archive : undefined;
-  const recent = [...entries, ...unwritten].filter(({ firstAt }) => firstAt >= (stored?.retainedSince ?? 0));
+  const isRetained = ({ lastAt }: AuditEntry) => lastAt >= (stored?.retainedSince ?? 0);
+  const recent = [...entries, ...unwritten].filter(isRetained);
   const [gaps, ...listings] = queries.map((one, at) =>
     mergeListings([{ entries: recent.filter(toMatcher(one)) }, stored?.listings[at] ?? { entries: [] }], one.limit),
   );
@@ -73,7 +74,7 @@ export async function readAudit(
   return {
     ...mergeListings(merged, limit * merged.length),
     ...(perCategory && shortened.length > 0 && { shortened }),
-    gaps: gaps?.entries ?? [],
+    gaps: gaps?.entries.filter(isRetained) ?? [],
     endsAt: Object.fromEntries(
       Object.entries(ends).filter(([name, at]) => at > since && categories.includes(name as AuditCategory)),
     ),

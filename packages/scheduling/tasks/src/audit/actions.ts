@@ -44,7 +44,7 @@ const ACTIONS = {
   commands: ['command.submit'],
   tasks: ['task.cancel', 'task.retry', 'task.start', 'task.move', 'task.repin'],
   signals: ['task.signal'],
-  reveals: ['task.reveal'],
+  reveals: ['task.reveal', 'schedule.reveal'],
   submits: ['task.submit'],
   gaps: ['audit.gap'],
 } as const satisfies Partial<Record<AuditCategory, readonly string[]>>;

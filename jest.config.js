@@ -51,7 +51,7 @@ const INSTALLERS = 'test/package/other-ways.test.ts';
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
-  ...['backup-stores', 'http-runtimes', 'nextjs', 'outbox', 'outbox-chaos'],
+  ...['backup-stores', 'http-runtimes', 'nextjs', 'outbox', 'outbox-chaos', 'single-sign-on'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
@@ -62,7 +62,7 @@ const DETAILS = Object.entries({
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
-    'long-runs',
+    ...['long-runs', 'rights-pages', 'sensitive-details'],
   ],
   'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
   'e2e/deployment': [

@@ -206,11 +206,13 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
   return new TurnWorkers({ servers, auth, tls, layout, values: new WorkerValues(blobs), serveLogs, onAttempt, logger });
 }
 
-function startPolls({ caches, taskTokens, sensitive }: ConsoleState): NodeJS.Timeout {
+function startPolls({ caches, tokens, taskTokens, sensitive }: ConsoleState): NodeJS.Timeout {
+  tokens.refresh();
   sensitive.refresh();
   taskTokens.ensureKey();
   return setInterval(() => {
     caches.membership.latest();
+    tokens.refresh();
     sensitive.refresh();
     taskTokens.ensureKey();
   }, WORKER_POLL_MS);

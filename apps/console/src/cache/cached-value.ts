@@ -60,6 +60,11 @@ export class CachedValue<T> {
     return this.#cached?.value;
   }
 
+  /** Reads a stale value again, without keeping it warm afterwards. */
+  refresh(): void {
+    if (this.#timer === undefined && Date.now() - this.#readAt > this.#options.ageMsMax) this.#reading ??= this.#read();
+  }
+
   /** Invalidates the value. A read in flight is repeated, because it may have started before the change. */
   expire(): void {
     clearTimeout(this.#timer);

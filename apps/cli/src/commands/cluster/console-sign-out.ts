@@ -71,11 +71,11 @@ async function report({ output }: Context, user: string, outcomes: readonly Outc
   const namespaces = outcomes.map(({ namespace }) => namespace);
   const users = [...new Set(matched.map(({ name }) => name))];
   const isProxied = matched.some(({ via }) => via === 'proxy');
-  const done = isProxied ? 'streams closed' : 'signed out';
+  const done = matched.every(({ via }) => via === 'proxy') ? 'streams closed' : 'signed out';
   await output.show({ user, done, users, namespaces, keys }, () => `${user}  ${done} in: ${namespaces.join(', ')}`);
   output.note(
     isProxied
-      ? "A proxy authenticates this user, who keeps access until you end the proxy's session or remove the grant."
+      ? "Through a proxy, this user keeps access until you end the proxy's session or remove the grant."
       : 'To prevent a new sign-in, disable the user at the identity provider, or remove the grant.',
   );
   return EXIT_CODES.ok;

@@ -52,6 +52,11 @@ export class TokenAuthenticator {
     return (await this.#tokens.get()).value;
   }
 
+  /** Reads the keys in the background, so that one for emergencies is known when the coordinators go down. */
+  refresh(): void {
+    this.#tokens.refresh();
+  }
+
   /** Changes tokens and invalidates the cache. */
   async change<T>(work: (store: TokenStore) => Promise<T>): Promise<T> {
     try {

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import type { TaskId } from '@reeve/sdk';
+import { durableHandler, handler, type TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { toCause } from '@reeve/task-index';
 import { TaskChangesStore } from '@reeve/task-store';
@@ -92,8 +92,10 @@ describe('sensitive values', () => {
     const task = await cluster.reeve.submit('charge', toOrder('page'));
     await task.finished();
     const browser = await startBrowser();
-    const open = (link: string) => openPage(browser, link.replace('/#', `/tasks/${task.taskId}#`), { onError: () => {} });
-    const countReveals = async () => JSON.stringify(await web.ask('/audit')).split('GET /tasks/{id}/logs').length - 1;
+    const open = (link: string) =>
+      openPage(browser, link.replace('/#', `/tasks/${task.taskId}#`), { onError: () => {} });
+    const countReveals = async () =>
+      JSON.stringify(await web.ask('/audit?action=task.reveal')).split('GET /tasks/{id}/logs').length - 1;
     const page = await open(web.link);
     await page.getByText('charging').waitFor();
     await expectFlawless(page);
@@ -108,6 +110,33 @@ describe('sensitive values', () => {
     const other = await open(web.readOnlyLink);
     await other.getByText('Sensitive values are masked').waitFor();
     expect(await other.getByRole('button', { name: 'Reveal' }).count()).toBe(0);
+  });
+
+  test('that a task has only from a step or a child stay out of its errors and logs, also in history', async () => {
+    const { reeve, connect } = cluster;
+    const stepped = durableHandler({
+      sensitive: ['card'],
+      run: async (_: unknown, { step, log }) => {
+        const { card } = await step('vault', () => ({ card: toOrder('vault').card }));
+        log(card.number);
+        throw new Error(card.number);
+      },
+    });
+    const parent = handler({
+      defaults: { sensitive: ['card'] },
+      run: async (_: unknown, { submit }) => (await submit(charge, toOrder('child', { fails: true }))).result(),
+    });
+    await startWorker(connect, { stepped, parent });
+    const tasks = await Promise.all(['stepped', 'parent'].map((name) => reeve.submit(name, null, { retries: 0 })));
+    for (const task of tasks) expect((await task.finished()).error?.message).toContain(SECRET);
+    const ids = tasks.map(({ taskId }) => taskId);
+    expect(await findLeaks(viewer.call, listGetRequests(ids, 'stepped'))).toEqual([]);
+    const family = [...ids, ...(await reeve.tasks.list({ parent: ids[1] })).tasks.map(({ taskId }) => taskId)];
+    const { connection, layout, history } = getSession(reeve);
+    await eventually(async () => (await history.get(family)).size === 3, { what: 'they are archived' });
+    await connection.run((session) => new TaskChangesStore(session, layout).remove(family));
+    expect((await viewer.read(`/tasks/${ids[0]}`)).archived).toBe(true);
+    expect(await findLeaks(viewer.call, listGetRequests(ids, 'stepped'))).toEqual([]);
   });
 
   test('are withheld while the paths cannot be read', async () => {

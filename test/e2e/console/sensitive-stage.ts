@@ -31,7 +31,7 @@ export const charge = handler({
   },
 });
 
-export const review = durableHandler({
+const review = durableHandler({
   name: 'review',
   sensitive: ['card', 'iban'],
   run: async ({ card }: Pick<Order, 'card'>, { step, stream, publish, waitForSignal }) => {
@@ -47,7 +47,7 @@ export const review = durableHandler({
   },
 });
 
-export const plain = handler({ name: 'plain', run: (payload: unknown) => payload });
+const plain = handler({ name: 'plain', run: (payload: unknown) => payload });
 
 export async function startWorker(connect: string, handlers: object = { charge, review, plain }) {
   const worker = await runWorker({ connect, handlers: handlers as never, signals: [], onError: () => {} });

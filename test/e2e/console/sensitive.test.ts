@@ -106,7 +106,11 @@ describe('sensitive values', () => {
     expect((await call(`/tasks/previews?id=${taskId}`)).body).not.toContain(SECRET);
     expect(await listReveals()).toEqual([]);
     expect((await read(`/tasks/${taskId}`)).spec.work.payload).toEqual(toOrder('paid'));
-    await eventuallyPasses(async () => expect(await listReveals()).toMatchObject([{ call: 'GET /tasks/{id}' }]));
+    await eventuallyPasses(async () =>
+      expect(await listReveals()).toMatchObject([
+        { action: 'task.reveal', object: `task:${taskId}`, call: 'GET /tasks/{id}' },
+      ]),
+    );
     for (const path of ['steps', 'stream'])
       expect((await call(`/tasks/${tasks.review.taskId}/${path}`)).body).toContain(SECRET);
     expect((await call(`/tasks/${taskId}/logs`)).body).toContain(SECRET);

@@ -1,9 +1,10 @@
 import { codeOf } from '@reeve/base';
-import type { TaskId, TaskReport } from '@reeve/sdk';
+import type { TaskId, TaskReport, TaskSteps } from '@reeve/sdk';
 import { readTaskValue } from '@reeve/sdk/following';
-import { findPayloadBlob, type TaskMasks } from '@reeve/tasks';
+import { findEntryBlob, findPayloadBlob, isWorkflow, type TaskMasks } from '@reeve/tasks';
 import { readShared } from '../api/freshness.ts';
 import type { RequestContext } from '../api/route.ts';
+import { queryHistory } from '../api/tasks/archived-tasks.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { Scrubber } from './scrubber.ts';
 import { TaskMasker } from './task-masker.ts';
@@ -54,11 +55,14 @@ export async function readScrubber(
   const { reeve } = context.state;
   const { taskId, spec } = report;
   const blob = findPayloadBlob(spec.work);
-  if (masks.quotesOthers || (blob?.bytes ?? 0) > DOWNLOAD_BYTES_MAX) return undefined;
+  if (isWorkflow(spec) || spec.restarted !== undefined || (blob?.bytes ?? 0) > DOWNLOAD_BYTES_MAX) return undefined;
   const collector = new TaskMasker(masks);
   collector.maskReport(report);
   try {
-    collector.maskSteps(await readShared(context, `steps ${taskId}`, (options) => reeve.task(taskId).steps(options)));
+    // A shared read could lack the step whose value the text quotes.
+    const steps = await reeve.task(taskId).steps({ signal: context.signal });
+    if (lacksValues(report, steps) || (await mayHaveChildren(context, report))) return undefined;
+    collector.maskSteps(steps);
     const load = (options: object) => readTaskValue(reeve, report, { ...options, part: 'payload' });
     if (blob !== undefined) collector.maskValue(await readShared(context, `payload ${blob.id}`, load), 'payload');
   } catch (error) {
@@ -66,4 +70,20 @@ export async function readScrubber(
     return undefined;
   }
   return Scrubber.of([known, collector.found]);
+}
+
+/** History keeps neither the results of steps nor signals, and large ones are not downloaded. */
+function lacksValues({ archived, status }: TaskReport, { entries, signals }: TaskSteps): boolean {
+  if (archived === true && entries.length > 0) return true;
+  const blobs = [status?.resultBlob, ...entries.map(findEntryBlob), ...signals.map(({ payloadBlob }) => payloadBlob)];
+  return blobs.some((blob) => blob !== undefined);
+}
+
+/** A parent can quote the values of its children, which are not part of its own record. */
+async function mayHaveChildren(context: ReadContext, { taskId, status }: TaskReport): Promise<boolean> {
+  const { index, watcher } = context.state;
+  const filter = { parent: [taskId] };
+  if (watcher.phase !== 'following' || index.ids(filter, 1).length > 0) return true;
+  const page = status && (await queryHistory(context, 'list', { filter, limit: 1 }));
+  return page !== undefined && (page.runs.length > 0 || page.next !== undefined);
 }

@@ -5,6 +5,8 @@ export type LogText = Extract<LogPart, { readonly kind: 'text' }>;
 
 interface ScrubOptions {
   readonly scrubber: Scrubber;
+  /** For a followed log, whose task gains values. Returns the scrubber for the part that has just been read. */
+  readonly refresh?: (() => Promise<Scrubber>) | undefined;
   /** The first offset to yield. A negative one counts from the end. */
   readonly from: number;
 }
@@ -14,8 +16,9 @@ const NEWLINE = 0x0a;
 /** Reads and scrubs a log. It looks beyond each end of a part, so that no choice of offsets splits a value. */
 export async function* scrubLog<Return>(
   read: (from: number) => AsyncGenerator<LogText, Return>,
-  { scrubber, from }: ScrubOptions,
+  { scrubber: first, refresh, from }: ScrubOptions,
 ): AsyncGenerator<LogText, Return> {
+  let scrubber = first;
   const parts = read(from < 0 ? from - CONTEXT_BYTES : Math.max(0, from - CONTEXT_BYTES));
   /** The bytes that are held back, after those that were yielded last. */
   let kept: LogText | undefined;
@@ -33,6 +36,7 @@ export async function* scrubLog<Return>(
     if (kept !== undefined && !isAdjacent && sentTo < endOf(kept)) yield take(kept, endOf(kept));
     if (next.done) return next.value;
     const part = next.value;
+    if (refresh !== undefined && part.bytes.length > 0) scrubber = await refresh();
     const text =
       isAdjacent && kept ? { ...part, from: kept.from, bytes: Buffer.concat([kept.bytes, part.bytes]) } : part;
     if (kept === undefined) start = from < 0 ? part.total + from : from;

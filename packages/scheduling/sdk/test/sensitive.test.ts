@@ -8,7 +8,12 @@ import { buildSpec } from '../src/submit/task-request.ts';
 const payload = z.object({ card: z.string(), users: z.array(z.object({ email: z.string() })).optional() });
 
 test('a submit by reference stores the paths of the handler and its own, in a spec that release 1.2 reads', () => {
-  const charge = handler({ name: 'charge', payload, sensitive: ['users.email', 'token'], run: ({ card }) => ({ token: card }) });
+  const charge = handler({
+    name: 'charge',
+    payload,
+    sensitive: ['users.email', 'token'],
+    run: ({ card }) => ({ token: card }),
+  });
   const data = encodeSpec(
     buildSpec({ ...mergeDefaults(charge, { sensitive: ['card', 'token'] }), handler: 'charge' }, 0),
   );

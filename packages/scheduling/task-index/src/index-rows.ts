@@ -9,7 +9,7 @@ import {
 import { asWorded, type Cause, toCause, toMaskedCause } from './cause.ts';
 import { readTimestamp, readWords, WORDS, writeWords } from './id-words.ts';
 import { Interned } from './interned.ts';
-import { maskedSearchText } from './masked-search.ts';
+import { maskedSearchText } from './payload-text.ts';
 import { RowFinder } from './row-finder.ts';
 import { RowOrder } from './row-order.ts';
 import { RowTexts } from './row-texts.ts';

@@ -1,14 +1,8 @@
 /* What a search may learn about a task with sensitive paths. The index and history must agree on it. */
-import { maskValue, type SensitiveHandlers, type TaskMasks, type TaskSpec } from '@reeve/tasks';
+import type { SensitiveHandlers } from '@reeve/tasks';
 import { toCause, toMaskedCause } from './cause.ts';
 import type { ArchivedRun, HistoryFilter } from './history-api.ts';
-import { payloadSearchText, searchable } from './payload-text.ts';
-
-/** Returns the search text of a task without its sensitive values. */
-export function maskedSearchText({ work }: Pick<TaskSpec, 'work'>, masks: TaskMasks | undefined): string {
-  const isPlain = masks === undefined || work.kind === 'command';
-  return payloadSearchText({ work: isPlain ? work : { ...work, payload: maskValue(work.payload, masks.payload) } });
-}
+import { maskedSearchText, searchable } from './payload-text.ts';
 
 /**
  * Tests a run against the two conditions that could otherwise confirm a guess: `text` and `cause`.

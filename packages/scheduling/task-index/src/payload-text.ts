@@ -1,4 +1,4 @@
-import type { TaskSpec } from '@reeve/tasks';
+import { maskValue, type TaskMasks, type TaskSpec } from '@reeve/tasks';
 
 /** Number of characters of each payload that are searchable. */
 export const PAYLOAD_TEXT_MAX = 1_024;
@@ -35,4 +35,10 @@ function addWords(words: string[], value: unknown, room: number): number {
     left = addWords(words, (value as Readonly<Record<string, unknown>>)[name], left);
   }
   return left;
+}
+
+/** Returns the search text of a task without its sensitive values. */
+export function maskedSearchText({ work }: Pick<TaskSpec, 'work'>, masks: TaskMasks | undefined): string {
+  const isPlain = masks === undefined || work.kind === 'command';
+  return payloadSearchText({ work: isPlain ? work : { ...work, payload: maskValue(work.payload, masks.payload) } });
 }

@@ -63,7 +63,7 @@ describe('SensitiveHandlers.findMasks()', () => {
   const show = (workflow: object, input: unknown, result: unknown, name = 'workflow:w') => {
     const masks = handlers.findMasks({ work: toWork(name, { workflow, input }) });
     const payload = maskValue({ workflow, input }, masks?.payload ?? []) as { input: unknown; workflow: unknown };
-    return { ...payload, result: maskValue(result, masks?.result ?? []), quotesOthers: masks?.quotesOthers };
+    return { ...payload, result: maskValue(result, masks?.result ?? []) };
   };
   const charge = (payload?: unknown) => ({ handler: 'charge', payload });
 
@@ -85,7 +85,6 @@ describe('SensitiveHandlers.findMasks()', () => {
       workflow: { steps, result },
       input: { id: 1, cards: MASK, orders: [{ card: MASK, id: 1 }] },
       result: { all: [{ card: MASK, id: 1 }], last: MASK, id: 1 },
-      quotesOthers: false,
     });
   });
 
@@ -105,7 +104,6 @@ describe('SensitiveHandlers.findMasks()', () => {
     const steps = { load: { task: { handler: 'load' } }, undo: { task: charge(), undoes: 'load' } };
     expect(show({ steps, result: { $from: 'load' } }, null, { card: 1 })).toMatchObject({
       result: { card: MASK },
-      quotesOthers: true,
     });
   });
 

@@ -135,11 +135,14 @@ async function* readOutput(
       await sleep(ms, { signal }).catch(() => undefined);
     });
   const sources = buildSources(context);
+  const findCurrent = async () =>
+    (await findScrubber(context, await sources.task.describe())) ?? (scrubber as Scrubber);
+  const refresh = follows(context) ? findCurrent : undefined;
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first ? (from ?? 0) : 0;
     const until = follows(context) ? 'to its end' : 'so far';
     const read = (at: number) => onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, from: at }));
-    const report = yield* scrubber === undefined ? read(start) : scrubLog(read, { scrubber, from: start });
+    const report = yield* scrubber === undefined ? read(start) : scrubLog(read, { scrubber, refresh, from: start });
     const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
     if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
   }

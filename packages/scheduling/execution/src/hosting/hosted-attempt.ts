@@ -35,7 +35,8 @@ const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 const CALL_BYTES = 500;
 /** The time to replay the worker's calls after a hand-over. A timeout before that would fail the attempt, not its step. */
 const CATCH_UP_MS = 5_000;
-const TAKE_OVER_NOTE = '[The task has moved to another console. Output may be missing here; each step keeps its own.]\n';
+const TAKE_OVER_NOTE =
+  '[The task has moved to another console. Output may be missing here; each step keeps its own.]\n';
 
 export interface HostedAttemptOptions {
   readonly spec: AttemptSpec;

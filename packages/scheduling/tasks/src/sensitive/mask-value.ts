@@ -3,6 +3,14 @@ import { ANY_KEY, MASK } from './sensitive-paths.ts';
 /** The keys that lead to a sensitive value. Arrays on the way are traversed. No keys mean the whole value. */
 export type KeyPath = readonly string[];
 
+/** Where the values of one task are sensitive. */
+export interface TaskMasks {
+  readonly payload: readonly KeyPath[];
+  readonly result: readonly KeyPath[];
+  /** For step results, signals, published states and stream chunks. */
+  readonly other: readonly KeyPath[];
+}
+
 /**
  * Replaces the values at these paths with `MASK`. Returns the same object if it has none of them. Null stays, because it
  * hides nothing.

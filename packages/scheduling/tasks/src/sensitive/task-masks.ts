@@ -2,19 +2,9 @@ import { isRecord } from '@reeve/base';
 import { classifyWork, type HandlerCall, hasSensitiveSteps, parseWorkflowName } from '../lifecycle/workflow-handler.ts';
 import { NOTICE_HANDLER } from '../records/notice.ts';
 import { FALLBACK_HANDLER, type TaskSpec } from '../records/task.ts';
-import type { KeyPath } from './mask-value.ts';
+import type { TaskMasks } from './mask-value.ts';
 import type { Declarations } from './sensitive-paths.ts';
 import { traceWorkflow } from './trace-workflow.ts';
-
-/** Where the values of one task are sensitive. */
-export interface TaskMasks {
-  readonly payload: readonly KeyPath[];
-  readonly result: readonly KeyPath[];
-  /** For step results, signals, published states and stream chunks. */
-  readonly other: readonly KeyPath[];
-  /** Its errors and logs may quote sensitive values that only other tasks hold. */
-  readonly quotesOthers: boolean;
-}
 
 const NOTICE_MASKS: TaskMasks = {
   payload: [
@@ -24,7 +14,6 @@ const NOTICE_MASKS: TaskMasks = {
   ],
   result: [],
   other: [],
-  quotesOthers: false,
 };
 
 /** The paths that the workers of a namespace have declared. */
@@ -75,8 +64,7 @@ export class SensitiveHandlers {
     const declared = work.kind === 'workflow' ? [] : this.#listDeclared(String(call.handler));
     const listed = new Set([...declared, ...(Array.isArray(sensitive) ? sensitive : [])]);
     const own = [...listed].map((path) => String(path).split('.'));
-    if (work.kind !== 'workflow')
-      return own.length === 0 ? undefined : { payload: own, result: own, other: own, quotesOthers: false };
+    if (work.kind !== 'workflow') return own.length === 0 ? undefined : { payload: own, result: own, other: own };
     const findStepMasks = (task: Readonly<Record<string, unknown>>) => this.#findMasks(task, task.sensitive);
     return traceWorkflow(call.payload, { own, fanOut: work.fanOut, findStepMasks });
   }

@@ -1,9 +1,8 @@
 /* Follows the references of a workflow, to find where it holds the sensitive values of its steps. */
 import { isRecord } from '@reeve/base';
 import type { FanOutKind } from '../lifecycle/workflow-handler.ts';
-import { descend, descendToItems, distinct, type KeyPath } from './mask-value.ts';
+import { descend, descendToItems, distinct, type KeyPath, type TaskMasks } from './mask-value.ts';
 import { ANY_KEY } from './sensitive-paths.ts';
-import type { TaskMasks } from './task-masks.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -29,7 +28,6 @@ export function traceWorkflow(payload: unknown, { own, fanOut, findStepMasks }: 
   const origins: Origins = { literals: [], references: prefix(['input'], own) };
   const outputs: KeyPath[] = [];
   const other = [...own];
-  let quotesOthers = false;
   for (const [name, step] of steps) {
     const masks = findStepMasks(toFields(step.task));
     if (masks === undefined) continue;
@@ -37,7 +35,6 @@ export function traceWorkflow(payload: unknown, { own, fanOut, findStepMasks }: 
     outputs.push(...prefix([name], masks.result), ['steps', name, 'error']);
     // A signal to a workflow also reaches those nested in it.
     other.push(...masks.other);
-    quotesOthers ||= masks.quotesOthers;
   }
   if (own.length === 0 && outputs.length === 0) return undefined;
   const { literals, references } = origins;
@@ -48,7 +45,6 @@ export function traceWorkflow(payload: unknown, { own, fanOut, findStepMasks }: 
     payload: distinct([...literals, ...prefix(['input'], descend(references, 'input'))]),
     result: distinct([...own, ...(ofParts ?? locate(workflow.result, [...references, ...outputs]))]),
     other: distinct(other),
-    quotesOthers: quotesOthers || references.some(([root]) => root !== 'input'),
   };
 }
 

@@ -148,12 +148,14 @@ test('a console that stays away becomes a gap, and one that returns does not', a
     await marks.set(id, `${id}-host`);
     await client.delete(`${layout.auditLog.consoles}/${id}/${client.sessionId}`);
   }
-  await run();
+  const diedAt = Date.now();
+  await run(3_600_000);
   await run(90_000);
   await marks.set('away', 'away-host');
   expect(await read()).toEqual([]);
   await run(60_000);
   expect(await read()).toMatchObject([{ action: 'audit.gap', reason: 'console_lost', about: { host: 'dead-host' } }]);
+  expect((await read())[0]?.firstAt).toBeLessThan(diedAt);
   expect(await marks.list()).toMatchObject([{ id: 'away', isConnected: true }]);
 });
 

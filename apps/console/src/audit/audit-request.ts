@@ -89,5 +89,5 @@ export function auditProblem({ state, guard }: ServerOptions, request: FastifyRe
   const isRefusal = status === 401 || status === 403 || (status === 429 && known === undefined);
   if (!isRefusal && (known === undefined || described.action === 'api.request')) return;
   const caller = known ?? { name: ANONYMOUS, address: guard.findAddress(request) };
-  void state.audit.note({ caller, call, ...described, outcome: isRefusal ? 'refused' : 'failed', reason: code });
+  void state.audit.note({ caller, call, ...described, outcome: isRefusal ? 'refused' : toOutcome(code), reason: code });
 }

@@ -13,6 +13,9 @@ const WRITE_MS_MAX = 10_000;
 const STOP_MS_MAX = 2_000;
 /** How soon a new session gets its mark. */
 const MARK_INTERVAL_MS = 10_000;
+const CONFIRM_INTERVAL_MS = 60_000;
+/** An entry that has waited for longer shows that the console cannot store them. */
+const BACKLOG_MS = 30_000;
 
 export interface Actor {
   readonly name: string;
@@ -36,6 +39,7 @@ export class Audit {
   readonly #writer: AuditWriter;
   #timer: NodeJS.Timeout | undefined;
   #marking: Promise<void> | undefined;
+  #confirmedAt = Date.now();
 
   constructor(reeve: Reeve, logger: Logger) {
     const { connection, layout } = getSession(reeve);
@@ -79,7 +83,15 @@ export class Audit {
   }
 
   #mark(): Promise<void> {
-    this.#marking ??= this.#changeMark((marks) => marks.set(this.#writer.id, hostname())).finally(() => {
+    const renew = async (marks: ConsoleMarks) => {
+      const [{ id, unwritten }, now] = [this.#writer, Date.now()];
+      await marks.set(id, hostname());
+      if (now - this.#confirmedAt < CONFIRM_INTERVAL_MS || unwritten.some(({ lastAt }) => now - lastAt > BACKLOG_MS))
+        return;
+      await marks.confirm(id, hostname());
+      this.#confirmedAt = now;
+    };
+    this.#marking ??= this.#changeMark(renew).finally(() => {
       this.#marking = undefined;
     });
     return this.#marking;

@@ -11,7 +11,7 @@ const INTERVAL_MS = 1_000;
 const STALLED_INTERVAL_MS = 60_000;
 /** A console that has had no session for this long counts as dead. */
 const CONSOLE_GRACE_MS = 120_000;
-/** A console's oldest unwritten count is younger than this when its session ends. */
+/** A console's oldest unwritten count is younger than this when it confirms its mark. */
 const CONSOLE_LAG_MS = 60_000;
 const PARTIAL_MOVES_MAX = 20;
 const NO_BACKLOG: AuditBacklog = { items: [], entries: [], signals: [] };
@@ -29,11 +29,10 @@ export class AuditController implements Controller {
   readonly #options: AuditControllerOptions;
   readonly #log: AuditLogStore;
   readonly #sources: readonly string[];
-  /** The consoles without a session: when this term has noticed that, and from when entries may be missing. */
-  #absent = new Map<string, { readonly since: number; readonly from: number }>();
+  /** The consoles without a session: when this term has noticed that. */
+  #absent = new Map<string, number>();
   /** True at first, because an earlier term may have left entries. */
   #hasChanges = true;
-  #isFirstRun = true;
   #isBusy = false;
   #notBefore = 0;
 
@@ -47,14 +46,14 @@ export class AuditController implements Controller {
   get dueAt(): number | undefined {
     if (this.#isBusy) return undefined;
     if (this.#hasChanges) return this.#notBefore;
-    const since = Math.min(...[...this.#absent.values()].map((one) => one.since));
+    const since = Math.min(...this.#absent.values());
     return Number.isFinite(since) ? Math.max(this.#notBefore, since + CONSOLE_GRACE_MS) : undefined;
   }
 
   changed(path: string, type: EventType): void {
     const { consoles, earlierLog } = this.#options.layout.auditLog;
     const isNews = type === 'created' ? this.#sources.some((source) => path.startsWith(source)) : path === earlierLog;
-    if (isNews || path.startsWith(consoles)) this.#hasChanges = true;
+    if (isNews || (type !== 'data_changed' && path.startsWith(consoles))) this.#hasChanges = true;
   }
 
   work(): (() => Promise<void>) | undefined {
@@ -110,17 +109,13 @@ export class AuditController implements Controller {
     const { client, layout, clock } = this.#options;
     const marks = (await new ConsoleMarks(client, layout).list()).filter(({ isConnected }) => !isConnected);
     const now = clock.now();
-    // A console may have died at any time since the previous term's last write.
-    const seenAt = this.#isFirstRun && marks.length > 0 ? (await this.#log.readIndex()).writtenAt : now;
-    this.#isFirstRun = false;
-    const noticed = { since: now, from: Math.min(seenAt || now, now) - CONSOLE_LAG_MS };
-    this.#absent = new Map(marks.map(({ id }) => [id, this.#absent.get(id) ?? noticed]));
-    for (const { id, path, host } of marks) {
-      const { since, from } = this.#absent.get(id) ?? noticed;
+    this.#absent = new Map(marks.map(({ id }) => [id, this.#absent.get(id) ?? now]));
+    for (const { id, path, host, confirmedAt } of marks) {
+      const since = this.#absent.get(id) ?? now;
       if (now < since + CONSOLE_GRACE_MS) continue;
       const gap = toGapEntry(`lost-${id}-${since}`.slice(-64), {
         reason: 'console_lost',
-        from,
+        from: confirmedAt - CONSOLE_LAG_MS,
         to: since,
         about: { host },
       });

@@ -190,3 +190,15 @@ describe('a query', () => {
     );
   });
 });
+
+test('an entry does not keep an API key that was given as a name', () => {
+  const name = `reeve_${'aB3-_'.repeat(9).slice(2)}`;
+  const event = {
+    by: 'ada',
+    action: 'key.revoke',
+    object: `key:${name}`,
+    call: 'reeve token revoke',
+    about: { name },
+  } as const;
+  expect(JSON.stringify(toAuditEntry(event, { id: '1', firstAt: 0, lastAt: 0 }))).not.toContain('aB3');
+});

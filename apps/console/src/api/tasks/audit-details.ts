@@ -6,7 +6,7 @@ import type { AuditDetails } from '@reeve/tasks/audit';
 export function summarizeSubmission(request: TaskRequest): AuditDetails {
   const { queue = SPEC_DEFAULTS.queue } = request;
   if (!('handler' in request))
-    return { command: 'shell' in request && request.shell ? 'sh' : request.argv?.[0], queue };
+    return { command: 'shell' in request && request.shell ? 'sh' : request.argv?.[0]?.split(/\s/, 1)[0], queue };
   const workflow = parseWorkflowName(request.handler);
   return workflow === undefined ? { handler: request.handler, queue } : { workflow, queue };
 }

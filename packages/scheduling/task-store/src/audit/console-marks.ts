@@ -10,6 +10,8 @@ export interface ConsoleMark {
   readonly host: string;
   /** Whether the console has a session. */
   readonly isConnected: boolean;
+  /** When the console last confirmed that it stores its entries. */
+  readonly confirmedAt: number;
 }
 
 /**
@@ -33,8 +35,13 @@ export class ConsoleMarks {
     if ((await client.exists(session)) !== undefined) return;
     await addPlainFolders(client, folders);
     const child = { op: 'create', path: session, data: null, mode: 'ephemeral' } as const;
-    const parent = { op: 'create', path: mark, data: Buffer.from(JSON.stringify({ host })) } as const;
+    const parent = { op: 'create', path: mark, data: encodeMark(host) } as const;
     await client.multi((await client.exists(mark)) === undefined ? [parent, child] : [child]);
+  }
+
+  /** Moves the start of the gap that the console's death would leave. */
+  async confirm(id: string, host: string): Promise<void> {
+    await this.#client.setData(`${this.#layout.auditLog.consoles}/${id}`, encodeMark(host));
   }
 
   async clear(id: string): Promise<void> {
@@ -55,7 +62,17 @@ export class ConsoleMarks {
     return results.flatMap((result, at) => {
       if (!('data' in result)) return [];
       const [id, host] = [ids[at] as string, String(Object(tryParseJson(result.data)).host)];
-      return { id, path: `${consoles}/${id}`, host, isConnected: result.stat.numChildren > 0 };
+      return {
+        id,
+        path: `${consoles}/${id}`,
+        host,
+        isConnected: result.stat.numChildren > 0,
+        confirmedAt: result.stat.mtime,
+      };
     });
   }
+}
+
+function encodeMark(host: string): Buffer {
+  return Buffer.from(JSON.stringify({ host }));
 }

@@ -142,7 +142,13 @@ export function dropOldVersions(entries: readonly AuditEntry[]): readonly AuditE
   return [...latest.values()];
 }
 
-function shorten(text: string): string {
+/** A user may give a credential in place of a name, as when revoking an API key by its value. */
+function hideCredentials(text: string): string {
+  return text.replace(/reeve_[\w.-]{40,}/g, MASK);
+}
+
+function shorten(given: string): string {
+  const text = hideCredentials(given);
   return text.length <= NAME_MAX ? text : `${text.slice(0, NAME_MAX)}…`;
 }
 
@@ -150,7 +156,7 @@ function shorten(text: string): string {
 function cleanDetails(about: AuditDetails): AuditDetails {
   const { filter } = about;
   const isSearch = typeof filter === 'object' && filter !== null && 'text' in filter && filter.text !== undefined;
-  const text = stringify(isSearch ? { ...about, filter: { ...filter, text: MASK } } : about);
+  const text = hideCredentials(stringify(isSearch ? { ...about, filter: { ...filter, text: MASK } } : about));
   return text.length <= ABOUT_MAX ? JSON.parse(text) : { start: `${text.slice(0, ABOUT_MAX / 2)}…` };
 }
 

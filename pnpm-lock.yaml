@@ -126,6 +126,9 @@ importers:
       node-sqlite3-wasm:
         specifier: 0.8.62
         version: 0.8.62
+      openid-client:
+        specifier: 6.9.1
+        version: 6.9.1
       pg:
         specifier: 8.23.1
         version: 8.23.1

@@ -9,7 +9,7 @@ const BREAKS = ' \t\n"\'><=;|&(:';
 describe('completionReply()', () => {
   test.each([
     ['reeve ta', 'words', ['tasks']],
-    ['reeve console ', 'words', ['link']],
+    ['reeve console ', 'words', ['link', 'sign-out']],
     [
       'reeve tasks ',
       'words',
@@ -32,7 +32,7 @@ describe('completionReply()', () => {
       ],
     ],
     ['reeve queues ', 'words', ['list', 'pause', 'resume', 'set', 'help']],
-    ['reeve handlers ', 'words', ['list', 'pause', 'resume', 'set', 'help']],
+    ['reeve handlers ', 'words', ['list', 'pause', 'resume', 'set', 'sensitive', 'unmask', 'help']],
     ['reeve help ma', 'words', ['master', 'masters']],
     ['reeve --json config sc', 'words', ['schema']],
     ['reeve config schema l', 'words', ['list']],

@@ -123,7 +123,7 @@ export class ReconnectingClient {
       try {
         call.check();
         const client = this.#client;
-        return await work(client !== undefined && isLive(client.state) ? client : await this.#live());
+        return await work(client !== undefined && isLive(client.state) ? client : await this.#awaitLive(call));
       } catch (error) {
         if (isQuotaError(error) && this.#client !== undefined)
           throw (await toCoordinatorFull(this.#client, error, call.request)) ?? this.#toFinalError(error, call);
@@ -174,6 +174,13 @@ export class ReconnectingClient {
     if (codeOf(error) === 'throttled_op')
       return { what: `the coordinators at ${connect} are full or overloaded`, cause };
     return { what: this.outage?.what ?? `no response from ${connect}`, cause };
+  }
+
+  /** An attempt to reconnect can take longer than the operation has. */
+  async #awaitLive(call: Call): Promise<Coordination> {
+    const client = await call.until(this.#live());
+    if (client === undefined) call.check(this.outage);
+    return client as Coordination;
   }
 
   /** Returns the current client. Concurrent operations share one reconnect. */

@@ -88,6 +88,9 @@ export function auditProblem({ state, guard }: ServerOptions, request: FastifyRe
   // A client that repeats wrong credentials is throttled.
   const isRefusal = status === 401 || status === 403 || (status === 429 && known === undefined);
   if (!isRefusal && (known === undefined || described.action === 'api.request')) return;
+  const outcome = isRefusal ? 'refused' : toOutcome(code);
+  // If the signal was sent, its own transaction has recorded it.
+  if (described.action === 'task.signal' && outcome === 'unknown') return;
   const caller = known ?? { name: ANONYMOUS, address: guard.findAddress(request) };
-  void state.audit.note({ caller, call, ...described, outcome: isRefusal ? 'refused' : toOutcome(code), reason: code });
+  void state.audit.note({ caller, call, ...described, outcome, reason: code });
 }

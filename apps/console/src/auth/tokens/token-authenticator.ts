@@ -1,6 +1,6 @@
 import { type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { Reeve } from '@reeve/sdk';
+import { type Reeve, ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { CachedValue } from '../../cache/cached-value.ts';
 import type { Principal } from '../cookies.ts';
@@ -63,6 +63,7 @@ export class TokenAuthenticator {
       return await this.#withStore(work);
     } finally {
       this.#tokens.expire();
+      this.refresh();
     }
   }
 
@@ -87,7 +88,8 @@ export class TokenAuthenticator {
     for (let checks = 1; ; checks += 1) {
       const { value, at, away } = await this.#tokens.get();
       const found = value.find((token) => token.hash === hash);
-      if (found !== undefined || at > requestedAt || away !== undefined || checks === CHECKS_MAX) return found;
+      if (found === undefined && away !== undefined) throw uncheckedError();
+      if (found !== undefined || at > requestedAt || checks === CHECKS_MAX) return found;
       const waitMs = at + REREAD_MS_MIN - Date.now();
       if (waitMs > 0) await sleep(waitMs);
       if ((await this.#tokens.get()).at === at) this.#tokens.expire();
@@ -122,6 +124,11 @@ export class TokenAuthenticator {
     const { connection, layout } = getSession(this.#reeve);
     return connection.run((client) => work(new TokenStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
+}
+
+function uncheckedError(): ReeveError {
+  const message = 'This console does not know the API key, and cannot reach a coordinator to look it up.';
+  return new ReeveError({ code: 'unreachable' }, message);
 }
 
 function isExpired({ expiresAt = Number.POSITIVE_INFINITY }: Token, before: number): boolean {

@@ -107,7 +107,7 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
     'the signal of a submitter is audited, and the submitter cannot read or change the log or add a verified entry',
     async () => {
       const task = await submitter().submit('approval');
-      await task.sendSignal('approve', null, withSender({}, { source: 'http', by: 'ada' }));
+      await task.sendSignal('comment', null, withSender({}, { source: 'http', by: 'ada' }));
       await task.cancel();
       const { connection, layout } = getSession(stage.sessions.get('operator') as Reeve);
       await connection.run(async (client) => {

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { durableHandler, handler, type TaskId } from '@reeve/sdk';
+import { type AttemptContext, durableHandler, handler, type TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { toCause } from '@reeve/task-index';
 import { TaskChangesStore } from '@reeve/task-store';
@@ -50,7 +50,7 @@ describe('sensitive values', () => {
     expect(await findLeaks(viewer.call, listGetRequests(archived, 'charge'))).toEqual([]);
     const { spec, status } = await viewer.read(`/tasks/${archived[3]}`);
     expect(spec.work.payloadBlob).toMatchObject({ sha256: MASK, preview: MASK });
-    expect(status.error.message).toBe(`declined ${MASK}`);
+    expect(status.error.message).toBe(MASK);
     expect((await viewer.read(`/tasks/${archived[2]}/value?masked=true`)).value).toMatchObject({
       card: MASK,
       order: 'old',
@@ -97,7 +97,7 @@ describe('sensitive values', () => {
     const countReveals = async () =>
       JSON.stringify(await web.ask('/audit?action=task.reveal')).split('GET /tasks/{id}/logs').length - 1;
     const page = await open(web.link);
-    await page.getByText('charging').waitFor();
+    await page.getByText('This log may quote sensitive values').waitFor();
     await expectFlawless(page);
     expect(await page.content()).not.toContain(SECRET);
     expect(await countReveals()).toBe(0);
@@ -137,6 +137,25 @@ describe('sensitive values', () => {
     await connection.run((session) => new TaskChangesStore(session, layout).remove(family));
     expect((await viewer.read(`/tasks/${ids[0]}`)).archived).toBe(true);
     expect(await findLeaks(viewer.call, listGetRequests(ids, 'stepped'))).toEqual([]);
+  });
+
+  test('end a log that was followed before their paths were declared', async () => {
+    const late = (_: unknown, { log, attempt }: AttemptContext) => {
+      log(attempt === 1 ? 'started' : SECRET);
+      throw new Error('again');
+    };
+    await startWorker(cluster.connect, { late });
+    const task = await cluster.reeve.submit('late', null, { retries: 1, backoff: '1h' });
+    await eventually(async () => (await task.describe()).retry !== undefined, { what: 'it waits for its retry' });
+    const url = `http://127.0.0.1:${web.port}/api/v1/tasks/${task.taskId}/logs?follow=true`;
+    const { body } = await fetch(url, { headers: { authorization: `Bearer ${viewer.key}` } });
+    const parts: Uint8Array[] = [];
+    const ended = body?.pipeTo(new WritableStream({ write: (bytes) => void parts.push(bytes) })).catch(() => {});
+    await eventually(() => parts.length > 0, { what: 'the log is followed' });
+    await startWorker(cluster.connect, { late: handler({ defaults: { sensitive: ['card'] }, run: late }) });
+    await task.start();
+    await ended;
+    expect(Buffer.concat(parts).toString()).toBe('started\n');
   });
 
   test('are withheld while the paths cannot be read', async () => {

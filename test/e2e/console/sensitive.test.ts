@@ -74,7 +74,7 @@ describe('sensitive values', () => {
     expect(await findLeaks(viewer.call, listGetRequests(taskIds, 'nightly'))).toEqual([]);
     expect(events + JSON.stringify(receiver.received)).not.toContain(SECRET);
     const sent = receiver.received.map(({ event }) => event);
-    expect(sent).toContainEqual(expect.objectContaining({ text: `charge failed: declined ${MASK}` }));
+    expect(sent).toContainEqual(expect.objectContaining({ text: `charge failed: ${MASK}` }));
     expect(sent.map(({ data }) => data.result)).toContainEqual({ receipt: MASK });
   });
 
@@ -85,8 +85,13 @@ describe('sensitive values', () => {
       spec: { work: { payload: masked } },
       status: { result: masked },
     });
-    expect((await viewer.read(`/tasks/${tasks.early.taskId}`)).status.error.message).toBe(`declined ${MASK}`);
-    expect((await viewer.call(`/tasks/${tasks.paid.taskId}/logs`)).body).toMatch(/'\*{15}'.*order: 'paid'/s);
+    const { error } = (await viewer.read(`/tasks/${tasks.early.taskId}`)).status;
+    expect(error).toMatchObject({
+      code: 'handler_failed',
+      message: MASK,
+      stack: expect.stringContaining('sensitive-stage.ts:'),
+    });
+    expect((await viewer.call(`/tasks/${tasks.paid.taskId}/logs`)).status).toBe(403);
   });
 
   test('match no search, count or bulk change', async () => {

@@ -30,8 +30,7 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
     throttles: new Throttles(),
     secrets: cacheSecrets(reeve),
   };
-  const mask: DeliveryWorkerOptions['mask'] = (notice, signal) =>
-    maskNotice({ state, signal, freshness: 'now' }, notice);
+  const mask: DeliveryWorkerOptions['mask'] = (notice, signal) => maskNotice({ state, signal }, notice);
   const worker = new DeliveryWorker({ index, sender, mask, connection, logger });
   const alerts = new AlertNotifier({ reeve, overview, sender, logger });
   return {

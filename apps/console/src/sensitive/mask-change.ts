@@ -16,7 +16,7 @@ export async function maskChange(state: ConsoleState, change: Finished): Promise
   try {
     const signal = timeoutSignal(READ_MS_MAX);
     const report = await state.reeve.task(change.taskId).describe({ signal });
-    return (await maskView({ state, signal, freshness: 'now' }, report, mask)) ?? change;
+    return (await maskView({ state }, report, mask)) ?? change;
   } catch {
     return mask(new TaskMasker(EVERYTHING));
   }

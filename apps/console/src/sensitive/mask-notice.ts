@@ -12,7 +12,10 @@ interface Completion {
 }
 
 /** Masks the payload of a notification task. The primary, which has built it, does not know the paths. */
-export async function maskNotice(context: ReadContext, payload: unknown): Promise<unknown> {
+export async function maskNotice(
+  context: ReadContext & { readonly signal: AbortSignal },
+  payload: unknown,
+): Promise<unknown> {
   const { state, signal } = context;
   if (!(await state.sensitive.current()).isSensitiveNotice(payload)) return payload;
   const notice = payload as Notice;

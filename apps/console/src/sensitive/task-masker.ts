@@ -1,48 +1,38 @@
 import { isRecord } from '@reeve/base';
 import type { FollowedEvent, ScheduleReport, TaskReport, TaskSteps } from '@reeve/sdk';
-import {
-  type BlobReference,
-  type KeyPath,
-  MASK,
-  maskValue,
-  type TaskMasks,
-  type TaskSpec,
-  type TaskStatus,
-} from '@reeve/tasks';
-import type { Scrubber } from './scrubber.ts';
+import { type BlobReference, MASK, maskValue, type TaskMasks, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 
 /** The fields of errors, attempts and tries that hold text from a handler. */
-const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'stack', 'log', 'note', 'stdout', 'stderr']);
+const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'log', 'note', 'stdout', 'stderr']);
 /** The fields that hold an error's own properties, such as a response body. */
 const PROPERTY_FIELDS: ReadonlySet<string> = new Set(['fields', 'errorProperties']);
+/** A line of a stack that only names a place in JavaScript or Python code. */
+const STACK_FRAME = /^ {2,}(?:at [^\n]{1,500}:\d+:\d+\)?|File "[^"\n]{1,500}", line \d+, in [\w<>.]+)$/gm;
 const LAST_ERROR = /(?<=; last error: ).*/s;
 
-/** Masks the views of one task. */
+/**
+ * Masks the views of one task. Texts from its handler are masked as a whole: they can quote a value that the task no
+ * longer has, such as the result of a deleted child, so no search for the known values could clear them.
+ */
 export class TaskMasker {
-  /** The values that it has replaced. */
-  readonly found: unknown[] = [];
   /** How often it has changed a value, a reference or a text. */
   changes = 0;
-  /** The number of texts that it has met. */
-  texts = 0;
   readonly #masks: TaskMasks;
-  readonly #scrubber: Scrubber | undefined;
 
-  /** @param scrubber without one, texts are masked as a whole */
-  constructor(masks: TaskMasks, scrubber?: Scrubber) {
+  constructor(masks: TaskMasks) {
     this.#masks = masks;
-    this.#scrubber = scrubber;
   }
 
   maskValue(value: unknown, of: 'payload' | 'result' | 'other'): unknown {
-    return this.#maskAt(value, this.#masks[of]);
+    const masked = maskValue(value, this.#masks[of]);
+    if (masked !== value) this.changes += 1;
+    return masked;
   }
 
   maskText(text: string): string {
-    const masked = text === '' ? text : (this.#scrubber?.scrubText(text) ?? MASK);
-    this.texts += 1;
-    if (masked !== text) this.changes += 1;
-    return masked;
+    if (text === '') return text;
+    this.changes += 1;
+    return MASK;
   }
 
   maskReport(report: TaskReport): TaskReport {
@@ -105,11 +95,10 @@ export class TaskMasker {
     if (Array.isArray(record)) return record.map((item) => this.maskTexts(item)) as T;
     if (!isRecord(record)) return record;
     const members = Object.entries(record).map(([key, member]) => {
+      if (typeof member === 'string' && key === 'stack')
+        return [key, [this.maskText(member), ...(member.match(STACK_FRAME) ?? [])].join('\n')];
       if (typeof member === 'string') return [key, TEXT_FIELDS.has(key) ? this.maskText(member) : member];
-      return [
-        key,
-        PROPERTY_FIELDS.has(key) ? this.#maskLeaves(this.maskValue(member, 'other')) : this.maskTexts(member),
-      ];
+      return [key, PROPERTY_FIELDS.has(key) ? this.#maskLeaves(member) : this.maskTexts(member)];
     });
     return Object.fromEntries(members) as T;
   }
@@ -118,9 +107,7 @@ export class TaskMasker {
     if (Array.isArray(value)) return value.map((item) => this.#maskLeaves(item));
     if (isRecord(value))
       return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, this.#maskLeaves(member)]));
-    if ((typeof value !== 'string' && typeof value !== 'number') || value === MASK) return value;
-    const masked = this.maskText(String(value));
-    return masked === String(value) ? value : masked;
+    return typeof value === 'string' || typeof value === 'number' ? this.maskText(String(value)) : value;
   }
 
   #maskSpec<Spec extends Pick<TaskSpec, 'work'>>(spec: Spec): Spec {
@@ -144,12 +131,5 @@ export class TaskMasker {
     if (this.#masks[of].length === 0) return blob;
     this.changes += 1;
     return { id: MASK, bytes: blob.bytes, sha256: MASK, preview: MASK };
-  }
-
-  #maskAt(value: unknown, paths: readonly KeyPath[]): unknown {
-    return maskValue(value, paths, (found) => {
-      this.found.push(found);
-      this.changes += 1;
-    });
   }
 }

@@ -5,10 +5,8 @@ import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
-import { findMasks, readScrubber } from '../../sensitive/open-masker.ts';
+import { findMasks } from '../../sensitive/open-masker.ts';
 import { auditReveal, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
-import { type LogText, scrubLog } from '../../sensitive/scrub-log.ts';
-import type { Scrubber } from '../../sensitive/scrubber.ts';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
 import { AttemptLogs } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
@@ -19,6 +17,8 @@ import { type ApiRoute, type RequestContext, route, TextResponse } from '../rout
 import { parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
 
 const LOG_TOKEN_BYTES = 32;
+
+type LogText = Extract<LogPart, { readonly kind: 'text' }>;
 
 const byte = z.coerce.number().int();
 
@@ -57,7 +57,9 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const started = splitAttempts(report).attempts;
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const parts = readOutput(context, { attempt, from, scrubber: await findScrubber(context, report) });
+      const admit = guardLog(context, report);
+      await admit();
+      const parts = readOutput(context, { attempt, from, admit });
       const headers = { 'x-log-attempt': attempt, 'x-log-state': locateLog(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
       if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
@@ -75,17 +77,18 @@ function follows({ query: { follow } }: LogRequest): boolean {
   return follow !== undefined && follow !== 'false';
 }
 
-/** Returns undefined if the caller gets the log as it is. @throws ApiError `not_allowed` */
-async function findScrubber(context: LogRequest, report: TaskReport): Promise<Scrubber | undefined> {
-  const masks = await findMasks(context, report);
-  if (masks === undefined) return undefined;
-  if (wantsRealValues(context, report.spec.queue)) return void (await auditReveal(context, 'task', report.taskId));
-  const scrubber = await readScrubber(context, { report, masks });
-  if (scrubber !== undefined) return scrubber;
-  throw new ApiError(
-    { code: 'not_allowed', advice: 'Reveal it with the "reveal" right, or use "reeve tasks logs".' },
-    'This log may quote sensitive values that the console cannot remove.',
-  );
+/** Returns the check before each part of a log, because paths may be declared while it is followed. It throws `not_allowed`. */
+function guardLog(context: LogRequest, report: TaskReport): () => Promise<void> {
+  let isRevealed = false;
+  return async () => {
+    if (isRevealed || (await findMasks(context, report)) === undefined) return;
+    if (!wantsRealValues(context, report.spec.queue)) {
+      const advice = 'Reveal it with the "reveal" right, or use "reeve tasks logs".';
+      throw new ApiError({ code: 'not_allowed', advice }, 'This log may quote sensitive values.');
+    }
+    isRevealed = true;
+    await auditReveal(context, 'task', report.taskId);
+  };
 }
 
 function buildSources(context: LogRequest): LogSources {
@@ -119,13 +122,13 @@ function noSuchAttempt(started: number): ApiError {
 interface OutputOptions {
   readonly attempt: number;
   readonly from: number | undefined;
-  readonly scrubber: Scrubber | undefined;
+  readonly admit: () => Promise<void>;
 }
 
 /** Yields the output attempt by attempt. */
 async function* readOutput(
   context: LogRequest,
-  { attempt: first, from, scrubber }: OutputOptions,
+  { attempt: first, from, admit }: OutputOptions,
 ): AsyncGenerator<LogText, void> {
   const { query: wanted, signal, whileWaiting } = context;
   const wait = (ms: number) =>
@@ -135,14 +138,10 @@ async function* readOutput(
       await sleep(ms, { signal }).catch(() => undefined);
     });
   const sources = buildSources(context);
-  const findCurrent = async () =>
-    (await findScrubber(context, await sources.task.describe())) ?? (scrubber as Scrubber);
-  const refresh = follows(context) ? findCurrent : undefined;
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first ? (from ?? 0) : 0;
     const until = follows(context) ? 'to its end' : 'so far';
-    const read = (at: number) => onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, from: at }));
-    const report = yield* scrubber === undefined ? read(start) : scrubLog(read, { scrubber, refresh, from: start });
+    const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, from: start }), admit);
     const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
     if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
   }
@@ -150,10 +149,12 @@ async function* readOutput(
 
 async function* onlyText(
   parts: AsyncGenerator<LogPart, TaskReport | undefined>,
+  admit: OutputOptions['admit'],
 ): AsyncGenerator<LogText, TaskReport | undefined> {
   for (;;) {
     const { done, value } = await parts.next();
     if (done === true) return value;
+    await admit();
     if (value.kind === 'text') yield value;
   }
 }

@@ -14,23 +14,18 @@ export interface TaskMasks {
 /**
  * Replaces the values at these paths with `MASK`. Returns the same object if it has none of them. Null stays, because it
  * hides nothing.
- *
- * @param onMasked receives each value that is replaced
  */
-export function maskValue(value: unknown, paths: readonly KeyPath[], onMasked?: (value: unknown) => void): unknown {
+export function maskValue(value: unknown, paths: readonly KeyPath[]): unknown {
   if (paths.length === 0 || value === null || value === undefined) return value;
-  if (paths.some((path) => path.length === 0)) {
-    onMasked?.(value);
-    return MASK;
-  }
+  if (paths.some((path) => path.length === 0)) return MASK;
   if (typeof value !== 'object') return value;
   if (Array.isArray(value)) {
     const inner = descendToItems(paths);
-    const items = value.map((item) => maskValue(item, inner, onMasked));
+    const items = value.map((item) => maskValue(item, inner));
     return items.some((item, at) => item !== value[at]) ? items : value;
   }
   const entries = Object.entries(value);
-  const masked = entries.map(([key, member]) => [key, maskValue(member, descend(paths, key), onMasked)] as const);
+  const masked = entries.map(([key, member]) => [key, maskValue(member, descend(paths, key))] as const);
   return masked.some(([, member], at) => member !== entries[at]?.[1]) ? Object.fromEntries(masked) : value;
 }
 

@@ -264,3 +264,16 @@ test('a transport that is not attached says so, also in the log, before it submi
   expect(log.mock.calls).toEqual([[chat.error]]);
   log.mockRestore();
 });
+
+test('a masked chunk fails the chat, so that no mask is sent to the model', async () => {
+  const server = new FakeConsole();
+  const value = { type: 'data-card', data: '[reeve:masked]' };
+  server.send({ type: 'chunk', stream: 'chat', value, masked: true }, { type: 'finished', outcome: 'succeeded' });
+  const send = jest.fn(async () => toToken(1));
+  const { chat, attached } = openChat(server, { send });
+  for (const text of ['One', 'Two']) {
+    await attached.sendMessage({ text });
+    expect(chat.error?.message).toContain('sensitive path');
+  }
+  expect(send).toHaveBeenCalledTimes(1);
+});

@@ -28,7 +28,7 @@ async function startNginx(consolePort: number, authority: CertificateAuthority) 
   const { cert, key } = authority.issue({ subject: '/CN=localhost' });
   const servers = `${readExample('reverse-proxy')}
     server { listen 127.0.0.1:${ports.defaults}; location / { proxy_pass http://10.0.0.4:7338; } }
-    server { listen 127.0.0.1:${ports.login}; ${readExample('console')} }`
+    server { listen 127.0.0.1:${ports.login}; ${readExample('single-sign-on')} }`
     .replace('listen 443', `listen 127.0.0.1:${ports.documented}`)
     .replace('/etc/nginx/reeve.pem', cert)
     .replace('/etc/nginx/reeve.key', key)

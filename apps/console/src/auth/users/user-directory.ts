@@ -1,4 +1,5 @@
 import { type Logger, messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { CachedValue } from '../../cache/cached-value.ts';
@@ -38,8 +39,9 @@ export class UserDirectory {
 
   /** Returns the stamp for a new session. An outdated one can only end the session early. */
   async readStamp(): Promise<number> {
-    const signOuts = await this.#read().catch(() => this.#stored?.signOuts);
-    return signOuts?.latest ?? 0;
+    // While the session is suspended, a request can wait for longer than the read has.
+    await withTimeout(this.#read(), READ_MS_MAX).catch(() => {});
+    return this.#stored?.signOuts.latest ?? 0;
   }
 
   /** Ends all sessions of a user. Returns whether that was stored. */

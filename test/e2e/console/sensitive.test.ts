@@ -89,7 +89,7 @@ describe('sensitive values', () => {
     expect(error).toMatchObject({
       code: 'handler_failed',
       message: MASK,
-      stack: expect.stringContaining('sensitive-stage.ts:'),
+      stack: MASK,
     });
     expect((await viewer.call(`/tasks/${tasks.paid.taskId}/logs`)).status).toBe(403);
   });

@@ -3,11 +3,9 @@ import type { FollowedEvent, ScheduleReport, TaskReport, TaskSteps } from '@reev
 import { type BlobReference, MASK, maskValue, type TaskMasks, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 
 /** The fields of errors, attempts and tries that hold text from a handler. */
-const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'log', 'note', 'stdout', 'stderr']);
+const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'stack', 'log', 'note', 'stdout', 'stderr']);
 /** The fields that hold an error's own properties, such as a response body. */
 const PROPERTY_FIELDS: ReadonlySet<string> = new Set(['fields', 'errorProperties']);
-/** A line of a stack that only names a place in JavaScript or Python code. */
-const STACK_FRAME = /^ {2,}(?:at [^\n]{1,500}:\d+:\d+\)?|File "[^"\n]{1,500}", line \d+, in [\w<>.]+)$/gm;
 const LAST_ERROR = /(?<=; last error: ).*/s;
 
 /**
@@ -95,8 +93,6 @@ export class TaskMasker {
     if (Array.isArray(record)) return record.map((item) => this.maskTexts(item)) as T;
     if (!isRecord(record)) return record;
     const members = Object.entries(record).map(([key, member]) => {
-      if (typeof member === 'string' && key === 'stack')
-        return [key, [this.maskText(member), ...(member.match(STACK_FRAME) ?? [])].join('\n')];
       if (typeof member === 'string') return [key, TEXT_FIELDS.has(key) ? this.maskText(member) : member];
       return [key, PROPERTY_FIELDS.has(key) ? this.#maskLeaves(member) : this.maskTexts(member)];
     });

@@ -83,7 +83,7 @@ function guardLog(context: LogRequest, report: TaskReport): () => Promise<void> 
   return async () => {
     if (isRevealed || (await findMasks(context, report)) === undefined) return;
     if (!wantsRealValues(context, report.spec.queue)) {
-      const advice = 'Reveal it with the "reveal" right, or use "reeve tasks logs".';
+      const advice = 'Reveal it with the "reveal" right.';
       throw new ApiError({ code: 'not_allowed', advice }, 'This log may quote sensitive values.');
     }
     isRevealed = true;

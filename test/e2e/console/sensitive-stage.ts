@@ -38,8 +38,9 @@ const review = durableHandler({
     publish({ card, stage: 'open' });
     const flaky = async ({ attempt }: { readonly attempt: number }) => {
       if (attempt === 1) throw Object.assign(new Error(`no ${card.number}`), { body: { echo: card.number } });
-      await stream('notes').write({ card });
-      return { card };
+      // No path reaches these, as with the answer and the tool calls of a model.
+      await stream('notes').write(`Charging ${card.number}`);
+      return { input: JSON.stringify({ card }) };
     };
     await step('quote', flaky, { retries: 1, backoff: 1 });
     const answer = await waitForSignal<{ readonly iban: string }>('pay');

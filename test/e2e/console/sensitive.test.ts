@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import type { ShareableTaskHandle } from '@reeve/sdk';
+import { handler, type ShareableTaskHandle } from '@reeve/sdk';
 import { connect as connectHttp } from '@reeve/sdk/http';
 import { MASK } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
@@ -18,6 +18,9 @@ let tasks: Readonly<Record<'early' | 'paid' | 'declined' | 'review' | 'workflow'
 let events = '';
 
 const search = async (text: string) => (await viewer.read(`/tasks/counts?text=${text}`)).tasks;
+const follow = async (token: string) =>
+  (await web.send('/api/v1/browser/stream', { headers: { authorization: `Bearer ${token}` } })).body;
+const later = handler({ name: 'later', run: (_: unknown, { stream }) => stream('notes').write(SECRET) });
 
 beforeAll(async () => {
   cluster = await startReeve();
@@ -138,10 +141,33 @@ describe('sensitive values', () => {
     expect(detail).toContain('"reveal" right');
   });
 
-  test('stay masked behind a task token', async () => {
-    const { token } = await viewer.read(`/tasks/${tasks.review.taskId}/tokens`, { streams: ['notes'] });
-    const { body } = await web.send('/api/v1/browser/stream', { headers: { authorization: `Bearer ${token}` } });
-    expect(body).toContain(`"value":{"card":"${MASK}"},"masked":true`);
+  test('reach a task token only in the streams that it lists, and only if its creator may see them', async () => {
+    const path = `/tasks/${tasks.review.taskId}/tokens`;
+    const grant = { streams: ['notes'] };
+    expect((await viewer.read(path, grant)).detail).toContain('"reveal" right');
+    expect(await follow((await viewer.read(path, {})).token)).not.toContain(SECRET);
+    const shop = await createKey(web, 'shop', ['read', 'payloads', 'reveal']);
+    for (const token of [await tasks.review.createToken(grant), (await shop.read(path, grant)).token]) {
+      const body = await follow(token);
+      expect(body).toContain(`"value":{"card":"${MASK}","stage":"open"},"masked":true`);
+      expect(body.replace(`"value":"Charging card-${SECRET}"`, 'CHUNK').match(/CHUNK|xyzzy/g)).toEqual(['CHUNK']);
+    }
+    const { entries } = await web.ask<{ readonly entries: readonly { readonly call?: string }[] }>('/audit');
+    expect(entries.filter(({ call }) => call === 'GET /browser/stream')).toMatchObject([
+      { action: 'task.reveal', object: `task:${tasks.review.taskId}`, by: expect.stringContaining('shop') },
+    ]);
+  });
+
+  test('end the stream of a token whose API key lacks "reveal", once a path is declared', async () => {
+    const worker = await startWorker(cluster.connect, { later });
+    const task = await cluster.reeve.submit('later');
+    await task.result();
+    await worker.stop();
+    const { token } = await viewer.read(`/tasks/${task.taskId}/tokens`, { streams: ['notes'] });
+    expect(await follow(token)).toContain(SECRET);
+    await web.ask('/workers', { handlers: ['later'], defaults: { later: { sensitive: ['card'] } } });
+    const body = await follow(token);
+    expect(body).toContain('"code":"not_allowed"');
     expect(body).not.toContain(SECRET);
   });
 

@@ -90,7 +90,7 @@ function Report({ run, reload }: ReportProps) {
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
       <RunTimeline run={run} reload={reload} items={items} finder={finder} />
       {task.hasStreams && !isHidden(task) && (
-        <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} />
+        <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} queue={task.spec.queue} />
       )}
       <Input task={task} />
       {attempts > 0 && !isHidden(task) && <TaskLog key={task.retried?.at} taskId={task.taskId} attempts={attempts} />}

@@ -17,10 +17,14 @@ export function RevealButton({ run: { task, journal } }: { readonly run: Run }) 
       </p>
     );
   if ('omitted' in task || !('masked' in task || (journal !== undefined && 'masked' in journal))) return null;
+  return <MaskedNotice taskId={task.taskId} queue={task.spec.queue} text="Sensitive values are masked." />;
+}
+
+export function MaskedNotice({ taskId, queue, text }: Readonly<Record<'taskId' | 'queue' | 'text', string>>) {
   return (
     <p class="row-actions">
-      <span class="detail">Sensitive values are masked.</span>
-      <GuardedButton needs="reveal" queues={[task.spec.queue]} onClick={() => revealedTask.set(task.taskId)}>
+      <span class="detail">{text}</span>
+      <GuardedButton needs="reveal" queues={[queue]} onClick={() => revealedTask.set(taskId)}>
         Reveal
       </GuardedButton>
     </p>

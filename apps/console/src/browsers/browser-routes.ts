@@ -13,8 +13,9 @@ import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas
 import { waitField } from '../api/schemas/wait-field.ts';
 import { type Actor, toSignalSender } from '../audit/audit.ts';
 import { auditChange } from '../audit/audit-request.ts';
+import { hasRight } from '../auth/caller.ts';
 import type { ConsoleState } from '../console-state.ts';
-import { maskEvents, rejectMask } from '../sensitive/reveal.ts';
+import { auditReveal, maskEvents, rejectMask } from '../sensitive/reveal.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 export interface BrowserContext<Query, Body> extends TokenHolder {
@@ -68,8 +69,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     run: async (context: BrowserContext<z.infer<typeof streamQuery>, undefined>) => {
       const { state, claims, query, signal } = context;
       const { task, spec } = await openTask(context, 'stream_expired');
-      // A token would otherwise give its issuer the values that the API masks.
-      const masking = { state, spec, choose: (masked: FollowedEvent) => masked };
+      const masking = { state, spec, choose: chooseForToken(context, spec) };
       // Without names, the reader accepts a workflow too, whose waits a token may answer.
       const options = { after: query.after, streams: claims.streams, waits: true, state: true, signal };
       return createStreamResponse(
@@ -146,6 +146,22 @@ async function openTask(
   if (spec?.submittedAt !== submittedAt) throw new ReeveError({ code: ifGone, taskId }, `Task ${taskId} is gone.`);
   if (issuer?.queues?.includes(spec.queue) === false) throw notAllowed('access its task any more');
   return { task: (state.reeve.task(taskId) as SubmittedTask).bindTo(submittedAt), spec };
+}
+
+/**
+ * A token gets the real chunks of the streams that it lists, unless that would exceed its API key. Its creator has not
+ * chosen the published state and the result, so those stay masked.
+ */
+function chooseForToken({ state, caller, claims, issuer }: BrowserContext<unknown, unknown>, { queue }: TaskSpec) {
+  let auditing: Promise<void> | undefined;
+  return async (masked: FollowedEvent, real: FollowedEvent): Promise<FollowedEvent> => {
+    if (real.type !== 'chunk') return masked;
+    if (issuer === undefined) return real;
+    if (!hasRight(issuer, 'reveal', queue)) throw notAllowed('read the streams of a task with sensitive values');
+    auditing ??= auditReveal({ state, caller, call: 'GET /browser/stream' }, 'task', claims.taskId);
+    await auditing;
+    return real;
+  };
 }
 
 /** Hides the waits for other signals, and when they change. */

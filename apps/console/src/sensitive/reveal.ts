@@ -4,6 +4,7 @@ import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
+import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
 import { redactSchedule, redactTask } from '../auth/redaction.ts';
 import { findMasks, maskView, type ReadContext } from './open-masker.ts';
@@ -27,7 +28,9 @@ export function wantsRealValues({ caller, query }: ViewContext, queue: string): 
   return query.masked !== true && hasRight(caller, 'reveal', queue) && hasRight(caller, 'payloads', queue);
 }
 
-export function auditReveal({ state, caller, call }: ViewContext, of: 'task' | 'schedule', id: string) {
+type RevealContext = Pick<ViewContext, 'state' | 'call'> & { readonly caller: Actor };
+
+export function auditReveal({ state, caller, call }: RevealContext, of: 'task' | 'schedule', id: string) {
   return state.audit.note({ caller, action: `${of}.reveal`, object: `${of}:${id}`, call });
 }
 

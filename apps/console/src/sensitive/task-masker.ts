@@ -1,6 +1,14 @@
 import { isRecord } from '@reeve/base';
 import type { FollowedEvent, ScheduleReport, TaskReport, TaskSteps } from '@reeve/sdk';
-import { type BlobReference, MASK, maskValue, type TaskMasks, type TaskSpec, type TaskStatus } from '@reeve/tasks';
+import {
+  type BlobReference,
+  type KeyPath,
+  MASK,
+  maskValue,
+  type TaskMasks,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
 
 /** The fields of errors, attempts and tries that hold text from a handler. */
 const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'stack', 'log', 'note', 'stdout', 'stderr']);
@@ -8,20 +16,23 @@ const TEXT_FIELDS: ReadonlySet<string> = new Set(['message', 'stack', 'log', 'no
 const PROPERTY_FIELDS: ReadonlySet<string> = new Set(['fields', 'errorProperties']);
 const LAST_ERROR = /(?<=; last error: ).*/s;
 
+/** `whole` stands for a value that no path describes. */
+type ValueKind = keyof TaskMasks | 'whole';
+
 /**
- * Masks the views of one task. Texts from its handler are masked as a whole: they can quote a value that the task no
- * longer has, such as the result of a deleted child, so no search for the known values could clear them.
+ * Masks the views of one task. Its handler's texts, step results and stream chunks are masked as a whole. They can hold a
+ * value in any form, such as a card number in a model's answer, or the result of a deleted child in an error.
  */
 export class TaskMasker {
   /** How often it has changed a value, a reference or a text. */
   changes = 0;
-  readonly #masks: TaskMasks;
+  readonly #masks: Readonly<Record<ValueKind, readonly KeyPath[]>>;
 
   constructor(masks: TaskMasks) {
-    this.#masks = masks;
+    this.#masks = { ...masks, whole: [[]] };
   }
 
-  maskValue(value: unknown, of: 'payload' | 'result' | 'other'): unknown {
+  maskValue(value: unknown, of: ValueKind): unknown {
     const masked = maskValue(value, this.#masks[of]);
     if (masked !== value) this.changes += 1;
     return masked;
@@ -60,8 +71,8 @@ export class TaskMasker {
     return {
       entries: entries.map(({ value, valueBlob, signal, ...rest }) => ({
         ...this.maskTexts(rest),
-        ...(value !== undefined && { value: this.maskValue(value, 'other') }),
-        ...(valueBlob && { valueBlob: this.#maskBlob(valueBlob, 'other') }),
+        ...(value !== undefined && { value: this.maskValue(value, 'whole') }),
+        ...(valueBlob && { valueBlob: this.#maskBlob(valueBlob, 'whole') }),
         ...(signal && { signal: this.#maskPayload(signal, 'other') }),
       })),
       signals: signals.map((signal) => this.#maskPayload(signal, 'other')),
@@ -69,8 +80,8 @@ export class TaskMasker {
   }
 
   maskEvent(event: FollowedEvent): FollowedEvent {
-    if (event.type === 'chunk' || event.type === 'published')
-      return { ...event, value: this.maskValue(event.value, 'other') };
+    if (event.type === 'chunk') return { ...event, value: this.maskValue(event.value, 'whole') };
+    if (event.type === 'published') return { ...event, value: this.maskValue(event.value, 'other') };
     if (event.type !== 'finished' || event.result === undefined) return event;
     return { ...event, result: this.maskValue(event.result, 'result') };
   }
@@ -123,7 +134,7 @@ export class TaskMasker {
   }
 
   /** The preview is the start of the value, and a hash would confirm a guess. */
-  #maskBlob(blob: BlobReference, of: 'payload' | 'result' | 'other'): BlobReference {
+  #maskBlob(blob: BlobReference, of: ValueKind): BlobReference {
     if (this.#masks[of].length === 0) return blob;
     this.changes += 1;
     return { id: MASK, bytes: blob.bytes, sha256: MASK, preview: MASK };

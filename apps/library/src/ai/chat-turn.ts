@@ -98,7 +98,6 @@ export class ChatTurn {
   }
 
   #apply(event: FollowedEvent): void {
-    if (event.type === 'chunk' && event.stream === this.#stream && 'masked' in event) throw maskedError(this.#stream);
     if (event.type === 'waits') this.waits.update(event.waits);
     else if (event.type === 'state') this.isLive = true;
     else if (event.type === 'finished') {
@@ -136,11 +135,4 @@ export class ChatTurn {
     this.#changed.resolve();
     this.#changed = deferred();
   }
-}
-
-/** The page sends its messages back, so the model would get the mask in later turns. */
-function maskedError(stream: string): ReeveError {
-  const advice = 'Run "reeve handlers unmask" for that path, and hide the output of a tool with `showOutput: false`.';
-  const message = `The stream "${stream}" has a value at a sensitive path of its handler, which a chat cannot use.`;
-  return new ReeveError({ code: 'invalid_argument', advice }, message);
 }

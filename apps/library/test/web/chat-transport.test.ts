@@ -265,15 +265,14 @@ test('a transport that is not attached says so, also in the log, before it submi
   log.mockRestore();
 });
 
-test('a masked chunk fails the chat, so that no mask is sent to the model', async () => {
+test('no turn builds on an answer whose stream the API key may not read', async () => {
   const server = new FakeConsole();
-  const value = { type: 'data-card', data: '[reeve:masked]' };
-  server.send({ type: 'chunk', stream: 'chat', value, masked: true }, { type: 'finished', outcome: 'succeeded' });
+  server.send({ type: 'unavailable', code: 'not_allowed' });
   const send = jest.fn(async () => toToken(1));
   const { chat, attached } = openChat(server, { send });
   for (const text of ['One', 'Two']) {
     await attached.sendMessage({ text });
-    expect(chat.error?.message).toContain('sensitive path');
+    expect(chat.error?.message).toContain('"reveal" right');
   }
   expect(send).toHaveBeenCalledTimes(1);
 });

@@ -18,7 +18,7 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
   operationId: 'streamTask',
   summary: 'Follow the streams, published state and outcome of a task',
   description:
-    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `waits`, `state`, `finished` or `unavailable`. Without the "reveal" right or `masked`, a sensitive value ends it as `unavailable`.',
+    'Server-sent events, each with a JSON object whose `type` is `chunk`, `reset`, `published`, `waits`, `state`, `finished` or `unavailable`. Without the "reveal" right or `masked`, a sensitive value, or any chunk of a task with sensitive paths, ends it as `unavailable`.',
   query: z.strictObject({
     name: z
       .union([streamName, z.array(streamName)])

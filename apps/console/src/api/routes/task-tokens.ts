@@ -1,9 +1,10 @@
 import { ReeveError } from '@reeve/sdk';
 import { parseTokenOptions } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { requireRight } from '../../auth/caller.ts';
+import { hasRight, requireRight } from '../../auth/caller.ts';
 import { readBearer } from '../../auth/guard.ts';
 import { hashKey } from '../../auth/tokens/token-store.ts';
+import { findMasks } from '../../sensitive/open-masker.ts';
 import { ApiError } from '../api-error.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { readRequestedTask } from '../tasks/requested-task.ts';
@@ -16,7 +17,7 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
   operationId: 'createTaskToken',
   summary: 'Create a token with which a browser can follow this task',
   description:
-    'The token works only on the routes under `/browser`, and ends with the API key. `signals` requires the `submit` right, and `cancel` the `operate` right.',
+    'The token works only on the routes under `/browser`, and ends with the API key. `signals` requires the `submit` right, `cancel` the `operate` right, and `streams` of a task with sensitive paths the `reveal` right.',
   body: z.strictObject({
     streams: z.array(z.string()).optional().describe('Up to 16 streams that it may read.'),
     signals: z.array(z.string()).optional().describe('Up to 16 signals that it may send.'),
@@ -47,6 +48,12 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
         { code: 'stream_expired', taskId },
         `Task ${taskId} is archived, so a token cannot reach it.`,
       );
+    const needsReveal = grant.streams.length > 0 && !hasRight(caller, 'reveal', spec.queue);
+    if (needsReveal && (await findMasks(context, { spec })) !== undefined) {
+      const advice = 'Create the token with an API key that has the "reveal" right.';
+      const message = `Task ${taskId} has sensitive values, so its streams require the "reveal" right.`;
+      throw new ApiError({ code: 'not_allowed', advice }, message);
+    }
     const expiresAt = Math.min(Date.now() + expiresMs, caller.expiresAt ?? Number.POSITIVE_INFINITY);
     const claims = { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt, keyHash: hashKey(key) };
     return { token: await state.taskTokens.seal(claims), expiresAt };

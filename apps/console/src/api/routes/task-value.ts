@@ -25,7 +25,7 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
   operationId: 'getTaskValue',
   summary: 'Get the whole result, payload or step result of a task',
   description:
-    'Other responses hold a large value as a reference: `resultBlob`, `payloadBlob` or `valueBlob`. A value with sensitive parts requires the "reveal" right or `masked`.',
+    'Other responses hold a large value as a reference: `resultBlob`, `payloadBlob` or `valueBlob`. A value with sensitive parts, or any step result of a task with sensitive paths, requires the "reveal" right or `masked`.',
   query: z.strictObject({
     of: z.enum(['result', 'payload']).optional().describe('The value to return. Default: result.'),
     step: z.string().optional().describe('Return the result of this step or signal wait of a durable task instead.'),
@@ -48,7 +48,7 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
     const value = await readTaskValue(state.reeve, source ?? report, { part, signal });
     const shown = await showView(context, report, {
       real: { value },
-      mask: (masker) => ({ value: masker.maskValue(value, typeof part === 'string' ? part : 'other') }),
+      mask: (masker) => ({ value: masker.maskValue(value, typeof part === 'string' ? part : 'whole') }),
     });
     if (shown.masked && !masked) throw maskedError(context, typeof part === 'string' ? part : 'step', report.taskId);
     return shown;

@@ -7,7 +7,7 @@ export type KeyPath = readonly string[];
 export interface TaskMasks {
   readonly payload: readonly KeyPath[];
   readonly result: readonly KeyPath[];
-  /** For step results, signals, published states and stream chunks. */
+  /** For signals and published states. */
   readonly other: readonly KeyPath[];
 }
 

@@ -209,8 +209,8 @@ const OPERATING: readonly CommandRow[] = [
   ['notify secret', 'o'],
   ['token list', ALL],
   ['token create', 'o', 'of-{role} --may read'],
-  ['token audit', 'vmo'],
-  ['audit', 'vmo'],
+  ['token audit', ALL],
+  ['audit', ALL],
   ['token revoke', 'o', 'known'],
 ];
 

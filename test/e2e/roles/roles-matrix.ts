@@ -104,7 +104,7 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
   );
 
   test(
-    'the signal of a submitter is audited, and the submitter cannot read or change the log or add a verified entry',
+    'the signal of a submitter is audited, and the submitter cannot change the log or add a verified entry',
     async () => {
       const task = await submitter().submit('approval');
       await task.sendSignal('comment', null, withSender({}, { source: 'http', by: 'ada' }));
@@ -122,10 +122,8 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
       });
       await getSession(submitter()).connection.run(async (client) => {
         const { pages, inbox } = layout.auditLog;
-        for (const path of [layout.signalAudit, pages]) {
+        for (const path of [layout.signalAudit, pages])
           await expect(client.setData(path, null)).rejects.toMatchObject({ code: 'no_auth' });
-          await expect(client.getData(path)).rejects.toMatchObject({ code: 'no_auth' });
-        }
         await expect(client.create(`${inbox('important')}/b-`, null)).rejects.toMatchObject({ code: 'no_auth' });
       });
     },

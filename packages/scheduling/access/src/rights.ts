@@ -23,7 +23,7 @@ const BUCKET_FOLDERS = [
 ] as const;
 
 /**
- * Each role's permissions beyond reading. All roles may read everything but `CONFIDENTIAL` and `AUDIT_ENTRIES`, and
+ * Each role's permissions beyond reading. All roles may read everything but `CONFIDENTIAL` and two secrets, and
  * operators may do everything.
  */
 type Rights = Partial<Record<Exclude<Role, 'operator'>, string>>;
@@ -163,10 +163,6 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
  */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['notify/**', 'lease-key']);
 
-/** The audit log and the token for its archive. Senders may read only the inboxes themselves, to check their size. */
-const AUDIT_ENTRIES =
-  /^(?:audit(?:\/\*)?|signal-audit(?:\/.+\/\*)?|audit-log\/(?:pages|copied|.+\/\*)|history\/audit-token)$/;
-
 /** The identities that hold each role, in ACL notation such as `sasl:ada`. */
 export type RoleHolders = Readonly<Partial<Record<Role, readonly string[]>>>;
 
@@ -184,7 +180,7 @@ export function mayDo(role: Role, letter: Letter, kind: string): boolean {
   if (role === 'operator') return true;
   // Its readers can create tokens that signal and cancel any task.
   if (letter === 'r' && kind === 'task-token-key') return role === 'submitter';
-  if (letter === 'r' && AUDIT_ENTRIES.test(kind)) return role === 'master' || role === 'viewer';
+  if (letter === 'r' && kind === 'history/audit-token') return role === 'master' || role === 'viewer';
   if (letter === 'r') return !CONFIDENTIAL.has(kind);
   return RIGHTS.get(kind)?.[role]?.includes(letter) ?? false;
 }

@@ -45,9 +45,9 @@ const EXPECTED: readonly (readonly [path: string, create: string, remove: string
   ['/task-token-key', 'o', 'o', 'o', 'os'],
   ['/audit-log/important', 'o', 'om', 'o', 'omwsv'],
   ['/audit-log/claimed', 'ows', 'om', 'o', 'omwsv'],
-  ['/audit-log/pages', 'om', 'om', 'om', 'omv'],
-  ['/audit-log/pages/access-0', 'o', 'o', 'om', 'omv'],
-  ['/audit', 'o', 'o', 'o', 'omv'],
+  ['/audit-log/pages', 'om', 'om', 'om', 'omwsv'],
+  ['/audit-log/pages/access-0', 'o', 'o', 'om', 'omwsv'],
+  ['/audit', 'o', 'o', 'o', 'omwsv'],
   ['/history/audit-token', 'o', 'o', 'o', 'omv'],
 ];
 

@@ -15,8 +15,14 @@ import {
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { type Incomplete, toIncomplete } from '../history/history-client.ts';
+import { ReeveError } from '../reeve-error.ts';
 
 const GAPS_MAX = 100;
+
+const LACKS_ROLE: Incomplete = {
+  code: 'history_unavailable',
+  message: 'Archived entries are missing, because reading them requires the viewer role.',
+};
 
 export interface AuditRequest extends AuditQuery {
   /** Applies `limit` to each category, so that no flood hides the others. Such a result has no `next`. */
@@ -60,7 +66,7 @@ export async function readAudit(
   }, options);
   const parts = perCategory ? categories.map((one) => ({ ...query, category: [one] })) : [query];
   const queries: AuditQuery[] = [{ since, until: query.until, category: ['gaps'], limit: GAPS_MAX }, ...parts];
-  const archive = await queryAuditArchive(session, queries, options).catch(toIncomplete);
+  const archive = await queryAuditArchive(session, queries, options).catch(explainMissingArchive);
   const stored = archive && 'listings' in archive ? archive : undefined;
   const isRetained = ({ lastAt }: AuditEntry) => lastAt >= (stored?.retainedSince ?? 0);
   const recent = [...entries, ...unwritten].filter(isRetained);
@@ -79,7 +85,7 @@ export async function readAudit(
       Object.entries(ends).filter(([name, at]) => at > since && categories.includes(name as AuditCategory)),
     ),
     archived: stored !== undefined,
-    ...(archive && 'incomplete' in archive && { incomplete: withSubject(archive.incomplete) }),
+    ...(archive && 'incomplete' in archive && { incomplete: archive.incomplete }),
     ...(absentConsoles.length > 0 && { absentConsoles }),
   };
 }
@@ -98,6 +104,9 @@ export async function queryAuditArchive(
   return znode && history.call('audit', { token: String(znode.data), queries }, options);
 }
 
-function withSubject({ code, message }: Incomplete): Incomplete {
-  return { code, message: message.replace('Archived tasks', 'Archived entries') };
+/** Producers and workers can read only the recent entries. */
+function explainMissingArchive(error: unknown): { readonly incomplete: Incomplete } {
+  const isRefused = error instanceof ReeveError && error.facts.code === 'refused' && error.facts.reason === 'no_auth';
+  const { code, message } = isRefused ? LACKS_ROLE : toIncomplete(error).incomplete;
+  return { incomplete: { code, message: message.replace('Archived tasks', 'Archived entries') } };
 }

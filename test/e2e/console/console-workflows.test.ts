@@ -81,7 +81,7 @@ describe('a workflow over HTTP', () => {
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
     await stepsAre(taskId, [good('list'), good('each'), good('last'), good('clean')]);
     const { entries } = await it.ask<AuditLog>('/audit');
-    const ours = entries.filter(({ call, outcome }) => call.includes('workflows') && outcome === 'ok');
+    const ours = entries.filter(({ call }) => call.includes('workflows'));
     expect(ours.map(({ call, about }) => [call, about])).toEqual([
       ['POST /workflows/{id}/retry', { id: taskId, from: 'last' }],
       ['POST /workflows/{id}/retry', { id: taskId }],

@@ -119,7 +119,7 @@ describe('the audit log records', () => {
       'command.submit command:echo ok',
       'task.submit handler:work ok',
     ]);
-    expect(JSON.stringify(await api.ask('/audit'))).not.toContain('secret');
+    expect(JSON.stringify(await api.ask('/audit?limit=500'))).not.toContain('secret');
 
     if (browserPath === undefined) return;
     const page = await (await startBrowser()).newPage();

@@ -8,8 +8,6 @@ import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
-const AUDIT_ENTRIES_PER_CATEGORY = 500;
-
 /** Parsed options of `reeve token create`. */
 export interface RawToken {
   readonly may: readonly Right[];
@@ -48,13 +46,12 @@ export async function revokeToken(context: Context, name: string): Promise<ExitC
 
 export async function showAudit(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
-  const [{ readAudit }, { getSession }] = await Promise.all([
+  const [{ LATEST_CHANGES, readAudit }, { getSession }] = await Promise.all([
     import('@reeve/sdk/audit'),
     import('@reeve/sdk/following'),
   ]);
-  const request = { limit: AUDIT_ENTRIES_PER_CATEGORY, perCategory: true };
   const { entries, incomplete } = await withReeve(context, (reeve) =>
-    readAudit(getSession(reeve), request, { signal }),
+    readAudit(getSession(reeve), LATEST_CHANGES, { signal }),
   );
   if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
   if (output.format === 'json') for (const entry of entries) await output.json(entry);
@@ -69,7 +66,6 @@ const AUDIT_COLUMNS = [
   { head: 'CALL', text: ({ call, times }: AuditEntry) => (times === 1 ? call : `${call} (${times} times)`) },
   { head: 'DETAILS', text: ({ about }: AuditEntry) => JSON.stringify(about) },
   { head: 'OBJECT', text: ({ object = '' }: AuditEntry) => object },
-  { head: 'OUTCOME', text: ({ outcome }: AuditEntry) => outcome },
 ];
 
 const COLUMNS = [

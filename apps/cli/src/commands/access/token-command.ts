@@ -33,7 +33,9 @@ export function addToken(program: Command, act: Act): void {
       act(self, async (context) => (await import('./token-actions.ts')).listTokens(context)),
     );
   withSettings(
-    token.command('audit').description('Show the latest entries of the audit log. To query it, use "reeve audit".'),
+    token
+      .command('audit')
+      .description('Show the latest changes in the audit log. For refusals or a query, use "reeve audit".'),
   )
     .addHelpText('after', examples('reeve token audit'))
     .action((_raw, self: Command) =>

@@ -1,3 +1,4 @@
+import { LATEST_CHANGES } from '@reeve/sdk/audit';
 import {
   AUDIT_ACTIONS,
   AUDIT_CATEGORIES,
@@ -15,7 +16,6 @@ import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 
 const LIMIT = 100;
-const PER_CATEGORY = 200;
 
 /** Accepts a repeated parameter, and values separated by commas, in any case. */
 function listOf<Value extends string>(expand: (word: string) => readonly Value[], known: readonly string[]) {
@@ -62,18 +62,18 @@ export const AUDIT_ROUTE: ApiRoute = route({
   may: 'admin',
   operationId: 'getAuditLog',
   summary: 'Query the audit log, newest first',
-  description: `Without parameters, returns the latest ${PER_CATEGORY} entries of each category. Otherwise it returns a page, which can be short or empty and still have \`next\`.`,
+  description: `Without parameters, returns the latest ${LATEST_CHANGES.limit} entries of each category whose outcome is \`ok\`. Otherwise it returns a page, which can be short or empty and still have \`next\`.`,
   query,
   headers: SHARED_HEADER,
   response: responses.audit,
   run: async (context) => {
-    const { limit, before, perCategory: given, ...filter } = context.query;
-    if (given !== undefined && (limit ?? before) !== undefined)
+    const { limit, before, perCategory, ...filter } = context.query;
+    if (perCategory !== undefined && (limit ?? before) !== undefined)
       throw new ApiError({ code: 'invalid_argument' }, '"perCategory" cannot be combined with "limit" or "before".');
     const isBare = Object.values(context.query).every((value) => value === undefined);
-    const perCategory = isBare ? PER_CATEGORY : given;
     const page = { limit: limit ?? LIMIT, before: before === undefined ? undefined : parseAuditPosition(before) };
-    const request = { ...filter, ...(perCategory === undefined ? page : { limit: perCategory, perCategory: true }) };
+    const asked = { ...filter, ...(perCategory === undefined ? page : { limit: perCategory, perCategory: true }) };
+    const request = isBare ? LATEST_CHANGES : asked;
     const read = (options: { readonly signal?: AbortSignal }) => context.state.audit.read(request, options);
     const { next, ...report } = await (isBare ? readShared(context, 'audit', read) : read({ signal: context.signal }));
     return { ...report, ...(next && { next: formatAuditPosition(next) }) };

@@ -1,2 +1,2 @@
 /** The audit log, for Reeve's own processes. */
-export { type AuditReport, type AuditRequest, queryAuditArchive, readAudit } from './read-audit.ts';
+export { type AuditReport, type AuditRequest, LATEST_CHANGES, queryAuditArchive, readAudit } from './read-audit.ts';

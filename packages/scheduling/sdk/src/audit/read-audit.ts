@@ -29,6 +29,9 @@ export interface AuditRequest extends AuditQuery {
   readonly perCategory?: boolean | undefined;
 }
 
+/** For `GET /audit` without parameters and `reeve token audit`, whose callers may take each entry for a change that was made. */
+export const LATEST_CHANGES: AuditRequest = { limit: 500, perCategory: true, outcome: ['ok'] };
+
 export interface AuditReport extends AuditListing {
   /** With `perCategory`, the categories that have older entries. */
   readonly shortened?: readonly AuditCategory[];

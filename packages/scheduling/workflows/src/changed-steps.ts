@@ -14,13 +14,15 @@ import {
 export interface Correction {
   /** The definition to store. */
   readonly workflow: Workflow;
-  /** The steps that start over. An undo step is never among them: its earlier tasks show what has been undone. */
+  /**
+   * The steps that start over. Undo steps never do, because their earlier tasks are the record of what has been undone.
+   */
   readonly changed: readonly StepName[];
 }
 
 /** Compares two definitions by their meaning. An unchanged step keeps its stored task, because only an equal payload resumes. */
 export function applyCorrection(before: Workflow, after: Workflow): Correction {
-  // The other format gives references to a skipped step another meaning.
+  // Version 3 treats the steps after a skipped step differently, so every step counts as changed if the format changes.
   const isSameFormat = hasBranching(before) === hasBranching(after);
   const changed: StepName[] = [];
   const steps = Object.entries(after.steps).map(([name, step]) => {
@@ -32,7 +34,7 @@ export function applyCorrection(before: Workflow, after: Workflow): Correction {
   return { workflow: { ...after, steps: Object.fromEntries(steps) }, changed };
 }
 
-/** `parallel` and `failuresMax` decide how many items run at once or may fail, and not what a task does. */
+/** Serializes a step for comparison. Omits `parallel` and `failuresMax`, which do not change what a task does. */
 function toText(step: AnyStep): string {
   const sortKeys = (_: string, value: unknown) =>
     isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;

@@ -3,7 +3,10 @@ import { isReference } from './reference.ts';
 import { isConcat, listDynamicFields, splitPayload } from './task-template.ts';
 import { hasBranching, invalidWorkflow, type Workflow } from './workflow.ts';
 
-/** The definitions of earlier releases may mean such an object as data, and get a hint instead. @throws WorkflowError */
+/**
+ * Rejects a misplaced `$concat` in version 3. Earlier definitions may mean it as data, so they only get a hint. @throws
+ * WorkflowError
+ */
 export function checkConcats(workflow: Workflow): void {
   const [message] = hasBranching(workflow) ? listMisplacedConcats(workflow) : [];
   if (message !== undefined) throw invalidWorkflow(message);

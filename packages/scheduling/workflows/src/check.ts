@@ -39,7 +39,8 @@ export function checkRun(payload: unknown): WorkflowRun {
 export function checkWorkflow(value: unknown): Workflow {
   const parsed = parseWorkflow(value);
   checkDefinition(parsed);
-  // Not a rule for workers: stored runs and schedules may have such steps.
+  // These two checks are not in `checkDefinition`, which workers run too: stored runs and schedules that break them
+  // must still run.
   checkDeadSteps(parsed);
   checkConcats(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);

@@ -18,7 +18,7 @@ import {
 interface Requirements {
   /** The steps that must not have failed, or have been blocked by a failure. */
   readonly intact: ReadonlySet<StepName>;
-  /** The steps with `run: failed` or `run: unsuccessful` that must have been needed. */
+  /** The steps with `run: failed` or `run: unsuccessful` that must have been triggered. */
   readonly handlers: ReadonlySet<StepName>;
 }
 
@@ -66,7 +66,7 @@ function findRequirements(workflow: Workflow, rules: StepRules): ReadonlyMap<Ste
     const [intact, handlers] = [new Set<StepName>(), new Set(handlesFailure(step) ? [name] : [])];
     const dependencies = isCleanupStep(step) ? [] : (rules.dependencies.get(name) ?? []);
     for (const other of dependencies) {
-      // What an earlier dependency needs, it has brought along.
+      // An earlier dependency already requires `other`, and has added the requirements of `other` too.
       if (intact.has(other)) continue;
       if (!rules.mayFail(other)) intact.add(other);
       for (const one of found.get(other)?.intact ?? []) intact.add(one);

@@ -94,7 +94,7 @@ export function findUsage(workflow: Workflow): StepUsage {
   for (const [name, { output }] of Object.entries(steps)) if (output === 'json') keep(name, 'stdout');
   const read = (paths: readonly string[], view: Workflow, undoes?: StepName) => {
     for (const target of paths.flatMap((path) => findTarget(path, view) ?? [])) {
-      // An undo step reads the task that it undoes when it starts.
+      // An undo step reads the undone task from the store when it starts, so that result need not stay in memory.
       if (target.step !== undoes) usage[target.part === 'status' ? 'statuses' : 'results'].add(target.step);
       const step = view.steps[target.step];
       if (target.part === 'status' || step === undefined || !isCommandStep(step)) continue;

@@ -12,7 +12,7 @@ interface Fact {
   readonly condition: Condition;
 }
 
-/** By the JSON of their conditions. */
+/** Keyed by the JSON of each fact's condition. */
 type Facts = ReadonlyMap<string, Fact>;
 
 export interface ExclusiveSteps {
@@ -20,7 +20,7 @@ export interface ExclusiveSteps {
   readonly branches: readonly [StepName, StepName];
 }
 
-/** Bounds the time of the check. Without a fact, it can only miss a conflict. */
+/** Bounds the time of the check. Dropping facts can hide a conflict, but never reports a false one. */
 const FACTS_MAX = 50;
 
 export function findExclusiveSteps(workflow: Workflow, rules: StepRules): ExclusiveSteps | undefined {

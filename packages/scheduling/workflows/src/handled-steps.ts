@@ -22,7 +22,8 @@ export function buildReactionFinder(
   const hasUndone = entries.some((one) => one.kind === 'child' && steps[readKeyStep(one.key)]?.undoes !== undefined);
   // The link of a clean-up counts even if its task has been deleted.
   const cleanUps = findPassedCleanUps(workflow, hasSucceeded ? new FamilyRecord(record, entries) : record, () => true);
-  // A step with `run: finished` would have run after a success too.
+  // The steps whose failure a clean-up has reacted to. A `run: finished` clean-up does not count: it also runs after a
+  // success.
   const answered = new Set(
     cleanUps.flatMap((name) => (steps[name]?.run === 'finished' ? [] : (rules.dependencies.get(name) ?? []))),
   );
@@ -31,7 +32,8 @@ export function buildReactionFinder(
   const isReplaced = (name: StepName): boolean => {
     const fallback = rules.findFallback(name);
     if (fallback === undefined) return false;
-    // Items can fail without their step. A fallback that only waits leaves no task to show that it was needed.
+    // With `failuresMax`, a failed item need not have triggered the fallback, so look for the fallback's task. A sleep
+    // or signal fallback has no task, and is assumed to have run.
     return !steps[name]?.failuresMax || submitted.has(fallback) || steps[fallback]?.task === undefined;
   };
   return (tags) => {

@@ -95,7 +95,7 @@ function inferEnd(evidence: Evidence): End | undefined {
   const hasSucceeded = status?.outcome === 'succeeded';
   // An earlier run may have left tasks of the steps that the last one has skipped.
   if (hasSucceeded && (skip === 'not_needed' || skip === 'upstream_skipped')) return { state: skip };
-  // A run that had reached the step would have submitted a new task.
+  // The step was undone and has no newer task, although the workflow succeeded. So the last run must have skipped it.
   if (hasSucceeded && isUndone && tasks.every(({ state }) => state === 'succeeded')) return { state: 'condition' };
   if (tasks.length > 0) return inferFromTasks(evidence);
   const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
@@ -141,7 +141,7 @@ function groupByStep(
   }
   for (const [name, items] of steps) {
     const undoes = workflow.steps[name]?.undoes;
-    // The undo of an earlier task says nothing about a step that has run again since.
+    // Drop an undo task that is older than the step's latest task: it undid an earlier one.
     for (const [item, undo] of undoes === undefined ? [] : items)
       if ((steps.get(undoes as StepName)?.get(item)?.submittedAt ?? 0) > undo.submittedAt) items.delete(item);
   }

@@ -50,7 +50,7 @@ export interface UndoRecords extends Pick<StoredTask, 'status' | 'finishedZxid'>
   readonly record: FamilyRecord;
   /** The tasks that it has submitted, without those that are deleted. */
   readonly tasks: ReadonlyMap<TaskId, StoredTask>;
-  /** For the tasks in `listCoveredTasks` that have left any. */
+  /** What each task in `listCoveredTasks` has left in place. Tasks that left nothing are absent. */
   readonly leftWork: ReadonlyMap<TaskId, LeftWork>;
 }
 
@@ -66,7 +66,7 @@ export interface OpenUndo {
   readonly mayRunAgain?: boolean;
 }
 
-/** A workflow or durable task below, whose work in place counts as that of its parent. */
+/** A child workflow or durable task. Work that it has left in place counts as its parent's. */
 interface InnerTask {
   readonly link: ChildLink;
   /** False if it has succeeded: its work is in place by design, and matters only to a retry that starts it over. */
@@ -78,8 +78,9 @@ interface InnerTask {
 export interface OpenUndos {
   readonly own: readonly OpenUndo[];
   /**
-   * The other steps with an undo that only retries have to name. Their task is deleted, and an operator may have retried it by
-   * its id before that. Or it is a child that has failed after some of its own steps had succeeded.
+   * Further steps with an undo that a retry must report, although the records do not prove that their work is in place:
+   * a step whose task is deleted (it may have been retried by its id first), or a child that failed after some of its
+   * own steps had succeeded.
    */
   readonly unproven: readonly OpenUndo[];
   readonly inside: readonly InnerTask[];
@@ -170,7 +171,7 @@ function findRecorded(records: UndoRecords): Omit<OpenUndos, 'unproven'> {
   ];
   const inside = workflow ? listInsideWorkflow(workflow, records) : listInsideJournal(links, records);
   if (own.length > 0 || status?.error?.undoFailed !== true) return { own, inside };
-  // Only the flag is left of an undo that has failed in a deleted task.
+  // The status reports a failed undo that no record shows, so it must have been in one of the deleted tasks.
   const deleted = links.flatMap(({ key, taskId }) => (tasks.has(taskId) ? [] : workflow ? readKeyStep(key) : key));
   return { own: [...new Set(deleted)].map((step) => ({ step, undo: 'incomplete' })), inside };
 }
@@ -196,7 +197,8 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
       return undoneAt === undefined || undoneAt === child?.task?.status?.finishedAt ? [] : [{ step, ...LEFT_BEHIND }];
     }
     const state = states.get(toUndoName(step));
-    // An undo that has succeeded here was not needed.
+    // Skip a child that needs no undo. For a deleted child, an undo entry that succeeded without undoing it shows that
+    // none was needed.
     if (
       child !== undefined &&
       !(child.task ? needsUndo(child.task, child.left) : child.isSubmitted && state !== 'succeeded')
@@ -232,7 +234,10 @@ function needsUndo(child: StoredTask, left: LeftWork | undefined): boolean {
   return left === 'interrupted' || (child.status?.outcome ?? 'succeeded') === 'succeeded';
 }
 
-/** An operator can retry an undone child by its id once the parent has finished. */
+/**
+ * Whether an operator has retried an undone child by its id after the parent finished, so that its work is in place
+ * again.
+ */
 function hasRunSinceUndo(child: StoredTask, left: LeftWork | undefined, parent: UndoRecords): boolean {
   const { finishedZxid = Number.POSITIVE_INFINITY } = child;
   return child.run > 0 && finishedZxid > (parent.finishedZxid ?? Number.POSITIVE_INFINITY) && needsUndo(child, left);
@@ -318,7 +323,8 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks, leftWork }: 
     };
   };
   const links = listLinks(key);
-  // No undo step has seen what a task has done since an operator retried it by its id.
+  // A task that an operator has retried by its id since the workflow last read it has done new work, which no undo
+  // covers.
   const retried = links.find(({ taskId, taskRun = 0 }) => {
     const task = tasks.get(taskId);
     return task !== undefined && task.run > taskRun && needsUndo(task, leftWork.get(taskId));
@@ -344,7 +350,7 @@ function findOpenItem(pair: UndoPair, key: string, { record, tasks, leftWork }: 
     : { undo: 'not_run', task, isInterrupted: leftWork.get(standing.taskId) === 'interrupted' };
 }
 
-/** The steps after one with a task that an operator has retried by its id since the workflow last read it. */
+/** Lists the steps that follow a step whose task an operator has retried by its id since the workflow last read it. */
 function listStepsAfterRetries(workflow: Workflow, { record, tasks }: UndoRecords): ReadonlySet<StepName> {
   const isRetried = ({ taskId, taskRun = 0 }: ChildLink) => (tasks.get(taskId)?.run ?? 0) > taskRun;
   const retried = new Set([...record.keys].filter((key) => record.listTasks(key).some(isRetried)).map(readKeyStep));

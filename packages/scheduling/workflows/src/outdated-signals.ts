@@ -30,7 +30,7 @@ export interface HeldSignal {
 
 export interface SignalFacts {
   readonly workflow: Workflow;
-  /** As the retry finds it. */
+  /** The record as the retry will find it. */
   readonly record: FamilyRecord;
   /** The journal of its sleep and signal steps, oldest first. */
   readonly entries: readonly JournalEntry[];
@@ -47,7 +47,7 @@ export interface OutdatedSignals {
   readonly lost: ReadonlyMap<StepName, readonly string[]>;
   /** By step, the unanswered waits that open again behind a step that runs again. */
   readonly reopened: ReadonlyMap<StepName, JournalEntry>;
-  /** The tasks that no new one is certain to replace. */
+  /** The tasks that the retry may keep, as opposed to those that it will certainly replace. */
   readonly remaining: ReadonlySet<TaskId>;
   /** For each nested workflow that keeps its task, the signals of `held` in terms of its own runs. */
   readonly inherited: ReadonlyMap<TaskId, readonly HeldSignal[]>;

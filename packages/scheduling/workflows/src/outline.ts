@@ -72,7 +72,7 @@ interface Evidence extends Pick<OutlineOptions, 'status'>, Pick<StepState, 'end'
   readonly tasks: readonly ChildTask[];
   /** Whether this run has submitted, resumed or joined one of them. */
   readonly hasStarted: boolean;
-  /** Whether this run has submitted a task of a step that builds on it. That write can overtake the one with its end. */
+  /** Whether this run has submitted a task of a dependent step. That submit can be stored before this step's end is. */
   readonly isPassed: boolean;
   readonly wait: Verdict | undefined;
   /** What the states of its dependencies imply, if they are final. */
@@ -108,7 +108,7 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     const hasStarted = state.tasks.some(({ run }) => run === record.run);
     const [skip, undone] = [rules.findSkip(name, outcomes), undoes === undefined ? undefined : summaries.get(undoes)];
     const evidence = { step, end, tasks, hasStarted, isPassed: passed.has(name), wait, skip, undone, status };
-    // The steps after a kept one follow what this run has decided.
+    // Judge by this run alone, even if an earlier success is kept: the later steps are skipped or run by this verdict.
     const decided = judge({ ...evidence, tasks: state.isReached || end || hasStarted ? tasks : [] });
     const verdict = state.stands && decided.state === 'skipped' ? toKept(decided) : decided;
     const isStopped = verdict.state === 'failed' && (end ? !end.isAllowed : seemsStopped(tasks, status));
@@ -181,7 +181,7 @@ function isShownWait(entry: JournalEntry, { end, isReached, sinceRun }: StepStat
 
 function judge(evidence: Evidence): Verdict {
   const { step, end, tasks, wait, skip, status } = evidence;
-  // A run has nothing to do for an undo that an earlier run has completed.
+  // An undo that an earlier run completed shows as succeeded, although this run has recorded it as not needed.
   const isIdle = end?.state === 'not_needed' || status?.outcome === 'succeeded';
   const isUndoneEarlier = step.undoes !== undefined && isIdle && tasks.length > 0;
   if (isUndoneEarlier && tasks.every(({ state }) => state === 'succeeded')) return { state: 'succeeded' };

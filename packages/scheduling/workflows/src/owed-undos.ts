@@ -10,7 +10,9 @@ import type { StepName, Workflow } from './workflow.ts';
 export interface UndoKeys {
   readonly key: string;
   readonly undoneKey: string;
-  /** Only a reset of the undone step itself gives up its undos. */
+  /**
+   * Undos before this run are ignored. Only a reset of the undone step itself raises it, not one of a step before it.
+   */
   readonly sinceRun: number;
 }
 

@@ -56,7 +56,8 @@ export function findKeptSteps(
   }: { readonly outer: StepName | undefined; readonly hasSucceeded: (link: ChildLink) => boolean },
 ): readonly KeptStep[] {
   const dependencies = findDependencies(workflow);
-  // The record does not show yet that an operator has retried a fallback by its id. Its step stays failed.
+  // Finds the steps whose fallback has succeeded, from the tasks and not the record, which misses a fallback that an
+  // operator has retried by its id. Such a step stays failed and does not run again.
   const replaced = new Set<StepName>();
   for (const [name, { tasks }] of [...states].toReversed()) {
     const { fallbackFor } = workflow.steps[name] as AnyStep;

@@ -30,7 +30,7 @@ export function findNeeds(step: AnyStep, workflow: Workflow): StepNeeds {
   return { after: [after].flat(), results: [...join, ...listSources(listTaskValues(step), workflow), ...lenient] };
 }
 
-/** Lists the steps whose skip passes to this one in any case. */
+/** Lists the steps whose skip always skips this step too. */
 export function listRequired(step: AnyStep, workflow: Workflow): readonly StepName[] {
   const { after, results } = findNeeds(step, workflow);
   return [step.fallbackFor ?? [], after, ...results.filter((sources) => sources.length === 1)].flat();

@@ -63,7 +63,7 @@ export function isUnsuccessful(outcome: StepOutcome): boolean {
 export function toStepStatus(outcome: StepOutcome): Readonly<Record<(typeof STATUS_FIELDS)[number], unknown>> {
   const diagnostics = outcome.kind === 'skipped' ? undefined : outcome.diagnostics;
   const { cancelled, exitCode = null, stdout = null, stderr = null, error = null, taskId = null } = diagnostics ?? {};
-  // The diagnostics of a succeeded step describe a tolerated item.
+  // A succeeded step has diagnostics only from a tolerated item, whose cancellation must not make the step `cancelled`.
   return {
     outcome: cancelled && outcome.kind === 'failed' ? 'cancelled' : outcome.kind,
     exitCode,

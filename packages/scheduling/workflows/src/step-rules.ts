@@ -71,7 +71,10 @@ export class StepRules {
     return unneeded.length > 0 ? { why: 'not_needed', causes: [] } : undefined;
   }
 
-  /** Every failure among the dependencies is an allowed one. */
+  /**
+   * Returns why a step is skipped for being on a branch that was not taken. Call it only if all failed dependencies may
+   * fail.
+   */
   #findUntakenBranch(step: AnyStep, outcomes: ReadonlyMap<StepName, StepOutcome>): Skip | undefined {
     const { fallbackFor } = step;
     const kindOf = (other: StepName) => outcomes.get(other)?.kind;

@@ -30,7 +30,7 @@ export class StepRuns {
   readonly #counted = new Map<StepName, number>();
   /** The first run after the latest undo of each step, or of a step before it, that makes that step run again. */
   readonly #redone = new Map<StepName, number>();
-  /** Both by the step that they refer to. */
+  /** The undo step and the fallback of each step. */
   readonly #undoSteps = new Map<StepName, StepName>();
   readonly #fallbacks = new Map<StepName, StepName>();
 
@@ -76,7 +76,10 @@ export class StepRuns {
     return replacements;
   }
 
-  /** Whether a fallback of the step stands. The step then stays failed, even if it was undone: both would do the work. */
+  /**
+   * Whether a fallback has done the step's work. The step then stays failed even if it was undone, or the work would be
+   * done twice.
+   */
   isReplaced(name: StepName): boolean {
     return this.listReplacements(name).some((other) => this.stands(other.name, other.sinceRun));
   }
@@ -95,7 +98,7 @@ export class StepRuns {
     this.#noteUndo(name);
   }
 
-  /** Records that the outcome of the step comes from this run or a later one. */
+  /** Records that the step's outcome comes from `run`, unless a later run is already recorded. */
   count(name: StepName, run: number): void {
     for (const runs of [this.#counted, this.#changed]) runs.set(name, Math.max(run, runs.get(name) ?? run));
   }
@@ -144,7 +147,9 @@ export class StepRuns {
     return Math.max(ANY_RUN, ...before.flatMap((other) => this.#redone.get(other) ?? []));
   }
 
-  /** A step whose fallback stands does not run again, so the undo of its last task does not count. */
+  /**
+   * Updates `#redone`. A step that a fallback has replaced does not run again, so the undo of its last task is ignored.
+   */
   #noteUndo(name: StepName): void {
     const { record } = this.#options;
     const undo = record.hasEarlierRuns ? this.#undoSteps.get(name) : undefined;
@@ -165,8 +170,8 @@ export class StepRuns {
   }
 
   /**
-   * Whether the caller is the reason that a step has executed in a run, because the retry would have kept its outcome. A
-   * retry by id leaves no reset in the record, and neither does the `--from` of version 1.2, which deletes tasks.
+   * Whether the step executed in `run` only because an operator asked for it, as the retry would otherwise have kept
+   * its outcome. This has to be inferred: neither a retry by id nor the `--from` of version 1.2 records a reset.
    */
   #wasNamed(name: StepName, run: number): boolean {
     const { record } = this.#options;

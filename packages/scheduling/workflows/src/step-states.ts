@@ -80,9 +80,10 @@ export function findStepStates(
       (LASTING_STATES.has(last.state) ||
         (last.state === 'failed' && (isReplaced || runs.findToleratingRun(name) === last.run)));
     const isSeen = (link: ChildLink) => link.run <= (last?.run ?? 0) && !isRetried(link);
-    // A fallback that one run has undone, and the next has not needed, stays skipped.
+    // Only a step that last ran counts as undone. A fallback that one run undid and the next skipped stays skipped.
     const isUndone = kept.length < latest.length && (last?.state === 'succeeded' || last?.state === 'failed');
-    // A skip rests on the outcomes before it. A fallback is needed once its step, which had succeeded, has failed.
+    // A recorded skip is stale once a dependency has another outcome. For example, a skipped fallback is needed if its
+    // step has since run again and failed.
     const isOutdated = (other: StepName) =>
       record.list('end', other).findLast(({ run }) => run <= (last?.run ?? 0))?.state !== states.get(other)?.end?.state;
     const isStaleSkip =
@@ -110,7 +111,7 @@ export function findStepStates(
   return states;
 }
 
-/** An undo says nothing about a task that has run since. */
+/** Whether the undo covers this task. It does not if the task has run again since the undo was submitted. */
 function undoesTask(undo: ChildLink, task: ChildLink | undefined): boolean {
   return task === undefined || readSubmitRun(undo) >= task.run;
 }

@@ -35,7 +35,10 @@ export interface PastTask {
 export interface UndoHistory {
   readonly tasks: readonly PastTask[];
   readonly undos: readonly PastTask[];
-  /** With it, a corrected condition can call off an undo that has failed. */
+  /**
+   * If given, a failed undo no longer counts as incomplete when its step's condition, as corrected by a retry, rules it
+   * out.
+   */
   readonly pair?: UndoPair;
 }
 
@@ -62,7 +65,10 @@ export function listUndoPairs(workflow: Workflow): readonly UndoPair[] {
     .toReversed();
 }
 
-/** An undo is not given up for the sake of its `parallel`: if that cannot be resolved, the items are undone one at a time. */
+/**
+ * Resolves how many items are undone at once. Falls back to 1 if `parallel` cannot be resolved, so that the undo still
+ * runs.
+ */
 export function resolveUndoParallel({ step, undone }: UndoPair, scope: Scope): number {
   try {
     return resolveParallel(step.parallel === undefined ? undone : step, scope);

@@ -130,7 +130,8 @@ export class DurableClient implements Journal {
         'The blob store is unavailable',
       );
     if (answer.kind === 'suspend') this.suspend({ until: answer.until });
-    // A rejection would run the handler's catch blocks, although the task continues elsewhere.
+    // Never settle if the attempt was suspended or lost its task. A rejection would run the handler's catch blocks,
+    // although the task continues in another attempt.
     return answer.kind === 'done' ? answer.value : new Promise<never>(() => {});
   }
 }

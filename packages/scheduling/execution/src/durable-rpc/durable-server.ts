@@ -32,7 +32,10 @@ export interface DurableServerOptions {
   readonly retry: RetryPolicy;
   readonly store: JournalStore;
   readonly values: JournalValues;
-  /** Such an attempt does not wait for the blob store before it has begun. */
+  /**
+   * Whether the attempt occupies a slot. If so, a blob store outage at its start suspends it instead of blocking the
+   * slot.
+   */
   readonly holdsSlot: boolean;
   readonly restarts?: number | undefined;
   readonly prepareRestart: (next: {
@@ -81,7 +84,8 @@ export class DurableServer {
       case 'load':
         this.#permits?.reset();
         this.#options.onRunningSteps([]);
-        // An attempt whose process has crashed starts again, and must see what that process has sent.
+        // If the handler's process has crashed, the attempt loads again. Finish that process's writes first, so that it
+        // sees them.
         return Promise.all(this.#writes).then(() => this.#withRetries(() => this.#load(request.author)));
       case 'now':
         return Promise.resolve({ kind: 'done', value: clock.now() });
@@ -128,7 +132,7 @@ export class DurableServer {
     return this.#incompleteSteps.values().next().value;
   }
 
-  /** The keys of steps that a `RetryAfter` has named. */
+  /** The step keys that a `RetryAfter` has put on hold. */
   get heldKeys(): readonly string[] | undefined {
     return this.#permits && [...this.#permits.heldKeys];
   }
@@ -162,7 +166,8 @@ export class DurableServer {
 
   #receive(entry: JournalEntry, terms: WaitTerms | undefined): Promise<DurableAnswer> {
     const { store, values, clock } = this.#options;
-    // Survives a failed download, because deciding again would consume another signal.
+    // Kept across retries of `write`: if the payload's download fails, calling `receive` again would consume a second
+    // signal.
     let decided: JournalEntry | 'taken' | undefined;
     const write = async (): Promise<DurableAnswer> => {
       decided ??= await store.receive(values.admit(entry), clock.now(), terms);
@@ -192,7 +197,10 @@ export class DurableServer {
     else if (step !== undefined) this.#incompleteSteps.set(step.name, step);
   }
 
-  /** A step with an `undo` is written again before its next try, with the same error. Only a failed try raises `failures`. */
+  /**
+   * Logs each failed try once. A step with an `undo` is written again before its next try, with the same error, so only
+   * an increase of `failures` counts.
+   */
   #logRetry({ name: step, state, error, failures = 0, wakeAt: retryAt }: JournalEntry): void {
     const known = this.#failures.get(step) ?? 0;
     if (state === 'pending' && failures > 0) this.#failures.set(step, failures);
@@ -235,7 +243,7 @@ export class DurableServer {
 
   async #wait(id: number, conditions: WaitConditions): Promise<DurableAnswer> {
     const wait = new AbortController();
-    // The same id comes again from an attempt that starts again in another process.
+    // An attempt that restarts in another process numbers its waits from 1 again, so end the old wait with this id.
     this.#waits.get(id)?.abort();
     this.#waits.set(id, wait);
     await this.#options.waiter.wait(this.#options.taskId, conditions, wait.signal);

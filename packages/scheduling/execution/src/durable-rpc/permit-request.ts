@@ -16,7 +16,10 @@ export interface PermitRequestOptions {
   readonly sessionOver: AbortSignal;
 }
 
-/** What the attempt wants. `left`: it has ended with the permit paused, which keeps the step's place until the primary deletes it. */
+/**
+ * The state that the attempt wants for the permit. `left`: the attempt ended while the permit was paused, so the znode
+ * stays and keeps the step's place in line until the primary deletes it.
+ */
 type Goal = 'waiting' | 'paused' | 'released' | 'left';
 
 /** Keeps the znode of one permit in the state that its attempt wants, until the primary has granted it. */
@@ -109,7 +112,8 @@ export class PermitRequest {
     }
     const { state: stored, startWithinMs } = found.record;
     if (stored === state) return false;
-    // Grants that were held up would otherwise all start at once.
+    // A grant that arrives late, for example after a stall, is requested again. Otherwise all delayed steps would start
+    // at once.
     const isLate = startWithinMs !== undefined && lateness.isLate({ since: found.at, now: clock.now() }, startWithinMs);
     if (stored !== 'granted' || isLate) {
       await store.update({ path, version: found.version, record });

@@ -29,11 +29,13 @@ interface Ticket {
 
 /** Serves the permits of one attempt's steps. */
 export class PermitServer {
-  /** The keys of steps that a `RetryAfter` has named. */
+  /** The step keys that a `RetryAfter` has put on hold. */
   readonly heldKeys = new Set<string>();
   readonly #options: PermitServerOptions;
   readonly #tickets = new Map<number, Ticket>();
-  /** When the steps began to wait that the attempt has not asked for yet. */
+  /**
+   * By step name: when a step that was waiting before the suspension began to wait. Removed once the step asks again.
+   */
   readonly #earlier: Map<string, number>;
   /** Keeps paths unique if the attempt starts again in another process, which repeats the ids. */
   #resets = 0;
@@ -101,7 +103,10 @@ export class PermitServer {
     return [...this.#tickets.values()].flatMap(({ request }) => (request?.isGranted === false ? request : []));
   }
 
-  /** A step that was in line before the suspension returns to it at once, because its room may be kept for it. */
+  /**
+   * Requests permits for the waiting steps, up to the limits on line length. A step that was in line before the
+   * suspension skips the per-key limit, because the primary may be holding room for it.
+   */
   #fillLines(): void {
     const lengths = new Map<string, number>();
     let total = 0;

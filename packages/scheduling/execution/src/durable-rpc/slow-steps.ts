@@ -1,7 +1,7 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { RunningStep } from '@reeve/tasks';
 
-/** A faster step causes no message and no write. */
+/** A step is shown as running only after this long, so that faster steps cause no message and no write. */
 export const SLOW_STEP_MS = 2_000;
 const SHOWN_MAX = 10;
 

@@ -9,7 +9,9 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import type { WaitConditions } from '../durable/journal.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 
-/** Only the primary knows when a step has room, so a task that it cannot wake asks again after this time. */
+/**
+ * How often a task that stays on its worker rechecks a step's limits. The primary wakes only suspended tasks for that.
+ */
 const STEP_RECHECK_MS = 2_000;
 
 export interface WakeWaiterOptions {

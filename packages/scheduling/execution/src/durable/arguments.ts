@@ -181,7 +181,7 @@ export function toStoredResult(name: string, result: unknown, onInstance: () => 
   }
 }
 
-/** JSON may drop a part of such a value, for example the getters of its class. */
+/** Whether the value is a class instance, which JSON may store only in part, for example without its getters. */
 function isInstance(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   return Object.getPrototypeOf(value) !== Object.prototype;

@@ -22,7 +22,9 @@ const NAME_DATA = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|(?<![a-z\d])[a-z
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
 
-/** A call of the context, as the handler saw it. Times count the starts and ends of calls. */
+/**
+ * A call that the handler has made on its context. Its times are ticks of a counter that each start and end advances.
+ */
 export interface PastCall {
   readonly step: string | undefined;
   /** The key, if the call is a submit. */
@@ -37,7 +39,7 @@ export interface PastCall {
   /** Only steps, submits and `changed()` calls have one. */
   readonly trace: Trace | undefined;
   endedAt?: number;
-  /** The errors that its rejection stands for. */
+  /** The error that the call rejected with, followed for `all()` by the errors of its other failed items. */
   errors?: readonly unknown[];
 }
 
@@ -52,24 +54,32 @@ export interface ChildFailure {
   readonly taskIds: readonly TaskId[];
 }
 
-/** The roles of a pass's steps in its end, by name. */
+/** Classifies the steps of a pass that has ended, by name, so that a retry knows which to repeat and which to keep. */
 export interface StepRoles {
   /** The steps that a `catch` or `finally` block has called in reaction to the failure that the handler threw. */
   readonly cleanUp: readonly string[];
   /** The other steps that may have been a clean-up. */
   readonly suspected: readonly string[];
-  /** These, and the steps of all other `catch` and `finally` blocks, which an automatic retry has to reach. */
+  /**
+   * If the attempt may be retried automatically: the steps of both lists above and of all other `catch` and `finally`
+   * blocks. The retry must reach them again; see `RetryGuard`.
+   */
   readonly guarded: readonly string[];
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
   readonly guardedChild: GuardedChild | undefined;
   /** The failed steps and signal timeouts after which the handler has had further effects. */
   readonly caught: readonly string[];
-  /** Those of them that may have caused `ownError`. A failure whose fallback has succeeded is not in doubt. */
+  /** The `caught` failures that may have caused `ownError`. Excludes a failure whose fallback has succeeded. */
   readonly doubtful: readonly string[];
-  /** The caught failures of children. None is in doubt, because a retry has to decide about them before it begins. */
+  /**
+   * The failures of children that the handler has caught and continued after. Those that may have caused `ownError` are
+   * left out, because a retry must choose the children to run again before the handler starts.
+   */
   readonly caughtChildren: readonly ChildFailure[];
-  /** Present if the handler's error names no failed call, and may yet stem from one. */
+  /**
+   * Present if the handler threw an error that has no failed call as its `cause`, but that one may still have led to.
+   */
   readonly ownError: { readonly thrownAt: string } | undefined;
 }
 
@@ -150,7 +160,7 @@ export class CallHistory {
     return ![...this.#calls].some((call) => call.startedAt > failedAt && this.findPlace(call) === 'plain');
   }
 
-  /** Whether both calls stand in `catch` or `finally` blocks, and follow the same failure. */
+  /** Whether `other` is in a `catch` or `finally` block, and follows the same failure as `call`. */
   isBeside(other: PastCall, call: PastCall): boolean {
     return other.lastFailure === call.lastFailure && this.isInBlock(other);
   }
@@ -222,7 +232,8 @@ export class CallHistory {
     const lastEffectAt = findLastStart(effects);
     const listWaits = (outcome: 'signal' | 'timeout') =>
       this.#waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
-    // A loop that reminds after each timeout must not wait again for the signal that its last turn has received.
+    // A received signal counts as progress too. Otherwise a retry of a loop that sends a reminder after each timeout
+    // would reopen the last timeout, and wait for a signal that the next iteration has already received.
     const continuedAt = Math.max(lastEffectAt, findLastStart(listWaits('signal')));
     const caught = [
       ...this.#failures.filter(({ step, endedAt = 0 }) => step !== undefined && endedAt < lastEffectAt),

@@ -6,8 +6,8 @@ import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
 
 /**
- * Keeps code without a `changed()` call from running the old branch for a task that has taken the new one, as a worker would
- * that a rolling deployment has not replaced yet. Nothing new starts until the pass has made each such call.
+ * Holds back new steps, waits and children until the pass has made each `changed()` call at which the task took the new
+ * branch. Otherwise a worker with old code, as during a rolling deployment, would run the old branch for that task.
  */
 export class ChangeGate implements Gate {
   readonly #replay: Replay;
@@ -18,9 +18,10 @@ export class ChangeGate implements Gate {
   #isEntered = false;
 
   /**
-   * Returns `inner` itself if no call is required. Neither the text of the code nor its release shows that it makes a call, which
-   * may be commented out or behind a flag. Only a call in a `catch` or `finally` block that no failed step has led to is taken on
-   * trust from the code that made it, because a replay skips that block if the error does not recur.
+   * Returns `inner` itself if no call is required. Neither the text of the code nor its release shows that it makes a
+   * call, which may be commented out or behind a flag. One exception: a replay may never enter a `catch` or `finally`
+   * block that an unrecorded error led to. A call there is not required if this code is known to be the code that
+   * recorded it.
    */
   static wrap(replay: Replay, identity: CodeIdentity, inner: Gate | undefined): Gate | undefined {
     const toMissing = (entry: JournalEntry) => {

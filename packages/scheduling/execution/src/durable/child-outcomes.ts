@@ -58,7 +58,10 @@ export interface ChildProgress {
 
 type Stored = { readonly value: unknown } | { readonly facts: ReeveFacts; readonly message: string };
 
-/** From `at`, each replay of a manual retry draws the same conclusion about whether the failure is new. */
+/**
+ * `at` is stored so that every replay of a manual retry agrees on whether the failure belongs to this run or an earlier
+ * one.
+ */
 type StoredFailure = Stored & Pick<Fetched<unknown>, 'at'>;
 
 interface Outcome extends Pick<Fetched<unknown>, 'at'> {
@@ -72,7 +75,10 @@ interface Outcome extends Pick<Fetched<unknown>, 'at'> {
 const STORED_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 128 * 1024;
 
-/** A call that has once succeeded never gets these. It has failed before too, and a manual retry has deleted that record. */
+/**
+ * Errors that a call cannot get once it has succeeded. If a replay gets one, the call failed the first time too and a
+ * manual retry has deleted that record, so the error may reach the handler.
+ */
 const FIRST_CALL_ERRORS: ReadonlySet<string> = new Set(['invalid_task', 'task_duplicate', 'task_deadlock']);
 
 const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
@@ -155,7 +161,7 @@ export class ChildOutcomes {
     if (!isChildSummary(failure)) return { stored: restoreRefusal(failure), failure, isRestored: true };
     return fetch({ isRecorded, failure }).then(
       (fetched) => fetched && { stored: { value: fetched.value }, at: failure[1], failure, isRestored: true },
-      // The summary stands, so the error of a read must not take its place.
+      // The handler must see the recorded failure again, so a failed read of the child fails the attempt instead.
       (error: unknown) => void this.#replay.fail(error),
     );
   }
@@ -187,7 +193,10 @@ export class ChildOutcomes {
     await entries.record({ name, kind, state: 'succeeded', startedAt });
   }
 
-  /** A call that an earlier pass has got past must not send a replay into a `catch` block. It fails the attempt instead. */
+  /**
+   * Fails the attempt if a call that succeeded in an earlier pass now returns an error. Delivering that error would
+   * send the replay into a `catch` block that the first execution did not enter.
+   */
   #refuseNewError({ stored, isRestored }: Outcome): void {
     if (isRestored || !('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
     const { facts, message } = stored;

@@ -2,12 +2,15 @@ import type { TaskId } from '@reeve/tasks';
 import type { ChildSubmitter } from '../handler/child-submitter.ts';
 import type { Replay } from './replay.ts';
 
-/** A parent asks only after it has been idle for this long, because most children that can start have finished by then. */
+/**
+ * How long a parent is idle before it asks whether it blocks its child. Most children that can start have finished by
+ * then.
+ */
 const QUIET_MS = 50;
 
 /**
- * Suspends a parent early if it holds a place that its child needs. In a queue with a limit of 1, it would otherwise linger
- * before each child, which cannot start until then.
+ * Suspends a parent early if it holds capacity that its child needs. In a queue with a concurrency limit of 1, each
+ * child would otherwise wait until the parent's idle time has passed and it is suspended.
  */
 export class ChildWaits {
   readonly #replay: Replay;

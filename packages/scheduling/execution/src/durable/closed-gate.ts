@@ -2,7 +2,9 @@ import { INTERRUPTION_ENTRY } from '@reeve/tasks/journal';
 import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
 
-/** A loop of new steps would otherwise never end, if the code has lost the step that the replay is looking for. */
+/**
+ * Limits the steps that a replay skips. If changed code has lost the step to undo, a loop of new steps would never end.
+ */
 const SKIPPED_STEPS_MAX = 100;
 
 interface Progress {
@@ -51,7 +53,10 @@ export class ClosedGate implements Gate {
     return true;
   }
 
-  /** Past a call that the cancellation has interrupted, the outcomes of an earlier run would wait for a cancellation that is never delivered. */
+  /**
+   * Stops waiting for the recorded cancellation. Once the replay skips the interrupted call, the cancellation is never
+   * delivered, and the outcomes recorded after it would wait for ever.
+   */
   #releaseInterruption(): void {
     const { entries, order } = this.#replay;
     const interruptedAt = entries.find(INTERRUPTION_ENTRY)?.order;

@@ -44,7 +44,7 @@ interface Question {
   readonly past: PastCall;
 }
 
-/** The last outcome that the handler has received among those of calls that earlier code had made. */
+/** The last outcome that the handler has received from a call made by code without this `changed()` call. */
 interface Position {
   /** In the loaded journal. */
   readonly index: number;
@@ -77,7 +77,8 @@ export class CodeChanges {
     const turn = replay.order.claim(UNNUMBERED, call.index);
     const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired, past });
     this.#answers.set(name, answering);
-    // A replay would not see the error again, so the handler must not catch it.
+    // Fail the pass instead of rejecting. A replay would not get this error again, so the handler must not branch on
+    // it.
     const answer = await answering.catch((error: unknown) => void replay.fail(error));
     await turn.wait();
     if (answer !== false || !retired) return answer ?? new Promise<never>(() => {});
@@ -96,20 +97,24 @@ export class CodeChanges {
     const taken: ChangeAnswer = retired
       ? { kind: 'retired' }
       : { kind: 'new', submits: history.children.length, ...(this.#mayBeSkipped(past) && { isInBlock: true }) };
-    // Parallel branches make their calls first, so that their records do not seem to lie ahead.
+    // Let parallel branches make their calls first. Their records would otherwise look like progress beyond this call.
     await turn.reach();
     if (over.aborted) return undefined;
     const hasPassed = () =>
       recorded === undefined ? this.#mayHavePassed(name) : this.#hasRecordAfter({ index: -1, at: recorded.since });
     return suspender.work(async () => {
-      // The next release has no call, so its tasks would seem to have passed a retired one on the old branch.
+      // A retired call always takes the new branch. Tasks begun by a later release, which has dropped the call, have no
+      // answer recorded, and would be mistaken for tasks on the old branch.
       const isNew = retired || !(await hasPassed());
       await entries.record({ ...entry, value: isNew ? taken : { kind: 'old' }, startedAt: journal.now() });
       return isNew;
     });
   }
 
-  /** Whether unchanged code may replay without the call. It enters a block again if a step's recorded failure has led there. */
+  /**
+   * Whether a replay of unchanged code may never make this call: it is in a `catch` or `finally` block, and no recorded
+   * step failure would lead the replay into that block again.
+   */
   #mayBeSkipped(past: PastCall): boolean {
     const { history, entries, isCancelled } = this.#options.replay;
     if (!history.isInBlock(past)) return false;
@@ -118,8 +123,10 @@ export class CodeChanges {
   }
 
   /**
-   * A step that was running at a crash has left no record. So a task counts as having passed the call if it gets there with
-   * recorded outcomes alone, unless the code that received them had the call too, and was cut off before it recorded the answer.
+   * Whether the task may have passed this point on code without the call, and so must take the old branch. A step that
+   * was running at a crash has left no record, so a task counts as having passed the call if it gets there with
+   * recorded outcomes alone, unless the code that received them had the call too, and was cut off before it recorded
+   * the answer.
    */
   async #mayHavePassed(name: string): Promise<boolean> {
     const { loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
@@ -156,8 +163,9 @@ export class CodeChanges {
   }
 
   /**
-   * A call that this code has added, or a step that a manual retry repeats, may stand in front of older records. So may any
-   * child, because its link does not name the code that has submitted it.
+   * Finds how far the replay has come in the history of the older code. Ignores calls that this code has added, steps
+   * that a manual retry repeats, and children, whose links do not name the submitting code: older records may lie
+   * beyond any of them.
    */
   #findPosition(received: readonly JournalEntry[], change: string): Position {
     const { loaded, identity } = this.#options;
@@ -169,7 +177,8 @@ export class CodeChanges {
     });
     if (last === undefined) return { index: -1, at: Number.NEGATIVE_INFINITY };
     const index = indexes.get(last.name) as number;
-    // A manual retry may have repeated it long after the calls that follow it.
+    // For a call that other code has taken over, use its start: a manual retry may have finished it long after the
+    // later calls.
     return { index, at: (loaded.entries[index]?.takenOver ? undefined : last.finishedAt) ?? last.startedAt };
   }
 

@@ -25,7 +25,7 @@ export interface CodeIdentityOptions {
 }
 
 const NO_SOURCE: Source = { changes: new Set(), hash: undefined };
-/** A bundler may number the name of a variable. */
+/** Also matches `changed2(…)`, because a bundler may rename a destructured `changed`. */
 const LITERAL_CALL = /\bchanged\d*\(\s*(['"`])(.*?)\1\s*[,)]/g;
 const sources = new WeakMap<object, Source>();
 

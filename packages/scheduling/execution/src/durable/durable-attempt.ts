@@ -95,7 +95,10 @@ export class DurableAttempt {
   #suspension: WakeConditions | undefined;
   #replay: Replay | undefined;
   #children: DurableChildren | undefined;
-  /** The end of a task that is interrupted or undone, which no middleware can turn into a success. */
+  /**
+   * The final error of a task that was interrupted or is being undone. Kept here so that middleware cannot turn it into
+   * a success.
+   */
   #verdict: AttemptError | undefined;
 
   /** @throws AttemptError */
@@ -218,7 +221,10 @@ export class DurableAttempt {
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
   }
 
-  /** The journal lists the children after an undone step whatever their outcome, but those that have failed run again. */
+  /**
+   * Warns of the outcomes that a retry keeps although they followed an undone step. Failed children are left out: the
+   * journal lists them too, but the retry runs them again.
+   */
   async #warnOfKept(listed: readonly KeptOutcome[]): Promise<void> {
     const { children, logger, taskId } = this.#attempt;
     const hasChild = listed.some(({ kind }) => kind === 'child');
@@ -260,13 +266,16 @@ export class DurableAttempt {
       await recordRunEnd(replay, { roles, isRequired: isGuarded && this.#isFromOldWorker });
       return end;
     };
-    // The writes of an attempt that has lost its task never finish.
+    // Stop waiting on abort, because journal writes never settle once the attempt has lost its task.
     return withCallLimits(record, { signal });
   }
 
-  /** The worker decides from the journal whether the task is done, whatever this attempt ends with. */
+  /**
+   * Runs the undos of a task that has failed for good. The worker's `UndoTracker` then decides from the journal whether
+   * the task is finished, whatever this attempt returns.
+   */
   async #undo(handler: () => unknown, { error }: FinalFailure): Promise<undefined> {
-    // The attempt that failed has called `onError`.
+    // The attempt that failed has already called the `onError` hook, so do not call it again.
     this.#attempt.onFailure = undefined;
     const openPass = (options: PassOptions) => this.#openPass(options);
     const undone = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
@@ -307,7 +316,8 @@ export class DurableAttempt {
       return this.restart.createToken(payload);
     };
     const run = async (handler: () => unknown) => {
-      // The replayed handler may still be awaiting something outside steps, and must not make its next call among the undos.
+      // The pass that runs the undos leaves the context bound to the replay before it. That handler may still be
+      // awaiting something outside steps, and its next call must not run among the undos.
       const members =
         options.undoesFor === undefined
           ? createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) })
@@ -443,7 +453,10 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
   return members as DurableMembers;
 }
 
-/** For `reeve/ai`, which can tell from its records that the code has changed. It may be another copy of this package. */
+/**
+ * Lets `reeve/ai` fail the task with `step_changed` when its own records show that the code has changed. The symbol is
+ * global because `reeve/ai` may come from another copy of this package.
+ */
 function addFailAsChanged(step: object, replay: Replay): void {
   Reflect.set(step, Symbol.for('reeve.step.fail-as-changed'), (message: string) => {
     const error = misuse('step_changed', message);
@@ -452,7 +465,10 @@ function addFailAsChanged(step: object, replay: Replay): void {
   });
 }
 
-/** The task had got past the place of this new wait, so a signal is a better stand-in than a timeout. */
+/**
+ * The result of a new wait that the replay for an undo skips. It poses as a signal, not a timeout, because the task did
+ * continue past this point.
+ */
 function toSkippedWait(wait: string, signals: readonly string[] | undefined) {
   return { signal: { name: signals?.[0] ?? wait, payload: undefined } };
 }
@@ -465,7 +481,7 @@ function createPace(journal: Journal): Pace {
   };
 }
 
-/** Says so if the clean-up has ended with an error of its own. */
+/** Builds the error of a cancelled task, and includes any error that its clean-up ended with. */
 function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   const { interruption } = replay;
   const { code, message: cancelled } = abortError('cancelled');

@@ -193,7 +193,10 @@ export class DurableChildren {
     });
   }
 
-  /** A child that an earlier pass has submitted ignores the arguments of a replay, such as a delay that is negative by now. */
+  /**
+   * Handles a submit that was rejected as invalid. If an earlier pass has already created the child, returns it: the
+   * replay's arguments do not matter, and may have become invalid since, such as a delay that is now negative.
+   */
   async #findSubmitted(key: string, error: unknown): Promise<ChildPlacement> {
     const { submitter } = this.#parent;
     if (!(error instanceof ReeveError && error.code === 'invalid_task')) throw error;
@@ -272,7 +275,7 @@ class DurableChild extends ChildTask<unknown> {
     // A manual retry deletes a `failed` entry, and so sees the joined task's outcome after that task's own retry.
     const state = status.outcome === 'succeeded' ? 'succeeded' : 'failed';
     if (this.joined) await request(replay, () => recordValue(replay, { name, state, value: status }));
-    // The undos of a joined task are the concern of its owner.
+    // A failed undo in a joined task is for that task's submitter to resolve, not for this parent.
     const record = this.joined ? undefined : this.#parent.failedUndos.planRecord(this.taskId, this.key, status);
     if (record !== undefined) await request(replay, record);
     return status;
@@ -300,12 +303,14 @@ class DurableChild extends ChildTask<unknown> {
     const { replay, hasOverdueWait } = this.#parent;
     const { journal, suspender } = replay;
     const { signal: stop } = call.isCancellable ? replay.overOrCancelled : replay.over;
-    // The replay of a cancelled parent must get past the children that had finished before.
+    // Read the status at once instead of waiting if the parent is cancelled or has an overdue timer: a child that
+    // finished before either must still be delivered first.
     const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
     let status = isUrgent ? await request(replay, async () => (await this.describe()).status) : undefined;
     if (status === undefined && !stop.aborted) {
       status = await this.#wait(group, stop);
-      // An earlier pass may have got past this wait even if it is not recorded, because its place can be inferred.
+      // The cancellation ended the wait. Read the status once more: an earlier pass may have received it without a
+      // record.
       if (status === undefined && !replay.over.aborted) return this.#fetchStatus({ call, isRecorded });
     }
     if (status === undefined || !call.isCancellable || findCanceller(status) !== 'parent') return status;
@@ -325,7 +330,10 @@ class DurableChild extends ChildTask<unknown> {
     });
   }
 
-  /** Inside a step, the change is part of that step. */
+  /**
+   * Cancels, starts or retries the child. Inside a step it is a plain call; outside, it is recorded so that a replay
+   * skips it.
+   */
   #change(verb: string, change: () => Promise<void>): Promise<void> {
     const { replay, outcomes } = this.#parent;
     if (StepExecution.findCaller(replay) !== undefined) return change();
@@ -353,8 +361,8 @@ function readStatuses(
 }
 
 /**
- * Resolves to false if a cancellation comes first. A submit that was the only open call has left no record, except for a gap in
- * the numbers of the outcomes. One with an entry would have completed that.
+ * Waits until the gate allows a submit. Resolves to false if a cancellation comes first. A submit that may be a replay
+ * passes at once: one that was the only open call left no record, only a gap in the numbers of the outcomes.
  */
 async function admitSubmit(replay: Replay, call: Call, entry: SubmitEntry | undefined): Promise<boolean> {
   const { order, gate } = replay;

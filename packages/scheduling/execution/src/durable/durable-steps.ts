@@ -106,7 +106,7 @@ export class DurableSteps {
     const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
     if (isUnfinishedWork && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall())) return undefined;
     const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;
-    // The worker has to know the step before it runs, because it may crash the process.
+    // Report a clean-up step before it runs, so that the worker can name it as unfinished if it crashes the process.
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
     if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
       await replay.gate.enter(step);
@@ -135,7 +135,7 @@ export class DurableSteps {
   /** @throws MisuseError */
   findUndo(name: string): Undo | undefined {
     const options = this.#undoable.get(name);
-    // The cost of the step says nothing about that of its undo.
+    // An undo shares the step's options except for `cost`, which describes only the step's own call.
     const toPolicy = () => toStepPolicy(name, { ...options, cost: undefined }, this.#options.retry);
     return options?.undo && { run: options.undo, policy: toPolicy() };
   }
@@ -145,7 +145,7 @@ export class DurableSteps {
     const { entries, journal, suspender } = this.#replay;
     const name = toUndoName(undoes);
     const begun = { ...toReopened({ name, kind: 'step', state, startedAt: journal.now() }, generation), undoes };
-    // If the task is ended by force, the entry shows that this undo may have had its effect.
+    // Record the undo before it runs. After a forced cancellation, the entry shows that it may have had its effect.
     const first = entries.find(name) ?? (await suspender.work(() => entries.record(begun)));
     const call = async (step: StepContext) => void (await run(state === 'succeeded' ? value : undefined, step));
     const { turn } = await this.#complete({ run: call, policy, isCancellable: false, isUndoable: false }, first);
@@ -165,7 +165,10 @@ export class DurableSteps {
     return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
   }
 
-  /** Whether no try of an unfinished step was cut off. Without an `undo`, one that an earlier attempt began has left no record. */
+  /**
+   * Whether it is certain that no try of this unfinished step was cut off midway. Without an `undo`, a try leaves no
+   * record until it ends, so that is certain only in the first attempt.
+   */
   #isIdle({ name, undoable }: JournalEntry): boolean {
     if (undoable === true) return false;
     return this.hasUndo(name) || (this.#options.attempt.message.attempt === 1 && !this.#openTries.has(name));
@@ -206,7 +209,8 @@ export class DurableSteps {
     const stop = step.isCancellable ? replay.overOrCancelled : replay.over;
     if (!step.isCancellable) replay.protectedSteps.add(first.name);
     const { limits } = step.policy;
-    // A quick try would otherwise overtake what occurred during its backoff, or while it waited for its limits.
+    // Let the events that occurred during the backoff or the wait for limits take their places first, or a quick try
+    // would be delivered before them.
     if (first.wakeAt !== undefined || limits !== undefined) await replay.order.catchUp();
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
@@ -251,7 +255,10 @@ export class DurableSteps {
     }
   }
 
-  /** The deferral of the task holds the key too, but only after the other running steps have ended. */
+  /**
+   * Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. The task's deferral holds
+   * the key too, but only once its other running steps have ended.
+   */
   #findHold(thrown: unknown): StepHold | undefined {
     const { holdKey: key, tryAfterMs } = toHandlerFailure(thrown);
     const { retry, attempt } = this.#options;
@@ -261,8 +268,8 @@ export class DurableSteps {
   }
 
   /**
-   * A step with an `undo` is marked as `undoable` before each try, so that it is undone even if its worker dies. A try that
-   * throws takes back only its own mark: an earlier one may have been cut off after its effect.
+   * A step with an `undo` is marked as `undoable` before each try, so that it is undone even if its worker dies. A try
+   * that throws removes the mark only if it set it: an earlier try may have been cut off after its effect.
    */
   async #advance(step: Step, entry: JournalEntry): Promise<Tried> {
     if (!step.isUndoable || entry.undoable === true) return this.#try(step, entry, entry);
@@ -298,15 +305,18 @@ export class DurableSteps {
       replay.fail(new AttemptError(failure));
       return { entry };
     }
-    // The clean-up after that limit continues without its chunks.
+    // A stream has reached its limit. That interrupts the handler, but a clean-up step continues and only loses its
+    // chunks.
     if (failure !== undefined && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
     if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
-    // This step takes the cancellation. Otherwise the next one would, and that may be the clean-up in a `finally` block.
+    // If the task was cancelled meanwhile, discard the outcome so that this step rejects. Otherwise the cancellation
+    // would hit the next step, which may be the clean-up in a `finally` block.
     if (step.isCancellable && replay.isCancelled) return { entry };
     const { stopError } = execution;
     if (stopError?.code === 'timed_out')
       return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, execution, begun, before });
-    // A streaming client returns its partial output when its signal fires, which looks like a complete result.
+    // Discard the result of a step that was told to stop: a streaming client returns partial output when its signal
+    // fires.
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
     if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, execution, begun, before });
     const warn = () => attempt.warnIfEmptied(end.value, 'step result', `step(${quoteValue(name)})`);
@@ -430,7 +440,7 @@ function toStepFailedError({ name, error, errorProperties }: JournalEntry): Step
   const cause = Object.assign(new Error(message), { ...detail, ...errorProperties, message });
   const failed = new StepFailedError(name, cause);
   cause.stack = stack ?? String(cause);
-  // Its own frames would show only the replay.
+  // Drop the stack frames, which would point into the replay engine and not at the step.
   failed.stack = String(failed);
   return failed;
 }

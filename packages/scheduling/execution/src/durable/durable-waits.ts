@@ -21,7 +21,10 @@ export function toInterrupted(entry: JournalEntry, finishedAt: number): JournalE
   return { ...entry, state: 'failed', error: ABORTED, finishedAt };
 }
 
-/** A signal wait that is to begin again. It accepts no signals, and its times only keep its duration. */
+/**
+ * Resets a timed-out signal wait so that a retry waits again. Until the handler reaches it, it accepts no signals, and
+ * its times serve only to remember its duration.
+ */
 export function toReopenedWait({ name, kind, startedAt, wakeAt = startedAt }: JournalEntry): JournalEntry {
   return { name, kind, state: 'pending', closed: true, startedAt, wakeAt };
 }
@@ -141,12 +144,14 @@ export class DurableWaits {
 
   async #listen(entry: JournalEntry, listener: Listener, stop: AbortSignal): Promise<JournalEntry> {
     const { entries, suspender, order, over, sinceRun } = this.#options;
-    // A sender must find the step of a nested workflow open before the step looks for signals at the root.
+    // In a workflow, record the wait before looking for pending signals, so that a concurrent sender either finds the
+    // step open or leaves its signal where this step will look.
     if (sinceRun !== undefined && !stop.aborted && !this.#isStored(entry))
       await suspender.work(() => entries.record(entry));
     let turn = stop.aborted ? undefined : await this.#awaitFirstTurn(entry, listener, stop);
     while (!stop.aborted) {
-      // An earlier outcome may win a race against this wait.
+      // Let the handler react to earlier outcomes first. One of them may win a race, and this wait must then take no
+      // signal.
       await turn?.reach();
       await this.losers.inspect(listener.interest);
       if (over?.aborted) return entry;
@@ -262,7 +267,10 @@ function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {
   return turn === undefined ? entry : { ...entry, order: turn.order };
 }
 
-/** A write that exceeds a limit interrupts the handler, which must not wait for this turn. */
+/**
+ * Drops the turn if its write fails, for example at a journal limit. Later outcomes would otherwise wait for it for
+ * ever.
+ */
 export function dropOnError<T>(turn: Turn | undefined, write: Promise<T>): Promise<T> {
   return write.catch((error: unknown) => {
     turn?.drop();

@@ -2,7 +2,10 @@ import type { TaskId, TaskStatus } from '@reeve/tasks';
 import { type FailedUndo, findFailedUndo, toFailedUndoName } from '@reeve/tasks/journal';
 import type { Replay } from './replay.ts';
 
-/** One is enough to mark the parent. The others count only if that child is retried. */
+/**
+ * One record is enough to mark the parent's error. Further ones matter only if that child is later retried with
+ * success.
+ */
 const RECORDED_MAX = 100;
 const KEY_CHARACTERS_MAX = 200;
 
@@ -12,7 +15,10 @@ const KEY_CHARACTERS_MAX = 200;
  */
 export class FailedUndos {
   readonly #replay: Replay;
-  /** The keys of the children that the parent's own undo examines. */
+  /**
+   * The keys of the children submitted with an `undo`. They need no record here, because `awaitChildToUndo` checks
+   * them.
+   */
   readonly #undoable = new Set<string>();
   #count: number;
 

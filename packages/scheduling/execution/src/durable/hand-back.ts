@@ -5,10 +5,10 @@ import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 
-/** Its value is the number of hand-backs in a row. */
+/** The journal entry that counts consecutive hand-backs, for the backoff. */
 const NAME = `${ORDER_PREFIX}of the hand-backs`;
 const BACKOFF: Backoff = { baseMs: 1_000, factor: 2, ceilingMs: 300_000, jitter: 0.2 };
-/** After this long, a hand-back belongs to another deployment. */
+/** A hand-back after this long a gap is taken to belong to another deployment, and restarts the backoff. */
 const SERIES_MS = 2 * BACKOFF.ceilingMs;
 
 interface HandBack {
@@ -18,7 +18,10 @@ interface HandBack {
   readonly warn: (message: string) => void;
 }
 
-/** Returns the suspension with which a worker leaves a task to others, because its code lacks the task's branch of a change. */
+/**
+ * Suspends a task so that a worker with other code can take it, because this code lacks the branch that the task took
+ * at a `changed()` call. Returns the wake conditions.
+ */
 export async function handBack(missingChange: string, { journal, entries, warn }: HandBack): Promise<WakeConditions> {
   const [last, now] = [entries.find(NAME), journal.now()];
   const count = last !== undefined && now - last.startedAt < SERIES_MS ? Number(last.value) + 1 : 1;
@@ -28,7 +31,7 @@ export async function handBack(missingChange: string, { journal, entries, warn }
       `The code of this worker lacks the branch that the task has taken at changed(${quoteValue(missingChange)}), or adds a step, wait or child in front of that call. The task waits for other code.`,
     );
   await entries.record({ name: NAME, kind: 'step', state: 'succeeded', value: count, startedAt: now });
-  // Otherwise the cancellation would end the backoff at once.
+  // Mark a cancelled task as cleaning up. Otherwise its cancellation would wake it at once, and skip the backoff.
   if (journal.cancellation.aborted) await journal.reportCleanUp?.();
   return { until: now + Math.ceil(backoffMs(BACKOFF, count, Math.random)), missingChange };
 }

@@ -38,7 +38,7 @@ export interface InterruptedPass {
   fail(error: unknown): void;
 }
 
-/** The entry that places the abort of `context.signal`, if that preceded the interruption. */
+/** The entry that records when `context.signal` was aborted among the outcomes, if that was before the interruption. */
 const ABORT = `${ORDER_PREFIX}of the abort`;
 /** The entry that holds the error of a limit, if that and not a cancellation is what interrupts the handler. */
 const LIMIT = `${ORDER_PREFIX}of the limit`;
@@ -93,7 +93,8 @@ export class Interruption {
     const replay = this.#replay;
     const running = [...replay.runningSteps].filter(({ isCancellable }) => isCancellable);
     for (const step of running) step.stop(this.#reason, replay.host.graceMs);
-    // A step may use `context.signal` instead of its own, and the interruption waits for that step.
+    // Abort `context.signal` now if steps are running. The interruption waits for them, and they may listen to that
+    // signal instead of their own.
     const abortsEarly = running.length > 0 || replay.entries.find(ABORT) !== undefined;
     const jobs = [abortsEarly && this.#abortSignal(), this.#interrupt(), this.#endWhenStuck()];
     Promise.all(jobs).catch((error: unknown) => replay.fail(error));
@@ -134,7 +135,8 @@ export class Interruption {
   async #interrupt(): Promise<void> {
     const { order } = this.#replay;
     const { isRecorded } = this;
-    // A child that has finished since the recorded interruption has arrived, and is interrupted all the same.
+    // On a replay, a wait whose child has finished since the recorded interruption counts as held too, because it must
+    // be interrupted as it was the first time.
     const isNeeded = () => this.isNoticeable || !this.#replay.isComplete;
     const isHeld = () => isNeeded() && this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0;
     await order.until(isHeld);
@@ -148,7 +150,10 @@ export class Interruption {
     this.#order.resolve(number);
   }
 
-  /** The held calls may all have lost a race, while the winner's branch awaits something outside steps. */
+  /**
+   * Whether the handler may be about to make another call: all held calls may be losers of a race, while the winning
+   * branch awaits something outside steps.
+   */
   get #mayCallAgain(): boolean {
     const { entries, calls, betweenCallsSince } = this.#replay;
     const recorded = entries.find(INTERRUPTION);
@@ -187,7 +192,10 @@ export class Interruption {
     return turn.order;
   }
 
-  /** A handler without an open call awaits something else. It gets the abort signal, and then the grace period. */
+  /**
+   * Ends a cancelled handler that has no open call to reject, because it awaits something outside steps. First aborts
+   * `context.signal`, and abandons the handler if it makes no call within the grace period.
+   */
   async #endWhenStuck(): Promise<void> {
     const replay = this.#replay;
     while (!replay.over.aborted) {

@@ -20,7 +20,10 @@ const SIZE_ADVICE = 'Store large data elsewhere, and return a reference to it.';
 /** The room beyond `REPLAY_BYTES_MAX` for the results of a clean-up. */
 const CLEAN_UP_BYTES_MAX = 16 * 1024 * 1024;
 
-/** A step with `cancellable: false` may be a clean-up too, but must leave room for the one that a limit begins. */
+/**
+ * The entry limit by purpose. A step with `cancellable: false` may be a clean-up, so it gets some of the extra room.
+ * Most of that is kept for the clean-up that begins when the task reaches the limit.
+ */
 const ENTRIES_MAX = {
   work: JOURNAL_ENTRIES_MAX,
   protected: JOURNAL_ENTRIES_MAX + CLEAN_UP_ENTRIES_MAX / 10,
@@ -95,7 +98,7 @@ export class JournalEntries {
     try {
       await this.#journal.record(entry);
     } catch (error) {
-      // The worker has refused it, and the handler runs its clean-up.
+      // The worker has refused the write. Roll back the local copy, because the handler continues with its clean-up.
       this.#keep(previous ?? entry, previous === undefined ? 0 : measureEntry(previous));
       if (previous === undefined) this.#entries.delete(entry.name);
       throw error;
@@ -131,7 +134,7 @@ export class JournalEntries {
 
   #findFirstRelease({ kind, startedAt }: JournalEntry, previous: JournalEntry | undefined): string | undefined {
     if (previous?.state !== 'pending') return previous?.beganOn;
-    // A manual retry has reopened the wait, and this code has given it a new end.
+    // A wait with a new start time was reopened by a manual retry, so it counts as begun by this release.
     if (kind !== 'step' && startedAt !== previous.startedAt) return this.#stamp.release;
     return previous.takenOver ? previous.beganOn : previous.release;
   }

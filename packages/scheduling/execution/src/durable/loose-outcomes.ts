@@ -7,9 +7,9 @@ import { OrderLog } from './order-log.ts';
 const LOG = { prefix: `${ORDER_PREFIX}of loose outcomes `, state: 'failed' } as const;
 
 /**
- * The outcomes that a manual retry has kept, and reaches late or never: one that followed an undone step is reached only when
- * that step has run again. No pass waits for them at their old numbers. The first pass that delivers one records its
- * position, a fraction after the last number so far, and later passes wait for it there.
+ * Orders *loose* outcomes: those that a manual retry has kept, and reaches late or never: one that followed an undone
+ * step is reached only when that step has run again. No pass waits for them at their old numbers. The first pass that
+ * delivers one records its position, a fraction after the last number so far, and later passes wait for it there.
  */
 export class LooseOutcomes {
   readonly numbers: ReadonlySet<number>;

@@ -4,7 +4,10 @@ import type { OutcomeOrder } from './outcome-order.ts';
 import type { RaceListener } from './races.ts';
 import type { Interest } from './wait-promise.ts';
 
-/** A handler may await a loser again after I/O outside steps, which nothing reports. */
+/**
+ * How often lost waits are checked again. The handler may await one again after I/O outside steps, which raises no
+ * event.
+ */
 const REPEAT_MS = 1_000;
 
 export interface LoserSearchOptions {

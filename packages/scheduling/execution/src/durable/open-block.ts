@@ -45,12 +45,16 @@ export class OpenBlock {
     const { steps } = this.record;
     if (steps.includes(name)) return undefined;
     if (!history.isInBlock(call)) return void this.close();
-    // A replay receives a recorded failure again, and so enters the block again.
+    // No record is needed if a failed call led into the block: a replay gets that failure again, and enters the block
+    // again.
     if (history.followsFailure(call)) return undefined;
     return this.#write({ steps: [...steps, name].slice(-STEPS_MAX), submits: history.children.length });
   }
 
-  /** Call it when the handler continues, or is suspended. Later replays may run changed code, which is free to add steps. */
+  /**
+   * Clears the record once the block's steps have ended, so that later replays of changed code need not enter the
+   * block. Call it when the handler continues or is suspended.
+   */
   close(): void {
     const { steps } = this.record;
     if (steps.length > 0 && steps.every((step) => this.#pass.history.hasEnded(step)))

@@ -21,7 +21,10 @@ export interface Arrival {
   readonly at: number;
   /** Whether no other call is open. A replay can then infer its place, which need not be recorded. */
   readonly isAlone?: () => boolean;
-  /** Whether it may take only an inferred place, because the recorded history does not contain it otherwise. */
+  /**
+   * Whether it may take only an inferred place. Set when the replay has a recorded cancellation to deliver, which an
+   * outcome that no earlier pass received must not precede.
+   */
   readonly mustBeInferred?: boolean;
   readonly withdraw?: AbortSignal | undefined;
 }
@@ -63,7 +66,7 @@ interface Place {
 /** The order of an outcome that precedes all numbered ones: it depends on no event, or its record has no number. */
 export const UNNUMBERED = 0;
 
-/** The distance between the positions of loose outcomes. Sums of it are exact. */
+/** The gap between the positions of loose outcomes. A power of two, so that sums have no rounding error. */
 const POSITION_STEP = 2 ** -16;
 
 /**
@@ -160,7 +163,10 @@ export class OutcomeOrder {
     };
   }
 
-  /** The earlier passes of this run did not get to a loose outcome without a position, so it follows what they have seen. */
+  /**
+   * A loose outcome without a recorded position was not reached by earlier passes of this run, so it goes after their
+   * outcomes.
+   */
   #toPlace(order: number, rank: number): Place {
     const { loose } = this.#options;
     if (loose?.numbers.has(order) !== true) return { order, rank };
@@ -243,7 +249,10 @@ export class OutcomeOrder {
     });
   }
 
-  /** Frees a reserved number, because a gap in the numbers stands for an inferred place. */
+  /**
+   * Gives up a place. A reserved number is reused, because a replay reads a gap in the numbers as an unrecorded
+   * outcome.
+   */
   #drop(place: Place): void {
     place.isDropped = true;
     if (place.order > this.#lastRecorded && place.loose === undefined) this.#taken.delete(place.order);

@@ -25,7 +25,10 @@ export type Recipe =
 type InstanceRecipe = Extract<Recipe, readonly ['instance', ...unknown[]]>;
 
 const PROTOTYPES_MAX = 1_000;
-/** The classes that schemas have produced in this process, for a payload that its schema refuses by now. */
+/**
+ * The prototypes of the instances that schemas have produced in this process. They restore an instance's class when the
+ * schema now rejects the recorded payload.
+ */
 const prototypes = new Map<string, object>();
 
 const SAME = 0;
@@ -34,7 +37,10 @@ const OPAQUE = ['opaque'] as const;
 /** Leaves the whole payload to the schema. */
 export const FROM_SCHEMA: Recipe = OPAQUE;
 
-/** The recipe of a long list repeats itself, and would otherwise need the blob store where the payload does not. */
+/**
+ * Larger recipes are compressed. That of a long list is repetitive, and could otherwise need the blob store for a
+ * payload that does not.
+ */
 const COMPRESS_FROM_LENGTH = 2_048;
 
 export function encodeRecipe(recipe: Recipe): RecordedPayload {
@@ -123,7 +129,8 @@ function toInstanceRecipe(instance: object, toProperty: (key: string) => Propert
   const properties: Property[] = [];
   for (const key of keys) {
     const property = toProperty(key);
-    // The data of a client or a connection is no part of the payload, and may include its credentials.
+    // An instance that holds functions or the like is probably a client or connection. Do not store it: it may have
+    // credentials.
     if (has(property[1], ['opaque'])) return OPAQUE;
     properties.push(property);
   }
@@ -132,7 +139,7 @@ function toInstanceRecipe(instance: object, toProperty: (key: string) => Propert
   return recipe;
 }
 
-/** A bundler may give several classes the same name. */
+/** Identifies a class by its name and property names, because a bundler may give several classes the same name. */
 function toClassKey([, properties, className]: InstanceRecipe): string {
   return JSON.stringify([className, ...properties.map(([key]) => key)]);
 }
@@ -210,7 +217,10 @@ function buildProperties(properties: readonly Property[], { input, output }: Sou
   );
 }
 
-/** Only the schema has the class. Its instance is never changed, because the application may share it. */
+/**
+ * Builds an instance with the class of the schema's output and the recorded data. It copies that output and never
+ * changes it, because the application may share the object.
+ */
 function buildInstance(recipe: InstanceRecipe, sources: Sources): object {
   const { input, output } = sources;
   if (typeof output !== 'object' || output === null)
@@ -223,7 +233,9 @@ function buildInstance(recipe: InstanceRecipe, sources: Sources): object {
   return Object.create(Object.getPrototypeOf(output), { ...Object.getOwnPropertyDescriptors(output), ...descriptors });
 }
 
-/** The methods of such a class throw for a copy. Only its source shows that. */
+/**
+ * Whether the class uses `#private` fields, so that its methods would throw on a copy. Only its source text shows that.
+ */
 function hasPrivateFields(instance: object): boolean {
   for (let type: unknown = instance.constructor; typeof type === 'function'; type = Object.getPrototypeOf(type))
     if (/\bthis\.#/.test(String(type))) return true;

@@ -61,7 +61,7 @@ export function leadsToEndedRace(resolve: (value: never) => unknown): Promise<bo
   });
 }
 
-/** A shared promise would keep all its subscribers in memory. */
+/** Creates a new promise each time, because one shared pending promise would keep all its subscribers in memory. */
 function createPending(): Promise<never> {
   return new Promise(() => {});
 }

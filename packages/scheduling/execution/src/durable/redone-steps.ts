@@ -37,8 +37,8 @@ export class RedoneSteps {
   }
 
   /**
-   * Call it when a submit with `payload` has created or found the child. Retries a failed child that the task's retry has left
-   * until now.
+   * Call it when a submit with `payload` has created or found the child. A manual retry may postpone the retry of a
+   * failed child until the handler submits it again, so this retries it.
    *
    * @throws MisuseError
    */
@@ -71,18 +71,19 @@ export class RedoneSteps {
     const redone = this.#names
       .flatMap((name) => (replay.hasClaimed(name) ? (replay.entries.find(name) ?? []) : []))
       .filter(({ state, undoable }) => state === 'succeeded' && undoable === true);
-    // A task that is cancelled has to get to its clean-up.
+    // Skip the check for a cancelled task, which must reach its clean-up.
     if (redone.length === 0 || replay.isCancelled) return undefined;
     const report = await this.#submitter.call({ do: 'describe', taskId }).catch(ignoreCodes('task_unknown'));
     const spec = (report as { readonly spec: TaskSpec } | undefined)?.spec;
-    // A restart has replaced the payload.
+    // A child that has restarted no longer has the payload it was submitted with, so there is nothing to compare.
     if (spec?.work.kind !== 'handler' || spec.restarted !== undefined) return undefined;
     const work = toSubmittedWork(spec.work);
     if (hasPayload(work, json)) return undefined;
     const later = redone.filter(({ startedAt }) => startedAt > spec.submittedAt);
     const old = new Set(listScalars(work.payload));
     const added = new Set(listScalars(JSON.parse(json)).filter((scalar) => !old.has(scalar)));
-    // If the handler has transformed the result, the payload does not show which step it came from.
+    // Name the step whose result appears in the new payload. If the handler has transformed the result, name the latest
+    // step.
     return later.findLast(({ value }) => listScalars(value).some((scalar) => added.has(scalar))) ?? later.at(-1);
   }
 }
@@ -97,7 +98,10 @@ function toSubmittedWork(work: HandlerWork): HandlerWork {
   return { ...work, payload: (work.payload as { readonly input?: unknown }).input };
 }
 
-/** The blob of a workflow holds only a part of its payload, which is not compared. */
+/**
+ * Whether the stored payload equals `json`. A payload that is split between the spec and a blob, as a workflow's is,
+ * counts as equal.
+ */
 export function hasPayload(work: HandlerWork, json: string): boolean {
   const { payload = null, payloadBlob } = work;
   if (payloadBlob !== undefined) return payload !== null || payloadBlob.sha256 === hash('sha256', json);

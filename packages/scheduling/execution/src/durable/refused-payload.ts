@@ -10,8 +10,9 @@ interface Parts {
 }
 
 /**
- * Applies as much of a schema as still accepts the input, for a task that began without a record of its payload. A date that
- * has passed since then must not cost the other fields their defaults and conversions. What is refused stays as submitted.
+ * Applies as much of a schema as still accepts the input, for a task that began without a record of its payload. If one
+ * field now fails, such as a date that must be in the future, it stays as submitted, and the others still get their
+ * defaults and conversions.
  */
 export async function applyAcceptedParts(schema: Schema, input: unknown): Promise<unknown> {
   const { shape, entries, def, clone } = schema as Parts;

@@ -31,8 +31,9 @@ interface ChildRecord extends ChildKey {
 }
 
 /**
- * Decides which clean-ups of earlier runs a manual retry runs again: those that it reaches in a `catch` or `finally` block,
- * in reaction to an outcome of its own. In a loop that unlocks each item, that is only the item which the retry has repeated.
+ * Decides which clean-ups of earlier runs a manual retry runs again: those that it reaches in a `catch` or `finally`
+ * block, in reaction to a new outcome and not a replayed one. In a loop that unlocks each item, that is only the item
+ * which the retry has repeated.
  */
 export class RepeatedCleanUps {
   readonly #pass: RetryPass;
@@ -62,7 +63,8 @@ export class RepeatedCleanUps {
    */
   findGeneration(entry: JournalEntry, call: PastCall): number | undefined {
     const { state, order = this.#earlier.lastOrder, generation = 0 } = entry;
-    // An earlier run has begun to repeat it, perhaps with a key that was already used.
+    // An earlier retry began to repeat this clean-up and did not finish. It needs a new idempotency key only if there
+    // is new work to reverse.
     if (state === 'pending' && isRepeated(entry) && isInherited(entry, this.#earlier))
       return this.#hasEffectSince(order, call) ? generation + 1 : undefined;
     if (!this.#repeatsStep(entry, call)) return undefined;
@@ -79,7 +81,8 @@ export class RepeatedCleanUps {
     const submitted = history.children.filter(
       (key) => !children.some((child) => child.key === key) && !entries.isUndoableChild(key),
     ).length;
-    // A cancellation may have interrupted a child that this run has retried.
+    // Count the children that may have had an effect. After a cancellation any child counts, because this run may have
+    // retried it before it was interrupted.
     if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
     const hasEffect = (entry: JournalEntry) => {
       const { order = 0, state, undoable, failedTries = [] } = entry;
@@ -114,7 +117,7 @@ export class RepeatedCleanUps {
     const child = await send(repeats ? { ...options, childKey: await this.#chooseKey(call, first) } : options);
     if (repeats) this.#children.add(child.taskId);
     if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);
-    // A replayed submit may get a new number too.
+    // A replayed submit can get a new outcome number, which must not be mistaken for a new outcome.
     if (!isReacting) this.#onOldResult();
     return child;
   }
@@ -166,7 +169,10 @@ export class RepeatedCleanUps {
   }
 }
 
-/** A step that was undone has a generation too, and is marked as `undoable` when it runs. */
+/**
+ * Whether the entry is a repeated clean-up. An undone step that runs again has a generation too, but is marked as
+ * `undoable`.
+ */
 function isRepeated({ generation, undoable }: JournalEntry): boolean {
   return generation !== undefined && undoable === undefined;
 }

@@ -134,7 +134,8 @@ export class Replay {
     const onSuspend = (conditions: WakeConditions) => {
       if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
       this.openBlock.close();
-      // A call that the gate holds has not begun its wait, so the conditions lack it.
+      // When a draining worker suspends a pass whose gate is closed, resume at once: the call that the gate holds is
+      // missing from `conditions`, so nothing would wake the task for it.
       if (this.#isHandingOver && this.gate?.isOpen === false) this.stop();
       else this.#finish({ kind: 'suspended', conditions });
     };
@@ -250,11 +251,12 @@ export class Replay {
     );
     const end = await this.#end.promise;
     const leavesProtectedStep = end.kind === 'threw' && !this.#isCancelled && this.protectedSteps.size > 0;
-    // The writes of an attempt that has lost its task never finish, so an aborted one waits only for its steps.
+    // An aborted attempt waits only for its running steps, because its writes never settle if it has lost its task.
     await Promise.race([this.suspender.close(), aborted.promise]);
     for (const unsubscribe of subscriptions) unsubscribe();
     if (this.#stuckStep !== undefined) this.#closed.abort();
-    // The cancellation replaces the task's retry, so another pass has to give that step its own retries.
+    // The handler threw while a step with `cancellable: false` was unfinished, and the task has been cancelled since.
+    // No retry will follow, so run another pass to let that step use its remaining tries.
     if (leavesProtectedStep && cancellation.aborted) return this.#toDueSuspension();
     return end;
   }
@@ -272,7 +274,10 @@ export class Replay {
     this.#cancel();
   }
 
-  /** The steps of a new branch are not gone merely because old code skips them. */
+  /**
+   * Records the outcomes that this code never reaches. While a `changed()` call is missing it waits, because old code
+   * skips the steps of the new branch although they still exist.
+   */
   #recordSkipped(numbers: readonly number[]): void {
     const record = () => this.#inBackground(() => recordSkipped(this.entries, { numbers, now: this.journal.now() }));
     if (this.gate?.missingChange === undefined) record();
@@ -327,7 +332,8 @@ export class Replay {
   expose<T>(outcome: Promise<T>, past: PastCall = this.history.begin(), Exposed = WatchedPromise<T>): Promise<T> {
     let isAwaitedByStep = false;
     let withheld: (() => void) | undefined;
-    // After the end of the pass, outcomes are out of order. A step in flight may still need one, and the pass waits for it.
+    // Once the pass has ended, outcomes are no longer ordered, so they are withheld from the handler. A running step
+    // that awaits one still gets it, because the pass waits for that step.
     const deliver = (settle: () => void) => {
       if (!this.over.aborted || isAwaitedByStep) return settle();
       withheld = settle;
@@ -359,7 +365,10 @@ export class Replay {
     return promise;
   }
 
-  /** A step that is still running by then may be awaiting an outcome through a promise of the handler's own. */
+  /**
+   * Resolves when steps have run so long after the end of the pass that they may be stuck on a withheld outcome.
+   * `onObserve` misses a step that awaits it through a promise that the handler has derived.
+   */
   #awaitStuckStep(): Promise<void> {
     this.#stuckStep ??= this.pace.pause(STUCK_STEP_MS, this.#closed.signal);
     return this.#stuckStep;
@@ -483,7 +492,8 @@ export class Replay {
     if (end.kind === 'threw' && !this.#isCancelled) return this.#finish(end);
     this.#requiresWaits = !this.#hasRaced;
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
-    // A cancellation that finds only dropped waits has nothing to interrupt.
+    // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
+    // waits.
     const isInterrupted = () => end.kind === 'threw' || this.interruption.isNoticeable;
     const isDone = () => (isInterrupted() ? this.#openCalls : this.#unfinishedCalls) === 0;
     do {
@@ -508,7 +518,10 @@ function call(run: () => unknown): unknown {
   return run();
 }
 
-/** An interrupted call has not failed, and a child that has failed is a task with an outcome of its own. */
+/**
+ * Whether an error that the handler never awaited fails the task. A cancelled call does not, and neither does a failed
+ * child, whose own status reports the failure.
+ */
 function isFailure(error: unknown): boolean {
   return !(error instanceof ReeveError && (error.code === ABORTED.code || error.facts.status !== undefined));
 }

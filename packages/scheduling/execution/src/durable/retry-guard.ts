@@ -66,7 +66,10 @@ export class RetryGuard implements Gate {
     return [...this.#listMissingSteps(), ...this.#listMissingChildren().map(toChildLabel)];
   }
 
-  /** A cancellation must reach the handler during the check too, and then leads it to the clean-up that is missing. */
+  /**
+   * While the check runs, a cancellation lets a cancellable call through to be interrupted. That may take the handler
+   * into the `catch` or `finally` block with the missing steps.
+   */
   enter({ isCancellable } = { isCancellable: false }): Promise<void> {
     this.#hasProtectedCall ||= !isCancellable;
     this.#checked ??= this.#check();
@@ -86,13 +89,14 @@ export class RetryGuard implements Gate {
     await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0);
     const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
-      // Later replays may run changed code, which is free to leave steps out.
+      // The replay has reached every guarded step. Clear the record, so that later replays of changed code may leave
+      // them out.
       if (guardsCalls(this.#end)) await replay.suspender.work(() => writeRunEnd(replay, EMPTY_RUN_END));
       this.isOpen = true;
       return;
     }
     if (!isUnneeded()) await this.#recordMissed();
-    // The first new step of the clean-up begins another check.
+    // A cancellation has made the check moot for now. The first new step of the clean-up starts another one.
     if (isUnneeded()) this.#checked = undefined;
     else replay.fail(misuse('clean_up_skipped', describe(leftBehind)));
     return new Promise(() => {});
@@ -112,7 +116,10 @@ function guardsCalls({ guarded, guardedChild }: RunEnd): boolean {
   return guarded.length > 0 || guardedChild !== undefined;
 }
 
-/** If the attempt has cleaned up, its last outcome is a step of that clean-up. An unfinished entry shows that it did not throw. */
+/**
+ * Guesses the record that a worker of version 1.2 did not write. If the attempt cleaned up, its last outcome is a step
+ * of that clean-up, so that step is guarded. A pending entry shows that the attempt was suspended and did not throw.
+ */
 function assumeRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {
   const reached = entries.flatMap(({ order }) => order ?? []);
   const last = Math.max(...reached);

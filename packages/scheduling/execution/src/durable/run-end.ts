@@ -48,7 +48,7 @@ export function findStepRoles(
     const { state, undoable = false, order = 0 } = entries.find(name) ?? {};
     return state === 'succeeded' && (isSuccess || !undoable) && order < (interruptedAt ?? Number.POSITIVE_INFINITY);
   };
-  // Only a retry after an undo decides about waits.
+  // The outcome of a signal wait matters only if steps will be undone: no other retry waits for the signal again.
   const willUndo = !isSuccess && listUndoable(replay).size > 0;
   const findWaitOutcome = (name: string) => {
     const entry = entries.find(name);
@@ -78,7 +78,7 @@ export async function recordRunEnd(
   const toOrders = (names: readonly string[]) => names.flatMap((name) => entries.find(name)?.order ?? []);
   const previous = findRunEnd(entries.all) ?? EMPTY_RUN_END;
   const reached = new Set(toOrders([...history.steps, ...history.waits]));
-  // This attempt may have ended sooner than the one before.
+  // Keep the previous attempt's roles for the steps that this attempt did not reach, because it may have ended sooner.
   const merge = (kind: 'cleanUp' | 'suspected' | 'caught' | 'doubtful') => [
     ...previous[kind].filter((order) => previous.reached.includes(order) && !reached.has(order)),
     ...toOrders(roles[kind]),
@@ -133,7 +133,8 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   if (earlierRuns === undefined) return false;
   const calls = entries.all.filter((entry) => isHandlerStep(entry) || isSignalTimeout(entry));
   const ran = calls.filter(({ order = 0 }) => order > earlierRuns.lastOrder);
-  // Another pass would leave a new clean-up behind, of which no retry has warned.
+  // Do not reopen if this run has a failure of its own, or has run a clean-up: another pass would continue past that
+  // clean-up without the warning that a retry gives.
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
   if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
   if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
@@ -142,7 +143,8 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
     isSignalTimeout(entry) ? toReopenedWait(entry) : { ...toReopened(entry, entry.generation), ...pickUndoable(entry) };
   if (doubtful.length === 0) return false;
   const { all } = entries;
-  // These calls have to run before the replay gets to a later `changed()`, which would hold them back.
+  // Reopen the later `changed()` answers too. Otherwise `ChangeGate` would block these calls until the replay reached
+  // those.
   const answers = reopenChanges(all, all.indexOf(doubtful[0] as JournalEntry)).filter((entry, at) => entry !== all[at]);
   await Promise.all([...answers, ...doubtful.map(reopen)].map((entry) => entries.record(entry)));
   return true;

@@ -25,8 +25,9 @@ interface Watch {
 }
 
 /**
- * Shares signals among the waits of a pass. A wait that has lost a race takes none. An `async` function that has been in several
- * races cannot be seen to lose, so a wait also leaves its signals to one that the handler has begun after a later outcome.
+ * Shares signals among the waits of a pass. A wait that has lost a race takes none. A loss cannot be detected for an
+ * `async` function that has been in several races, so of two waits for the same signal, the one that the handler began
+ * after a later outcome takes it.
  */
 export class SignalListeners {
   readonly #listeners = new Map<string, Listener>();

@@ -7,7 +7,10 @@ import { runThen } from './run-then.ts';
 /** How long an attempt stays on its worker when it only waits. A shorter wait is cheaper than a replay. */
 const LINGER_MS = 2_000;
 
-/** Each task that is awaited by itself adds this much. Otherwise n slow tasks would cause n replays of n reads each. */
+/**
+ * The extra time per awaited task outside a group. Otherwise awaiting n slow tasks in turn would cause n replays of n
+ * reads each.
+ */
 const LINGER_PER_TASK_MS = 20;
 
 /** One thing that an attempt waits for. */
@@ -17,7 +20,7 @@ export interface Wait {
   readonly taskId?: TaskId;
   /** Set for the backoff of a failed step. */
   readonly retriesStep?: true;
-  /** Waits for tasks in the same group are of use only when all of them have ended. */
+  /** Groups the waits of one `all()`. The attempt needs to wake only when all tasks of a group have ended. */
   readonly group?: object | undefined;
   /** Set for a step that waits for its limits. Most such waits are brief. */
   readonly permit?: 'brief' | 'long';
@@ -27,7 +30,10 @@ export interface SuspenderOptions {
   readonly journal: Pick<Journal, 'now' | 'wait'>;
   /** When the attempt times out. It suspends before that rather than linger. */
   readonly timeoutAt?: number | undefined;
-  /** Whether code that is neither work nor a wait may be running, so that it lingers beside a long timer too. */
+  /**
+   * Whether handler code may be running outside tracked work and waits. If so, even a long sleep does not suspend at
+   * once.
+   */
   readonly runsUserCode?: boolean;
   /** Frees the attempt's slot while it lingers beside a long timer, until the returned function is called. */
   readonly onIdle?: (() => () => void) | undefined;
@@ -164,7 +170,10 @@ export class Suspender {
     });
   }
 
-  /** A step that was granted during the suspension would have paid for nothing, so its request is paused first. */
+  /**
+   * Pauses the steps' permit requests, then suspends. A permit granted to a suspended task would use up its rate limit
+   * for nothing.
+   */
   async #pauseAndSuspend(conditions: WakeConditions): Promise<void> {
     const { permits } = this.#options;
     const changed = this.#nextChange();
@@ -201,7 +210,7 @@ function toWakeConditions(waits: Iterable<Wait>): WakeConditions | undefined {
     else if (groups.get(wait.group)?.push(wait.taskId) === undefined) groups.set(wait.group, [wait.taskId]);
   }
   const [first, ...others] = groups.values();
-  // A record lists one group. Any other cannot be complete before its last task has finished.
+  // The wake conditions hold only one `allOf` group. For each other group, wake when its last task has finished.
   for (const group of others) anyOf.add(group.at(-1) as TaskId);
   if (anyOf.size > AWAITED_TASKS_MAX) return undefined;
   return {

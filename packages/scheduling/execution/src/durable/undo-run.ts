@@ -65,7 +65,8 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     return { kind: 'suspended', conditions: { until: journal.now() } };
   const bypassed = findBypassed(first.replay, targets);
   const missing = targets.findIndex((entry) => !first.steps.hasUndo(entry.name) && !bypassed.has(entry));
-  // The order matters more than promptness, as long as another attempt may reach the missing step.
+  // If the replay missed a step's `undo`, stop before that step to keep the reverse order, because a later attempt may
+  // reach it. The last attempt runs all the undos that it has.
   const due = missing === -1 || isLastUndoAttempt(entries) ? targets : targets.slice(0, missing);
   const second = openPass({
     journal: toUncancelled(journal, {}),
@@ -117,7 +118,10 @@ async function recordBypassed({ entries, journal }: Replay, { name: undoes }: Jo
   });
 }
 
-/** A cancellation neither interrupts an undo, nor the replay of a handler that did not receive it. */
+/**
+ * Hides the task's cancellation, which must interrupt neither an undo nor the replay of a handler that never received
+ * it.
+ */
 function toUncancelled(journal: Journal, overrides: Partial<Journal>): Journal {
   const members: Partial<Journal> = { cancellation: new AbortController().signal, ...overrides };
   return new Proxy(journal, {

@@ -130,7 +130,7 @@ export async function awaitChildToUndo(
   if (child !== undefined && child.status === undefined) {
     const finished = submitter.callUntilAborted({ do: 'finished', taskId, how: 'submitted' });
     const status = (await suspender.wait({ taskId }, finished)) as TaskStatus;
-    // A durable child counts as plain until it has begun.
+    // Read it again, because a durable child looks plain until it has begun.
     child = { ...child, ...(await read()), status };
   }
   if (undoing.over.aborted) return new Promise(() => {});

@@ -7,8 +7,8 @@ import { isInterrupted } from './durable-waits.ts';
 import type { Replay } from './replay.ts';
 
 /**
- * A step that a deployment has added takes the cancellation, and the replay never enters a later `try` block in which the
- * task was waiting. Returns the text that says so in the task's error, or '' if the replay got as far as the task had.
+ * Detects a cancelled replay that stopped short: a deployment added a step, the cancellation interrupted it, and the
+ * later `try` block in which the task was waiting never ran its clean-up. Returns a note for the task's error, or ''.
  */
 export function describeUnreachedWork(replay: Replay): string {
   const { all } = replay.entries;
@@ -16,7 +16,7 @@ export function describeUnreachedWork(replay: Replay): string {
   if (interruptedAt === undefined) return '';
   const work = all.filter(({ name, order = 0 }) => !name.startsWith(RESERVED_PREFIX) && order < interruptedAt);
   const reached = work.filter(({ name }) => replay.hasClaimed(name));
-  // A manual retry that repeats an undone step has yet to get back to the later ones.
+  // Stopping short is expected if a manual retry was cancelled while it repeated an undone step.
   if (reached.some((entry) => isInterrupted(entry) && entry.generation !== undefined)) return '';
   const lastReached = Math.max(0, ...reached.map(({ order = 0 }) => order));
   const { cleanUp, suspected } = listCleanUp(all);

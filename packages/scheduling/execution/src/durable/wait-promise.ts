@@ -38,13 +38,18 @@ export class Interest {
     return this.#subscribers === undefined ? this.#leadsToEndedRace : this.#subscribers === 0;
   }
 
-  /** After `wait.then(() => (isDone = true))`, the handler can read the outcome without any promise. */
+  /**
+   * Whether the callback sets an outer variable, as in `wait.then(() => (isDone = true))`. The handler can then read
+   * the outcome without awaiting a promise, so the wait must stay open.
+   */
   get #isPolled(): boolean {
     this.#setsVariable ??= typeof this.reaction === 'function' && assignsOutside(String(this.reaction));
     return this.#setsVariable;
   }
 
-  /** Whether it has lost through a native promise, whose new subscribers only `inspect` notices. */
+  /**
+   * Whether it has lost a race through a native promise. Only `inspect` can notice that the handler awaits it again.
+   */
   get hasLostIndirectly(): boolean {
     return this.isLost && (this.#subscribers === undefined || [...this.#derived].some((one) => one.hasLostIndirectly));
   }
@@ -123,7 +128,8 @@ export class WaitPromise<T> extends WatchedPromise<T> {
   enterRace(subscription: Interest): Promise<T> {
     return new Promise((resolve, reject) => {
       this.interest.addDerived(subscription, resolve);
-      // Any other member that is no native promise takes this turn too, so the order of settled members decides the race.
+      // Subscribe one microtask later, as a race does with any thenable, so that the first of several settled members
+      // still wins.
       void Promise.resolve().then(() => void super.then(resolve, reject));
     });
   }

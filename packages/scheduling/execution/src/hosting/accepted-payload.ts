@@ -10,7 +10,9 @@ import type { Replay } from '../durable/replay.ts';
 const TOO_LARGE =
   'What the validation has changed in the payload is too large to record, so each replay validates it again. Generate no values in it, or enable the blob store.';
 
-/** A handler in JavaScript that takes the task over reads it as the payload that was submitted. */
+/**
+ * The entry's recipe says "unchanged", so a JavaScript handler that takes the task over gets the payload as submitted.
+ */
 type AcceptedPayload = RecordedPayload & { readonly changes?: unknown };
 
 export function findAcceptedPayload({ entries }: Replay): { hasBegun: boolean; payload?: { changes: unknown } } {

@@ -43,7 +43,7 @@ function toError(reported: unknown, delivered: DeliveredErrors, depth: number): 
   const toInner = (inner: unknown) => toError(inner, delivered, depth + 1);
   const hasRoom = depth < DEPTH_MAX;
   const error = new Error(String(message), hasRoom && isRecord(cause) ? { cause: toInner(cause) } : undefined);
-  // Own properties would be stored among the fields of a failed try.
+  // Not enumerable, or `name` would be stored among the custom fields of a failed try.
   Object.defineProperty(error, 'name', { value: typeof name === 'string' ? name : 'Error' });
   error.stack = typeof stack === 'string' ? stack : String(error);
   return Object.assign(error, {

@@ -52,7 +52,7 @@ export class CallHosts {
   readonly #options: CallHostsOptions;
   readonly #hosted = new Map<string, Hosted>();
   readonly #requests: AttemptRequests;
-  /** That of the latest poll. No call can precede the first one. */
+  /** The authorization check of the latest poll. It is set before any call arrives. */
   #authorize: AuthorizeChild | undefined;
 
   constructor(options: CallHostsOptions) {
@@ -105,7 +105,8 @@ export class CallHosts {
       if (exchange === undefined || host === undefined) continue;
       if (exchange.unreadable !== undefined) this.#refuse(attempt, exchange.unreadable);
       isUrgent = host.receive(exchange) || exchange.more === true || isUrgent;
-      // The worker has to send its calls first, because they lead to the steps that it is running.
+      // After a move between consoles, hand over only once the worker has resent its calls: the replay needs them to
+      // reach the running steps and record their results.
       if (isHandingOver && host instanceof HostedAttempt && host.answer(exchange)?.resend !== true) host.handOver();
     }
     return isUrgent;
@@ -138,7 +139,10 @@ export class CallHosts {
     });
   }
 
-  /** The worker keeps such an attempt until its result is written, so that another console could still end it. */
+  /**
+   * Returns the attempt if its result is still being written. The worker must keep it until then, so that another
+   * console can end it if this one fails.
+   */
   findEnding({ taskId, fence }: Attempt): DeliveredTask | undefined {
     const hosted = this.#hosted.get(taskId);
     return hosted?.isEnding && hosted.task.fence === fence ? hosted.task : undefined;
@@ -197,7 +201,8 @@ export class CallHosts {
     const served = await children.answer(spec, request, session.requests.findChildRun(spec));
     const placed = request.do === 'submit' && served.kind === 'done' ? (served.value as ChildPlacement) : undefined;
     const answer = (placed?.how === 'joined' && (await this.#authorize?.({ joined: placed.taskId }))) || served;
-    // A failure that only reflects the loss of the session must not reach the handler, which continues at another console.
+    // If this console lost the attempt during the request, drop the failure: the handler repeats the call at another
+    // console.
     const isCutOff = answer.kind === 'failed' && this.#hosted.get(spec.taskId)?.task.spec !== spec;
     return isCutOff ? new Promise(() => {}) : answer;
   }

@@ -7,7 +7,10 @@ import type { Call, CallAnswer, ExchangeAnswer, ExchangeHost, ExchangeReport, Su
 
 export interface ChildCallsOptions {
   readonly ask: (request: ChildRequest) => Promise<ChildAnswer>;
-  /** Lets the worker name its child at any console, and no other task. */
+  /**
+   * Turns a child into a token that any console accepts, so that the worker can refer to its own children and no other
+   * task.
+   */
   readonly seal: (child: ChildPlacement) => string;
   readonly unseal: (text: string) => ChildPlacement | undefined;
   /** Called with the change of `bytes`. */
@@ -16,7 +19,7 @@ export interface ChildCallsOptions {
   readonly limits?: typeof CHILD_CALL_LIMITS;
 }
 
-/** Of one attempt. A single call or answer may be larger. */
+/** Totals per attempt. A single call or answer may exceed them. */
 const CHILD_CALL_LIMITS = { callBytesMax: 64 * 1024 * 1024, answerBytesMax: 16 * 1024 * 1024 };
 
 interface OpenCall {
@@ -96,7 +99,9 @@ export class ChildCalls implements ExchangeHost {
     void this.#serve(open, call);
   }
 
-  /** A call in flight counts until it is over. */
+  /**
+   * Drops a call that the worker no longer waits for. If it is still being served, its bytes count until it finishes.
+   */
   #forget(open: OpenCall): void {
     this.#open.delete(open.id);
     this.#postponed.delete(open);

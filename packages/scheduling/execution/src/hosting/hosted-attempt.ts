@@ -83,12 +83,13 @@ export class HostedAttempt implements ExchangeHost {
       isIsolated: false,
       send: (message) => serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
       writeWorkerLog: (record) => writeToWorkerLog(logger, record),
-      // The worker knows better whether the code is still running.
+      // Nothing to do: the code runs on the HTTP worker, which reports `hung` itself.
       onAbandon: () => {},
     });
     this.#attempt = attempt;
     this.#tries = new RemoteTries(onChange);
-    // The replay of an undo repeats the misuse that has failed the task, and may report it when the undos have begun.
+    // Fail the replay, not the pass that runs the undos. The replay repeats the misuse that failed the task, and the
+    // worker's report of it may arrive after the undos have begun.
     const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
     this.#proxy = new ProxyHandler({
       attempt,
@@ -164,7 +165,8 @@ export class HostedAttempt implements ExchangeHost {
   /** Records the tries that have ended, and leaves the rest to a replay. */
   #suspendHung(): void {
     if (this.#attempt.ended) return;
-    // Without the hand-over, the replay for an undo would be followed by the undos.
+    // Hand over first. Otherwise stopping a replay that collects `undo` functions would start those undos on the hung
+    // worker.
     this.#attempt.handOver();
     this.#replay?.stop();
     this.#tries.giveUp();
@@ -200,14 +202,15 @@ export class HostedAttempt implements ExchangeHost {
   }
 
   #handBack(change: string, reader: 'handler' | 'undo'): void {
-    // After a hand-over, the worker's calls may arrive before the journal.
+    // Wait for the journal: after a move between consoles, the worker's calls may arrive before it is loaded.
     void this.loaded
       .then(async () => {
         const replay = this.#replay;
         if (replay === undefined) return;
         if (replay.undoesFor === undefined) return replay.leaveToOtherCode(change);
         if (reader === 'handler') return;
-        // The pass would wait for the undo, and record it as failed.
+        // An undo cannot read its value. End the attempt directly: stopping the pass would wait for that undo and
+        // record it as failed.
         const { journal } = this.#attempt;
         const entries = new JournalEntries(journal, replay.undoesFor.entries.all);
         this.#attempt.end(toSuspension(await handBack(change, { journal, entries, warn: replay.warn })));
@@ -215,7 +218,10 @@ export class HostedAttempt implements ExchangeHost {
       .catch((error: unknown) => this.#attempt.endWithThrown(error));
   }
 
-  /** The second pass of an undo runs no code of the handler. */
+  /**
+   * Builds the answer to `START_CALL` for the first pass only. A second pass runs undos, and does not start the handler
+   * again.
+   */
   #onPass(replay: Replay): void {
     this.#replay = replay;
     if (this.#start !== undefined || this.#isClosed) return;
@@ -244,7 +250,8 @@ export class HostedAttempt implements ExchangeHost {
     const id = createHash('sha256').update(tryId).digest().readUIntBE(0, 6);
     this.#permits.set(request.id, id);
     const granted = requests.journal(spec, { ...request, id });
-    // Waiting again could suspend the task, and lose the result of a try that has been admitted once.
+    // A try that the worker has already begun was admitted by the previous console. Waiting for the permit again could
+    // suspend the task and lose the try's result.
     return this.#tries.isBegun(tryId) ? Promise.resolve({ kind: 'done' }) : granted;
   }
 }

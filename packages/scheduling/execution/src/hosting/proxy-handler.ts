@@ -61,7 +61,8 @@ export class ProxyHandler {
     this.received = call.id;
     this.#queue.push(call);
     this.#arrived?.resolve();
-    // At once, because the replay for an undo ends when it has delivered the last outcome.
+    // Handle it now and not from the queue: a replay for an undo ends with its last recorded outcome, before it would
+    // get here.
     if (call.do === 'end' && call.end.cannotRead !== undefined)
       this.#options.onUnreadable(call.end.cannotRead, 'handler');
     if (call.do !== 'end' || call.end.misuse === undefined || call.during === undefined) return;
@@ -151,7 +152,7 @@ export class ProxyHandler {
     return { child, taskId: handle.taskId, joined: handle.joined };
   }
 
-  /** The engine keeps these functions, so they are built where they cannot hold on to the call. */
+  /** A separate method, so that the closure, which the engine keeps, does not keep the whole call in memory. */
   #toFunction(call: number) {
     return (step: StepContext) => this.#runTry({ call }, step);
   }
@@ -166,7 +167,8 @@ export class ProxyHandler {
     if (tries.isRunning(toTryId(name, step.attempt))) onAdopt();
     let isAnnounced = attempt.streams !== undefined;
     const onWrite = (write: Write) => {
-      // A first attempt assumes that there are no chunks to void, but another console may have stored some of this try.
+      // Mark the start of the step in the stream, which voids the chunks of its earlier tries. A first attempt normally
+      // skips that, but a previous console may already have stored chunks of this try.
       if (write.stream !== undefined && !isAnnounced) attempt.openStreams().beginStep(name);
       isAnnounced ||= write.stream !== undefined;
       this.#write(write);

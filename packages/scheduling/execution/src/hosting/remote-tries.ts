@@ -91,7 +91,7 @@ export class RemoteTries {
     } finally {
       unsubscribe();
       this.#requests.delete(id);
-      // Its result is not needed again.
+      // Free the result, and keep the try marked as ended.
       state.end = {};
     }
   }

@@ -33,7 +33,10 @@ export interface CheckTasksOptions extends Omit<ReleaseSelection, 'handlers' | '
   readonly runner: ReleaseRunner;
 }
 
-/** A bad verdict. It stands only if the task is unchanged when it is read again. */
+/**
+ * A failing verdict. It is reported only if the task is unchanged when read again, because the task may have been
+ * running.
+ */
 interface Suspect {
   readonly verdict: Verdict;
   readonly version: string;
@@ -47,7 +50,7 @@ export async function checkTasks(options: CheckTasksOptions): Promise<ReleaseRep
   const blobs = new BlobClient({ run: (work) => work(client), layout, tls });
   const children = new ChildReader({ client, layout, blobs });
   const release = await runner.load((taskId) => children.read(taskId));
-  // This server may lag behind the leader.
+  // Sync first, because this server may lag behind the leader.
   await client.sync(layout.root || '/');
   const [workerIds = []] = await listFolders(client, [layout.workers]);
   const records = await readAll(

@@ -42,7 +42,7 @@ export function toCheckedJournal(
 ): CheckedJournal | undefined {
   if (journal === undefined) return undefined;
   const { record } = journal;
-  // A fresh retry keeps the links of the journal that it has discarded.
+  // Ignore link pages older than the journal: a fresh retry discards the journal but leaves its links.
   const decoded = znodes
     .filter(({ isEntry, stat }) => isEntry || stat.czxid > journal.czxid)
     .sort((a, b) => a.stat.czxid - b.stat.czxid)
@@ -70,7 +70,7 @@ export function toCheckedJournal(
         isJoined: link.joined === true,
         submittedAt: stat.ctime,
       });
-      // A manual retry links the children that it retries once more.
+      // A manual retry writes new links for the children that it retries. Those submits still come from an earlier run.
       stored.push({ childKey: link.key, isInherited: isInherited || link.submittedIn !== undefined });
     }
   }
@@ -92,7 +92,10 @@ export function toCheckedJournal(
   return { ...common, entries, calls, isCancelled };
 }
 
-/** A manual retry that has not begun follows the last run up to the first outcome that it discards, or to a clean-up. */
+/**
+ * For a manual retry that has not begun: expects the calls of the last run only up to the first outcome that the retry
+ * discards or the first clean-up, because the handler may take another path from there.
+ */
 function listKeptPrefix(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): readonly StoredCall[] {
   const kept = new Set(resumed);
   const { cleanUp, suspected } = listCleanUp(resumed);

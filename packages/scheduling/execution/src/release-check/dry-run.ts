@@ -77,7 +77,7 @@ export class DryRun {
       onAwait: (taskId) => this.#onCall(toResultId(taskId)),
     });
     this.#attempt = new RunningAttempt(message, {
-      // A held step must outlast its own timeout.
+      // Never abandon a step: the dry run holds new steps until it stops, even past their timeout.
       graceMs: Number.POSITIVE_INFINITY,
       isIsolated: true,
       send: (sent) => void this.#serve(sent),
@@ -162,14 +162,15 @@ export class DryRun {
 
   #onPass(pass: Replay, steps: DurableSteps): void {
     if (this.#isStopped) return pass.stop();
-    // The clock stands still, so the timer of a suspension would only cost time.
+    // Never suspend: the dry run's clock stands still, so the timer for it would be wasted work.
     pass.suspender.stay();
     const isFirst = this.#pass === undefined;
     this.#pass = pass;
     if (!isFirst) return;
     this.#steps = steps;
     void pass.gate?.confirmed?.then(() => this.#notify());
-    // The code that is running has left these outcomes out as well.
+    // Do not expect the outcomes that the journal marks as skipped, because the deployed code does not reach them
+    // either.
     const skipped = new Set<number | undefined>(listSkipped(pass.entries));
     const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
     this.#recorded = this.#recorded.filter(
@@ -221,7 +222,7 @@ export class DryRun {
       runStep: async ({ name }) => {
         this.#onNewCall({ kind: 'step', name });
         await this.#stopped.promise;
-        // No `catch` block of the handler receives this kind of error.
+        // Ends the held step with a misuse error, because that never runs the handler's `catch` blocks.
         throw misuse('step_invalid', STOPPED.message);
       },
     };
@@ -264,7 +265,8 @@ export class DryRun {
     if (message.kind !== 'ask') return;
     const { call, request } = message;
     const known = await this.children.answer(request);
-    // A suspension waits for the other requests, so those get an answer when the run stops.
+    // A wait for an unfinished child can stay unanswered. Any other request blocks the suspension, so it fails when the
+    // run stops.
     if (known === undefined && request.do === 'finished') return;
     if (known === undefined) await this.#stopped.promise;
     this.#attempt.receive({ kind: 'answer', n, call, answer: known ?? STOPPED });

@@ -91,7 +91,8 @@ export function judgeReplay(replay: ObservedReplay): Verdict {
     const { key, what } = changedChild;
     return toVerdict('child_changed', `would submit the existing child ${quoteValue(key)} with another ${what}`);
   }
-  // The replay ends with the journal, so a removal looks the same as a move to a later place under a new name.
+  // The replay stops where the journal ends, so it cannot tell a removed step from one that was renamed and moved
+  // later.
   const work = unreached.find(({ kind }) => kind === 'step' || kind === 'child');
   if (work !== undefined)
     return toVerdict(

@@ -25,7 +25,7 @@ export async function withReadSession<T>(
   let client: Client | undefined;
   try {
     client = await openAt(root, (aclOf) => connect({ servers, auth, ...(tls && { tls }), aclOf }));
-    // A misspelled namespace has no tasks, and would pass.
+    // Check that the namespace exists: a misspelled one has no tasks, and the check would pass.
     if (namespace !== NAMESPACE_DEFAULT) {
       const cluster = new Layout(resolveTarget({ ...options, namespace: NAMESPACE_DEFAULT }).root);
       await new NamespaceStore(client, cluster.root).existing(namespace);

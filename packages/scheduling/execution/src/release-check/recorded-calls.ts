@@ -50,7 +50,7 @@ function toRecordedCall(call: StoredCall): RecordedCall | undefined {
       isUndoable: undoable,
     };
   if (name.startsWith(RESERVED_PREFIX)) return undefined;
-  // A worker also closes the waits that earlier code has stopped reaching.
+  // A closed wait is not expected: it may have been closed because the deployed code no longer reaches it.
   return { kind, id: name, name, order, isExpected: !call.isInherited && !isClosed, isUndoable: undoable };
 }
 

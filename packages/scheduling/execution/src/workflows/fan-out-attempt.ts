@@ -133,7 +133,8 @@ export class FanOutAttempt {
 
   async #runParts(parts: readonly Part[]): Promise<FanOutResults> {
     const { run, progress, log } = this.#options;
-    // Broadcasts and commands leave large results with their parts, so they succeed without a blob store.
+    // Broadcasts and sharded commands succeed without a blob store: results that do not fit into the status are dropped
+    // here, and can be read from the task of each part.
     const needsResults = run.shards !== undefined && 'handler' in run.task;
     const resultBytesMax = Math.min(this.#options.resultBytesMax, needsResults ? VALUE_BYTES_MAX : RECORD_BYTES_MAX);
     const names = parts.map(({ name }) => name);

@@ -40,12 +40,12 @@ export async function watchHosts(options: HostWatchOptions): Promise<void> {
     );
     if (String(found) !== String(absences)) await save(found);
     absences = found;
-    // The margin lets a part that has never started expire first.
+    // Half an interval of margin, so that a part that never started fails on its own start deadline first.
     for (const [at, since] of found)
       if (now - since >= absenceMsMax + intervalMs / 2) await onGone(hosts[at] as string);
   };
   while (!signal.aborted) {
-    // Either the signal was aborted, or the next check repeats this one.
+    // A failed check is ignored: either the attempt was aborted, or the next check tries again.
     await (suspender?.work(check) ?? check()).catch(() => {});
     const due = { until: Math.ceil(journal.now() + intervalMs) };
     const waiting = journal.wait(due, signal);

@@ -15,7 +15,10 @@ export interface IdleTasksOptions {
   readonly history: StepHistory;
   readonly journal: Journal;
   readonly suspender: Suspender;
-  /** Whether an earlier attempt has made the first checks. Short intervals would replay the workflow again and again. */
+  /**
+   * Set if an earlier attempt halted the workflow. Checks then start at the longest interval, because each wake-up of a
+   * suspended workflow costs a replay.
+   */
   readonly isReplay: boolean;
 }
 

@@ -22,10 +22,13 @@ export interface InnerUndosOptions {
 
 const READS_IN_FLIGHT = 16;
 
-/** Tracks the steps whose task has an undo inside that failed or never ran. A new task would repeat the work that this undo has left in place. */
+/**
+ * Tracks the steps whose task is a nested workflow or durable task with an undo that failed or never ran. Such a task
+ * may only be resumed: a new task would repeat work that was never reversed.
+ */
 export class InnerUndos {
   readonly #options: InnerUndosOptions;
-  /** By step: the oldest such task of an earlier run. */
+  /** By step name: the oldest task of an earlier run that has such an undo. */
   readonly #earlier = new Map<StepName, ChildLink>();
   /** The steps and items whose latest task has such an undo. */
   readonly #keys = new Set<string>();
@@ -38,7 +41,10 @@ export class InnerUndos {
     return [...new Set(Array.from(this.#keys, readKeyStep))].sort();
   }
 
-  /** Reads what earlier runs have left. Returns why the run cannot begin: such a task cannot resume after its own undo step. */
+  /**
+   * Loads the tasks of earlier runs that have such an undo. Returns a failure if this workflow has since undone one of
+   * them with its own undo step, because that task can then be neither resumed nor replaced.
+   */
   async recall(): Promise<TaskFailure | undefined> {
     const { workflow, record, history } = this.#options;
     const suspects = listUndoSuspects(workflow, record);
@@ -51,20 +57,26 @@ export class InnerUndos {
     return undefined;
   }
 
-  /** Takes the outcome of the latest task of a step or item. */
+  /** Records whether the latest task of a step or item has such an undo. */
   note(key: string, { undoFailed }: { readonly undoFailed: boolean }): void {
     if (undoFailed) this.#keys.add(key);
     else this.#keys.delete(key);
   }
 
-  /** Returns why a step cannot be skipped. A run that has failed or stopped before it leaves the step to the next one. */
+  /**
+   * Returns a failure if this run would skip a step whose earlier task has such an undo. A skip after a failure or halt
+   * is allowed, because the next retry can still resume the task.
+   */
   findSkipped(name: StepName, skip: SkipReason | undefined): TaskFailure | undefined {
     const link = this.#earlier.get(name);
     const isSkipped = skip !== undefined && skip !== 'stopped' && skip !== 'upstream_failed';
     return link && isSkipped ? toFailure(link, 'be skipped') : undefined;
   }
 
-  /** Returns why a step cannot run: its tasks no longer count. Its dependencies must have finished. */
+  /**
+   * Returns a failure if a step whose earlier task has such an undo would get a new task, because it starts over or was
+   * undone. Call it after the step's dependencies have finished.
+   */
   async findRestarted(name: StepName): Promise<TaskFailure | undefined> {
     const link = this.#earlier.get(name);
     if (link === undefined) return undefined;

@@ -6,7 +6,7 @@ import type { Suspender } from '../durable/suspender.ts';
 /** Performs one request about a child task. Never rejects. */
 export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;
 
-/** Decides, for each try of a submit, what it does if there is no room for its task. */
+/** Decides, before each try of a submit, whether to ignore the namespace's quota, wait for room or give up. */
 export type QuotaPolicy = () => 'ignore' | 'wait' | 'give_up';
 
 const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
@@ -31,7 +31,10 @@ export interface RetryingRequesterOptions {
   readonly signal: AbortSignal;
   /** Called once per error code, when a request keeps failing. */
   readonly onBlocked: (reason: string) => void;
-  /** Learns of each request. Without one, the attempt is never suspended. */
+  /**
+   * Tracks the requests in flight, so that it knows when the attempt only waits. Without it, the attempt is never
+   * suspended.
+   */
   readonly suspender?: Suspender;
 }
 

@@ -11,9 +11,12 @@ export interface TaskFailure {
   readonly message: string;
   readonly started: boolean;
   readonly diagnostics?: Diagnostics | undefined;
-  /** Set if the workflow has stopped the task, so that `failuresMax` does not tolerate it. */
+  /** Set if the workflow itself cancelled the task. `failuresMax` does not tolerate such a failure. */
   readonly isStopped?: boolean;
-  /** Set if the task has left work half reversed, so that no key of its step lets the workflow continue. */
+  /**
+   * Set if an undo inside the task failed or never ran. The workflow then fails despite `allowFailure`, a fallback or
+   * `failuresMax`.
+   */
   readonly undoFailed?: true;
   /** Set if the task may have had its effect and has an undo step, which runs only if the workflow fails. */
   readonly needsUndo?: true;
@@ -46,7 +49,7 @@ export class RunLog {
   /** Includes the entries that are not written yet. */
   readonly record: FamilyRecord;
   readonly #options: RunLogOptions;
-  /** Those of this run, by key. */
+  /** The failures that this run has recorded, by task key. */
   readonly #failures = new Map<string, StepFailure>();
   #unsent: FamilyEntry[] = [];
   #flushing: Promise<void> | undefined;
@@ -59,19 +62,19 @@ export class RunLog {
       if (entry.kind === 'failure' && entry.run === this.record.run) this.#failures.set(entry.key, entry);
   }
 
-  /** Adds an entry that a replay would add again if it were lost. */
+  /** Adds an entry without waiting for the write. Use it for entries that a replay would add again after a crash. */
   add(entry: FamilyEntry): void {
     this.record.add(entry);
     this.#enqueue([entry]);
   }
 
-  /** Adds an entry that has to be stored before any step builds on it. Resolves when it is. */
+  /** Adds an entry that must be stored before a later step starts. Resolves when it is stored. */
   save(entry: FamilyEntry): Promise<void> {
     this.record.add(entry);
     const written = Promise.all([this.#required, this.#write([...this.#unsent.splice(0), entry])]).then(() => {
       if (this.#required === written) this.#required = undefined;
     });
-    // The workflow learns of a failure from `saved()`.
+    // Callers need not await the promise: `saved()` reports a failed write.
     written.catch(() => undefined);
     this.#required = written;
     return written;
@@ -135,7 +138,7 @@ export class RunLog {
     };
     const { suspender } = this.#options;
     this.#flushing = Promise.all([this.#flushing, suspender?.work(flush) ?? flush()]).then(() => undefined);
-    // The workflow learns of a failure from `close()`.
+    // Prevents an unhandled rejection. `close()` reports a failed write.
     this.#flushing.catch(() => undefined);
   }
 

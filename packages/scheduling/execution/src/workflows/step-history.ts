@@ -16,7 +16,9 @@ export interface EarlierTask {
   readonly task: StepTask;
 }
 
-/** Reads the tasks that a workflow's record links, and keeps the record up to date with the retries of operators. */
+/**
+ * Reads the step tasks that a workflow's record links to, and records it when an operator has retried one by its id.
+ */
 export class StepHistory {
   readonly #runLog: RunLog;
   readonly #requester: RetryingRequester;
@@ -90,7 +92,7 @@ export class StepHistory {
       if (found === undefined) continue;
       const { link, task } = found;
       const [taskId, submittedIn] = [link.taskId, readSubmitRun(link)];
-      // The primary may have yet to resume it.
+      // The status is stale if the workflow has requested a retry of the task that the primary has not applied yet.
       const status = task.run < (link.taskRun ?? 0) ? undefined : task.status;
       past.push({
         taskId,
@@ -104,7 +106,10 @@ export class StepHistory {
     return past.sort((a, b) => b.run - a.run);
   }
 
-  /** Returns the link to the retry of a task that another step with the same deduplication key has begun in this run. */
+  /**
+   * Steps with the same deduplication key share one task. If another of them has already retried or replaced that task
+   * in this run, returns a link to the retry or the replacement, so that the work runs once.
+   */
   async findSharedRetry({ link, task }: EarlierTask): Promise<ChildLink | undefined> {
     const { record } = this.#runLog;
     const others = new Set(record.listLinksTo(link.taskId).flatMap(({ key }) => (key === link.key ? [] : key)));
@@ -131,13 +136,16 @@ export class StepHistory {
     return { ...rest, run: this.#runLog.record.run, submittedIn: readSubmitRun(link), taskRun: taskRun + 1 };
   }
 
-  /** The outcome of a retry by id counts for the run that notices it, so that the steps after it run again. */
+  /**
+   * Reads a linked task. If an operator has retried it by its id, records a new link in the current run, so that the
+   * steps after it run again.
+   */
   async #refresh(link: ChildLink): Promise<EarlierTask | undefined> {
     const task = await this.read(link.taskId);
     if (task === undefined) return undefined;
     const { record } = this.#runLog;
     const { taskRun = 0 } = link;
-    // An earlier run has ended before the primary could resume the task for it.
+    // An earlier run requested a retry of the task, but ended before the primary applied it. Use the task's real run.
     if (task.run < taskRun && link.run < record.run) return { link: { ...link, taskRun: task.run }, task };
     if (task.run <= taskRun) return { link, task };
     const isShared = record

@@ -35,11 +35,17 @@ export interface StepTaskRequest extends TaskLookup {
   readonly build: () => TaskTemplate;
   /** Whether the step can use the result of a task that succeeded in an earlier run. */
   readonly isUsable: (result: unknown) => boolean;
-  /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
+  /**
+   * `cancel`: the workflow is cancelling its steps, so the task is cancelled as soon as it is found. `cleanup`: the
+   * task keeps running after a cancellation.
+   */
   readonly mode: 'run' | 'cancel' | 'cleanup';
   /** How `stopWaiting` treats the task. A `handler` may turn out to be durable. Default: it is left to finish. */
   readonly kind?: 'workflow' | 'handler' | undefined;
-  /** The failures of this run and of those before it stand. */
+  /**
+   * The latest earlier run that tolerated a failure of this step. A task that failed in or before that run is not
+   * retried.
+   */
   readonly toleratedIn?: number | undefined;
   /** Whether the workflow reads the result. */
   readonly needsResult?: boolean | undefined;
@@ -85,7 +91,7 @@ export class StepTasks {
   readonly #log: (line: string) => void;
   readonly #isFanOut: boolean;
   readonly #pending = new Set<PendingTask>();
-  /** The one task that a full namespace admits. */
+  /** The one submit that may exceed the namespace's quota. See `#decideQuota`. */
   #exempt: PendingTask | undefined;
   #isHalted = false;
   /** Set by `stopWaiting`. */
@@ -137,7 +143,10 @@ export class StepTasks {
     return status ?? this.#requester.request<TaskStatus>({ do: 'finished', taskId, how: 'found' });
   }
 
-  /** Unless the task succeeds, retries it once per run, under its own id and so with the same input. */
+  /**
+   * Waits for a task of an earlier run. If it has not succeeded, retries it in place, with the same id and payload, at
+   * most once per run of the workflow.
+   */
   async completePast(task: PastTask): Promise<TaskStatus> {
     const link = this.#runLog.record.listLinksTo(task.taskId).at(-1) as ChildLink;
     if (link.run === this.#owner.redriven && !link.retried) await this.#resume(link, { isLinked: true });
@@ -155,7 +164,7 @@ export class StepTasks {
     if (link !== undefined) await this.#cancel(link.taskId, { reason, force: true });
   }
 
-  /** Gives up the submits that wait for room, except those of clean-up steps. */
+  /** Stops the submits that are waiting for room in a full namespace, except those of clean-up steps. */
   halt(): void {
     this.#isHalted = true;
     for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';
@@ -177,7 +186,10 @@ export class StepTasks {
     for (const pending of this.#pending) cancelPending(pending);
   }
 
-  /** Awaits the task that an earlier attempt of this run has started. The primary may have yet to resume it. */
+  /**
+   * Awaits the task that an earlier attempt of this run has started. If that attempt retried the task in place, the
+   * request is repeated, because the primary may not have applied it yet.
+   */
   async #continue(link: ChildLink, request: StepTaskRequest, pending: PendingTask): Promise<FinishedTask> {
     if (link.submittedIn !== undefined && link.submittedIn < link.run && !link.succeeded)
       await this.#resume(link, { isLinked: true, task: request.build() });
@@ -189,7 +201,10 @@ export class StepTasks {
     }
   }
 
-  /** A task can outlive its run, for example when the workflow was lost. */
+  /**
+   * Reuses the outcome of a step's earlier task, or else retries or replaces the task. It waits for the task first,
+   * which may still be running, for example if the workflow's previous run was lost.
+   */
   async #reuseOrRetry(
     { link, task }: EarlierTask,
     request: StepTaskRequest,
@@ -200,7 +215,9 @@ export class StepTasks {
     if (status.outcome === 'succeeded' ? request.isUsable(status.result) : !link.joined && isSettledChild(status))
       return finished;
     if (link.run <= (request.toleratedIn ?? Number.NEGATIVE_INFINITY)) return finished;
-    // A halted run replaces no task that was retried for it, or that it has cancelled.
+    // An earlier task normally runs again below. Keep its outcome instead if an operator retried it by its id during
+    // this run, which has since halted, or if it was still running from an earlier run and this run has just cancelled
+    // it.
     const isCancelled = pending.mode === 'cancel' || this.#mustStop(pending);
     if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && isCancelled) return finished;
     const next = status.outcome === 'succeeded' ? undefined : await this.#retryInPlace({ link, task }, request);
@@ -220,7 +237,7 @@ export class StepTasks {
       this.#runLog.add(shared);
       return shared;
     }
-    // An unfinished task may have written its first step since it was read.
+    // A durable task looks plain until it records its first step, so read it again if it was unfinished the last time.
     const { kind } = task.status ? task : ((await this.history.read(link.taskId)) ?? task);
     if (kind === 'plain' || !this.history.isOwn(link.taskId)) return undefined;
     const next = this.history.toNextLink(link);
@@ -262,7 +279,10 @@ export class StepTasks {
     return this.#awaitLink(link, pending, 'submitted');
   }
 
-  /** Workflows count towards the quota themselves. If they fill it, only their progress makes room. */
+  /**
+   * Lets one submit at a time exceed the quota. Workflows count towards the quota themselves, so a namespace full of
+   * workflows would deadlock if none of them could start a step.
+   */
   #decideQuota(pending: PendingTask): ReturnType<QuotaPolicy> {
     if (pending.isUnwanted) return 'give_up';
     this.#exempt ??= pending;
@@ -276,7 +296,8 @@ export class StepTasks {
     known?: StepTask['status'] | 'submitted',
   ): Promise<FinishedTask> {
     const { taskId, run, joined: isJoined = false } = link;
-    // A step that resumes the task of another step must also stop it.
+    // A joined task is normally left alone on cancellation. The exception is one that another step of this workflow
+    // submitted, and that the workflow has retried in place: this step may be the only one that waits for it.
     const isOwn = !isJoined || (readSubmitRun(link) < run && this.history.isOwn(taskId) && !link.retried);
     const status =
       typeof known === 'object'
@@ -284,7 +305,8 @@ export class StepTasks {
         : await (isOwn
             ? this.#awaitOwn(pending, { taskId, how: known ?? 'found' })
             : this.#awaitJoined(pending, taskId));
-    // Nothing follows in a cancelled fan-out. A retry, or a workflow around it, waits for the descendants itself.
+    // A cancelled fan-out runs no further steps, so it need not wait for the part's descendants. A later retry, or an
+    // enclosing workflow, waits for them itself.
     const isLast = this.#isFanOut && pending.mode === 'cancel';
     if (isOwn && status.outcome === 'cancelled' && !isLast) await this.#awaitDescendants(taskId);
     if (isJoined && status.outcome === 'succeeded' && !link.succeeded) this.#runLog.add({ ...link, succeeded: true });
@@ -299,12 +321,14 @@ export class StepTasks {
     const status = await this.#requester
       .request<TaskStatus>({ do: 'finished', ...wait })
       .catch(async (error: unknown) => {
-        // Otherwise the task of the failed step would start as soon as the workflow releases its key.
+        // The task needs a concurrency key that the workflow holds, so its step fails. Cancel the task, or it would
+        // start as soon as the workflow finishes and releases the key.
         if (hasCode(error, 'task_deadlock')) await this.#cancel(wait.taskId);
         throw error;
       })
       .finally(() => ended.abort(null));
-    // The primary may cancel a step before the worker learns of the workflow's cancellation. It must not count as a failure.
+    // When the workflow is cancelled, the primary may cancel this task before the worker learns of the cancellation.
+    // Wait for that notice, so that the workflow ends as cancelled and not as failed in this step.
     if (status.cancellation?.reason === toCascadeReason(this.#owner.taskId))
       await withTimeout(cancelled.promise, CANCELLATION_NOTICE_MS);
     return status;
@@ -333,7 +357,8 @@ export class StepTasks {
     const finished = this.#requester.request<TaskStatus>({ do: 'finished', taskId, how: 'joined' });
     finished.catch(() => undefined);
     const status = await Promise.race([finished, cancelled.promise]);
-    // A replay of a cancelled run must find the outcome that later steps have built on.
+    // After a cancellation, prefer the task's status if it has one: an earlier attempt may have seen it and started
+    // later steps, and a replay must reach the same outcome.
     const known = status ?? (await this.history.read(taskId))?.status;
     if (known !== undefined) return known;
     throw new ReeveError(
@@ -361,7 +386,10 @@ function cancelPending(pending: PendingTask): void {
   pending.cancelled.resolve(undefined);
 }
 
-/** A new task would repeat the work that the open undo has left in place. */
+/**
+ * Fails a step whose payload has changed while an undo inside its task failed or never ran. The task cannot resume with
+ * another payload, and a new task would repeat work that was never reversed.
+ */
 function toBlocked(task: FinishedTask, from: string): FinishedTask {
   const status = withOpenUndo(task.status);
   const message = `It cannot start over with another payload, because an undo in it has failed or not run. Reverse that work yourself, and retry with --from ${from}.`;
@@ -372,7 +400,10 @@ function toBlocked(task: FinishedTask, from: string): FinishedTask {
   };
 }
 
-/** The work of a joined task is done, although its owner has deleted it. @throws ReeveError `task_unknown` */
+/**
+ * Handles a joined task that succeeded and was then deleted by its submitter. The step still succeeds, unless the
+ * workflow needs the lost result. @throws ReeveError `task_unknown`
+ */
 function toLostJoin({ taskId, run, key }: ChildLink, { needsResult }: StepTaskRequest): FinishedTask {
   if (!needsResult)
     return { taskId, run, isJoined: true, status: { outcome: 'succeeded', attempts: 1, finishedAt: 0 } };

@@ -18,7 +18,7 @@ interface StepWait {
   readonly step: WaitStep;
   /** The length of the sleep, or the timeout. */
   readonly durationMs: number | undefined;
-  /** Whether a timeout in an earlier run stands. */
+  /** Whether a timeout in an earlier run is kept as the step's outcome, instead of waiting again. */
   readonly keepsFailure: boolean;
   /** The earliest run whose wait may be used, and the earliest whose pending signals may. */
   readonly sinceRun: number;

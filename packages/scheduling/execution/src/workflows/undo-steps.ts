@@ -51,7 +51,9 @@ export interface UndoResult {
   readonly failures: readonly TaskFailure[];
 }
 
-/** What became of one task of the undone step. `kept`: the condition of the undo step did not hold. */
+/**
+ * The outcome of undoing one task. `kept`: the undo step's condition was false. `absent`: there was nothing to undo.
+ */
 type TaskUndo = { readonly kind: 'undone' | 'kept' | 'absent' } | TaskFailure;
 
 /** Runs the undo steps of a workflow, and tells its later runs which tasks they have undone. */
@@ -63,7 +65,7 @@ export class UndoSteps {
   readonly #failedAgain = new Map<StepName, readonly TaskFailure[]>();
   /** By the undone step: an undo that an earlier run could not start. */
   readonly #unstarted = new Map<StepName, StepFailure>();
-  /** By the undone step: such an undo of a task without a result, whose effect a new task may repeat. */
+  /** By the undone step: an undo that could not start, for a task that has no result but may have had its effect. */
   readonly #inDoubt = new Map<StepName, StepFailure>();
   /** The steps that this run has undone. */
   readonly #undone = new Set<StepName>();
@@ -108,7 +110,9 @@ export class UndoSteps {
     return finished.length >= count && failed.length <= failuresAllowed(step, count);
   }
 
-  /** Has no outcome if earlier runs have submitted no task for the step or item, or have undone it. */
+  /**
+   * Waits for the step's or item's task from an earlier run. Returns no outcome if there is none, or if it was undone.
+   */
   async #awaitStanding(key: string, sinceRun: number): Promise<Partial<TaskStatus>> {
     const { tasks, runLog } = this.#options;
     const listPast = (other: string) => tasks.history.listPast({ key: other, sinceRun }, runLog.record.run - 1);
@@ -137,7 +141,7 @@ export class UndoSteps {
     const { runLog, tasks } = this.#options;
     const { record } = runLog;
     for (const pair of record.hasEarlierRuns ? this.pairs : []) {
-      // No step has a result yet that a reference could read.
+      // This runs before any step has a result, so a reference in `parallel` cannot be resolved and counts as 1.
       const parallel = pair.step.parallel ?? pair.undone.parallel ?? PARALLEL_DEFAULT;
       const undos = await fanOut(listUndoKeys(pair, record), {
         parallel: typeof parallel === 'number' ? parallel : 1,
@@ -160,7 +164,7 @@ export class UndoSteps {
     }
   }
 
-  /** Whether the task that an undo was due for may have had its effect, and can be neither kept nor safely resumed. */
+  /** For an undo that could not start: whether running its step again might repeat the effect of the earlier task. */
   async #wouldRepeat({ name, undoneName, undone }: UndoPair, { key, run }: StepFailure): Promise<boolean> {
     const { runLog, tasks } = this.#options;
     const links = runLog.record.listTasks(undoneName + key.slice(name.length));
@@ -170,12 +174,15 @@ export class UndoSteps {
     if (task === undefined) return true;
     if (task.status === undefined || hasStepResult(undone, task.status)) return false;
     if (task.kind === 'plain' || task.status.outcome === 'succeeded') return mayHaveHadEffect(task);
-    // A replay keeps the decision of the attempt that has resumed the task.
+    // If an earlier attempt of this run found the task safe and resumed it, a replay must not decide otherwise.
     const isResumed = link.run === runLog.record.run && !link.retried;
     return !isResumed && tasks.history.wasInterrupted(link.taskId);
   }
 
-  /** The last undo of an item may succeed only after its run has ended. The step can then have another list. */
+  /**
+   * Forgets the recorded `each` list of a step once all its items are undone, so that it may run with a different list.
+   * `#undoItems` does that too, but not if the last undo succeeded only after its run had ended.
+   */
   async #forgetUndoneList({ name, undoneName }: UndoPair): Promise<void> {
     const { runLog, tasks } = this.#options;
     const { record } = runLog;
@@ -192,7 +199,7 @@ export class UndoSteps {
     runLog.add({ kind: 'list', step: undoneName, run });
   }
 
-  /** Returns why the run cannot go on: the work of a step is neither in place nor gone. */
+  /** Returns a failure if an earlier undo of the step has not succeeded, so that its work may be partly reversed. */
   findIncomplete(name: StepName): TaskFailure | undefined {
     const [undo] = this.#failedAgain.get(name) ?? [];
     const unstarted = this.#inDoubt.get(name);
@@ -202,7 +209,10 @@ export class UndoSteps {
     return failedToStart(name, message);
   }
 
-  /** Returns why a step whose dependencies have finished can neither be skipped nor start over: its work would be left behind. */
+  /**
+   * Returns a failure if the step's undo could not start in an earlier run, and this run would skip the step or start
+   * it over. Either would leave the earlier work unreversed. The step's dependencies must have finished.
+   */
   findAbandoned(name: StepName, skip: SkipReason | undefined): TaskFailure | undefined {
     const undo = this.#unstarted.get(name);
     if (undo === undefined || skip === 'upstream_failed') return undefined;
@@ -210,7 +220,10 @@ export class UndoSteps {
     return toAbandoned(name, undo);
   }
 
-  /** Returns what to report instead of a failure over work in place, if this run has undone that work since. */
+  /**
+   * If the run failed because a step's earlier work was still in place, and its undo steps have since reversed that
+   * work, returns a failure that tells the operator to retry. Otherwise returns undefined.
+   */
   findReversed({ key, message }: TaskFailure): TaskFailure | undefined {
     if (!this.#undone.has(key)) return undefined;
     const undos = [this.#inDoubt.get(key), this.#unstarted.get(key)];
@@ -226,7 +239,8 @@ export class UndoSteps {
     const undos = await tasks.history.listPast({ key, sinceRun }, runLog.record.run - 1);
     const { record } = runLog;
     const last = record.listTasks(key, sinceRun).find((link) => readSubmitRun(link) < record.run);
-    // The deletion of a task that had succeeded would have refused this retry.
+    // A deleted undo task counts as failed: the workflow's retry would have been refused if a succeeded task had been
+    // deleted.
     const isDeleted = last !== undefined && undos.every(({ taskId }) => taskId !== last.taskId);
     if (isDeleted && record.listTasks(undoneKey).every(({ run }) => run <= readSubmitRun(last)))
       return failedToStart(key, `its task ${last.taskId} was deleted`);
@@ -246,7 +260,8 @@ export class UndoSteps {
     const earlier = this.#failedAgain.get(pair.undoneName) ?? [];
     const earlierKeys = new Set(earlier.map(({ key }) => key));
     const added = undos.filter((undo) => undo.kind === 'failed').filter(({ key }) => !earlierKeys.has(key));
-    // No task shows the next run that these are due.
+    // These undos could not start, so they have no task. Record the failures, or the next run would not know that they
+    // are due.
     for (const failure of added) if (!failure.started && !runLog.findFailure(failure.key)) runLog.saveFailure(failure);
     const failures = [...earlier, ...added];
     const has = (kind: TaskUndo['kind']) => undos.some((undo) => undo.kind === kind);

@@ -106,15 +106,15 @@ export class WorkflowAttempt {
   readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
   readonly #progressNotes = new Map<StepName, string>();
   readonly #errors = new Map<StepName, string>();
-  /** For a step whose failures stand, the earlier run that has built on them. */
+  /** By step: the latest earlier run that tolerated its failures. This run does not retry those tasks. */
   readonly #toleratedIn = new Map<StepName, number>();
-  /** The failed steps whose fallback stands. */
+  /** The failed steps whose fallback succeeded in an earlier run. They do not run again. */
   readonly #replaced = new Set<StepName>();
   #resultCharacters = 0;
   /** Set when the workflow around this one has failed. */
   #isStoppedByParent = false;
   #firstFailure: TaskFailure | undefined;
-  /** The undos of earlier runs that have stopped this one. */
+  /** The failures that halted this run because the undo of an earlier run is incomplete. */
   readonly #failedUndos: TaskFailure[] = [];
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
@@ -162,7 +162,7 @@ export class WorkflowAttempt {
     await this.#runLog.close();
     if (result.kind === 'succeeded') return result;
     const reversed = this.#firstFailure && this.#undos.findReversed(this.#firstFailure);
-    // A cancellation may have arrived meanwhile.
+    // A cancellation that arrived while the undo steps ran takes precedence over the failure.
     const error = this.#cancelCause ?? {
       ...result.error,
       ...(reversed && { message: `step ${formatFailure(reversed)}` }),
@@ -190,7 +190,8 @@ export class WorkflowAttempt {
     if (this.#isStoppedByParent && !hasOwnFailure) return this.#fail(abortError('cancelled'));
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
-    // A client of an earlier release can retry the failed task of a step before the workflow has finished.
+    // The run halted, yet no step has failed: a client of an earlier release retried the failed task by its id before
+    // the workflow finished, and this replay found it succeeded.
     if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
     try {
       const result = resolveResult(this.#options.run.workflow.result, this.#state.scope);
@@ -262,7 +263,8 @@ export class WorkflowAttempt {
     this.#state.halt();
     this.#halted.abort();
     this.#tasks.halt();
-    // In the definitions of earlier releases, a task that waits finishes like any running step.
+    // Workflows that use neither version 3 nor undo steps keep the behaviour of earlier releases: a step that only
+    // waits, for example for a signal, is left to finish like any running step.
     if (this.#isStoppedByParent || hasBranching(this.#options.run.workflow) || [...this.#undos.pairs].length > 0)
       this.#tasks.stopWaiting(this.#idleTasks);
   }
@@ -313,7 +315,10 @@ export class WorkflowAttempt {
       this.#runLog.add({ ...end, ...(message !== undefined && { message: message.slice(0, ERROR_CHARACTERS_MAX) }) });
   }
 
-  /** Also true if the step has its outcome without a new task, because later steps may then have started. */
+  /**
+   * Whether an earlier attempt or run has started the step. Also true if it needs no task for its outcome (a recorded
+   * failure, an empty list), because later steps may then have started.
+   */
   async #hasStarted(name: StepName, step: Step): Promise<boolean> {
     if (this.#runLog.hasFailure(name)) return true;
     await this.#recallTolerance(name, step);
@@ -353,7 +358,10 @@ export class WorkflowAttempt {
     if (this.#state.rules.mayFail(name) || (step.failuresMax && !(await isErased()))) this.#toleratedIn.set(name, run);
   }
 
-  /** No end shows the success of a fallback that was retried by its id, or that has outlived its run. */
+  /**
+   * Whether a fallback has done this step's work in an earlier run. The record misses the success of a fallback that
+   * was retried by its id or finished after its run, so this also reads the fallback's tasks.
+   */
   async #isReplaced(name: StepName): Promise<boolean> {
     if (this.#runs.isReplaced(name)) return true;
     const { record } = this.#runLog;
@@ -364,7 +372,10 @@ export class WorkflowAttempt {
     return false;
   }
 
-  /** A retry that ran the failed tasks again would repeat every later step. */
+  /**
+   * Records that the run continued past the step's failures, so that a retry keeps them. Running the failed tasks again
+   * would repeat every later step.
+   */
   #tolerate(step: StepName): void {
     const { record } = this.#runLog;
     if (record.list('tolerated', step).at(-1)?.run !== record.run)
@@ -446,7 +457,8 @@ export class WorkflowAttempt {
     if (finished === 0 && items.length > 0) return { kind: 'skipped', why: 'stopped' };
     const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
-    // The primary can stop an item before this worker learns of the workflow's cancellation.
+    // Items were cancelled although this run has not halted if the primary cancelled them before this worker learned of
+    // the workflow's cancellation. The step fails in that case too.
     const hasTooMany = failures.length > failuresMax && (!mayFail || finished === items.length);
     const hasFailed = hasTooMany || failures.some(leavesWork);
     if (hasFailed || (stopped > 0 && !this.isHalted)) return { ...this.#failStep(name, failures), started };
@@ -463,7 +475,11 @@ export class WorkflowAttempt {
     return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
   }
 
-  /** The list can change when a step that it reads is undone and runs again. Its tasks would then be taken for the wrong items. @throws StepError */
+  /**
+   * Resolves the `each` list, and throws if it differs from the one that the step began with, for example because the
+   * step that returns it was undone and ran again. Tasks are matched to items by index, so they would be mixed up.
+   * @throws StepError
+   */
   #selectItems(name: StepName, step: Step): readonly Item[] {
     const items = selectItems(step, this.#state.scope);
     const { record } = this.#runLog;
@@ -504,7 +520,8 @@ export class WorkflowAttempt {
     } catch (error) {
       this.#options.signal.throwIfAborted();
       const failure = failedToStart(key, describeThrown(error));
-      // The failure of an earlier run is tolerated again, even after a halt.
+      // An earlier run tolerated this failure. Do not mark it as stopped, or it would no longer be tolerated after a
+      // halt.
       if (toleratedIn !== undefined) return failure;
       return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
@@ -512,11 +529,12 @@ export class WorkflowAttempt {
     this.#extendSpan(name, status);
     this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
-    // The work of a joined task belongs to its submitter.
+    // A failed undo inside a joined task is for that task's submitter to resolve, not for this workflow.
     const undoFailed = !isJoined && hasFailedUndo('work', status);
     this.#innerUndos.note(key, { undoFailed });
     const failure = async (message: string): Promise<TaskFailure> => {
-      // An earlier run has built on a tolerated failure, and may have undone it since.
+      // A failure that would be tolerated fails the workflow if the task may have had its effect, so that its undo step
+      // runs. That does not apply if an earlier run has already tolerated the failure and continued.
       const mayPass = toleratedIn === undefined && (this.#state.rules.mayFail(name) || step.failuresMax !== undefined);
       const needsUndo = mayPass && this.#undos.isUndoable(name) && (await this.#tasks.history.mayHaveEffect(taskId));
       const failed: TaskFailure = {
@@ -541,7 +559,10 @@ export class WorkflowAttempt {
     }
   }
 
-  /** A nested workflow takes the kept signals of this one, but cannot know which steps in front of it have run again. */
+  /**
+   * Records from which run on a nested workflow may take this workflow's pending signals. The nested workflow cannot
+   * see which outer steps have run again, and an older approval was about their previous results.
+   */
   async #recordSignalScope(name: StepName, { key, sinceRun }: TaskLookup): Promise<void> {
     const { record } = this.#runLog;
     if (record.list('signals', key).at(-1)?.run === record.run) return;
@@ -578,14 +599,21 @@ export class WorkflowAttempt {
     return this.#findToleratingRun(name, lookup) !== undefined || this.#tasks.history.exists(lookup);
   }
 
-  /** A task that was undone has to run again, whatever its outcome, and so has one that has failed since. */
+  /**
+   * Returns the earlier run that tolerated the failure of this step or item. Returns undefined if the task has been
+   * undone or has run again since, because it must then be retried.
+   */
   #findToleratingRun(name: StepName, { key, sinceRun }: TaskLookup): number | undefined {
     const run = this.#toleratedIn.get(name) ?? ANY_RUN;
     const [link] = this.#runLog.record.listTasks(key, sinceRun);
     return run > ANY_RUN && run >= Math.max(sinceRun, link?.run ?? ANY_RUN) ? run : undefined;
   }
 
-  /** A clean-up step also starts after a halt. If it is half undone, it can neither be reused nor run again. @throws StepError */
+  /**
+   * Looks up the task of a step that has an undo step. An incomplete undo halts the run, but a clean-up step starts
+   * even after a halt, so it is refused here: its half-reversed work can be neither reused nor repeated. @throws
+   * StepError
+   */
   #prepareRedo(name: StepName, item: Item | undefined): Promise<TaskLookup> {
     const failure = this.#undos.findIncomplete(name);
     if (failure === undefined || !isCleanupStep(this.#options.run.workflow.steps[name] as AnyStep))
@@ -593,7 +621,7 @@ export class WorkflowAttempt {
     throw new StepError({ code: 'value_invalid' }, failure.message);
   }
 
-  /** Leaves out the tasks that have been undone, unless the step stays failed. */
+  /** Builds a lookup that excludes undone tasks, unless a fallback has replaced the step, which then stays failed. */
   async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup> {
     const lookup = this.#toLookup(name, item);
     if (this.#replaced.has(name)) return lookup;
@@ -621,7 +649,7 @@ export class WorkflowAttempt {
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const first = failures.find(({ undoFailed }) => undoFailed) ?? failures.find(leavesWork) ?? failures[0];
-    // Its clean-up steps run again, as after a task that has failed again.
+    // A failure without a task still counts as an outcome of this run, so that the clean-up steps after it run again.
     if (!this.#toleratedIn.has(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
     this.#logFailures(failures);
@@ -644,7 +672,8 @@ export class WorkflowAttempt {
 
   /** Called as soon as a step is certain to fail, even while some of its items still run. */
   #applyFailurePolicy(failure: TaskFailure | undefined): void {
-    // A replay can meet a task that the halt has stopped before the failure that caused the halt.
+    // A replay may see a task that the halt cancelled before it sees the failure that caused the halt. Report the
+    // cause.
     if (this.#firstFailure?.isStopped === true && failure?.isStopped !== true) this.#firstFailure = failure;
     this.#firstFailure ??= failure;
     const { onFailure } = this.#options.run.workflow;
@@ -659,7 +688,9 @@ export class WorkflowAttempt {
   }
 }
 
-/** A sharded task or a broadcast is one step, whose parts finish like any running task. */
+/**
+ * A sharded task or a broadcast counts as a handler, not as a nested workflow, so a halt lets its running parts finish.
+ */
 function classifyStep(step: Step): StepTaskRequest['kind'] {
   const work = classifyWork(step.task);
   if (work.kind === 'command') return undefined;

@@ -27,7 +27,7 @@ interface RunningWorkflow {
   readonly controller: AbortController;
   /** Missing until the workflow code is loaded. */
   attempt?: Pick<WorkflowAttempt, 'run' | 'cancel'> & Partial<Pick<WorkflowAttempt, 'stop'>>;
-  /** Why it has to clean up and end. */
+  /** Why the workflow was told to stop. Kept here because the request can arrive before `attempt` exists. */
   cancelledFor?: AbortReason;
   suspender?: Suspender;
 }

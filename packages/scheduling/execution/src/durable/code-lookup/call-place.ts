@@ -49,10 +49,10 @@ interface Script {
   readonly outlines: Map<string, Outline | undefined>;
 }
 
-/** The first of these that a frame has is the place of the call. */
+/** In order of precedence: a call gets the first of these places that any of its frames has. */
 const PLACES: readonly CallPlace[] = ['clean-up', 'catch', 'unknown'];
 const FRAMES_MAX = 40;
-/** Those of `captureTrace`, `CallHistory.begin` and the member of the context. */
+/** The frames of `captureTrace`, `CallHistory.begin` and the context method, which top every trace. */
 const OWN_FRAMES = 3;
 const SCRIPTS_MAX = 200;
 
@@ -61,7 +61,7 @@ const scripts = new Map<string, Script>();
 const preloaded = new Set<string>();
 let entry: Frame | undefined;
 
-/** Its frame marks where those of the handler end. @param run calls the handler */
+/** Calls the handler. This function's frame marks where the handler's frames end in a stack trace. */
 export async function enterHandler(run: () => unknown): Promise<unknown> {
   entry ??= toFrames(captureTrace())[1];
   return await run();
@@ -78,7 +78,10 @@ export function captureTrace(): Trace {
   return trace;
 }
 
-/** Reads the scripts of the caller. If a compiler has changed them, this is the inspection that serves all later steps. */
+/**
+ * Reads the caller's scripts ahead of time. If a compiler has changed them, this runs the slow inspector session once,
+ * before any step needs it.
+ */
 export function preloadScripts(): void {
   for (const frame of toFrames(captureTrace()).filter(isInScript)) {
     const sha256 = frame.getScriptHash();
@@ -91,7 +94,8 @@ export function findPlace(trace: Trace): CallPlace {
   if ('place' in trace) return trace.place;
   const { frames, isCutOff, isTruncated } = toStack(trace);
   const places = frames.map((frame, depth) => findPlaceOfFrame(frame, { isCaller: depth === 0 }));
-  // Only the code around a queued callback shows whether it stands in a block, and that of a large script is not parsed.
+  // The place is unknown if the stack is truncated, or if a queue made the call from a large script: only the code
+  // around the queued callback could show a `catch` block, and a large script is parsed one function at a time.
   const isPartial = isTruncated || (isCutOff && frames.some((frame) => loadScript(frame).text !== undefined));
   return PLACES.find((place) => places.includes(place)) ?? (frames.length === 0 || isPartial ? 'unknown' : 'plain');
 }

@@ -60,7 +60,7 @@ export function outlineFunction(text: string, start: number): Outline | undefine
     const outline = outlineExpression(text, { prefix: 'promise', start: from + index });
     if (outline?.blocks.some((block) => block.start === start)) return outline;
   }
-  // A method is no expression, unless it gets the head of a function.
+  // A method does not parse as an expression, so the second try replaces its name with a function head.
   return (
     outlineExpression(text, { prefix: '', start, accepts: isFunction }) ??
     outlineExpression(text, { prefix: 'async function*', start: text.indexOf('(', start) })
@@ -105,7 +105,7 @@ export function assignsOutside(source: string): boolean {
   return targets.some((target) => isOutside(target, locals));
 }
 
-/** The result of a call is no variable. Coverage tools insert counters such as `coverage().s[0]++`. */
+/** A property of a call's result does not count, because coverage tools insert counters such as `coverage().s[0]++`. */
 function isOutside(target: AnyNode, locals: ReadonlySet<string>): boolean {
   if (target.type === 'MemberExpression') return isOutside(target.object, locals);
   if (target.type === 'CallExpression') return false;

@@ -1,4 +1,7 @@
-/** Lets a call bring its place with it. This file loads no parser, so the console can import it at its start. */
+/**
+ * Lets a worker in another language report where a call stands in its code. This file loads no parser, so the console
+ * can import it at startup.
+ */
 
 /**
  * `clean-up`: in a `finally` block, or in a `catch` block that throws afterwards. `catch`: in another `catch` block, such as

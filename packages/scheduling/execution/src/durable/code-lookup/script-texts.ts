@@ -78,7 +78,7 @@ function inspectScripts(wanted: string): ReadonlyMap<string, string> | undefined
     // A session in the same thread answers before `post` returns.
     session.post('Debugger.enable');
     let room = CHARACTERS_MAX;
-    // An application is loaded after its libraries.
+    // After the wanted script, read the newest first: the application is loaded after its libraries, and matters more.
     const ordered = [...scripts.filter((script) => script.hash === wanted), ...scripts.reverse()];
     for (const { scriptId, hash: sha256, length = 0 } of ordered) {
       if (length > room || texts.has(sha256)) continue;

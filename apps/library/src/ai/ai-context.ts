@@ -30,8 +30,9 @@ export function failAsChanged(context: AiContext, problem: string): never {
 }
 
 /**
- * Returns a check that throws once the task is cancelled. The AI SDK reports an interrupted tool to the model and continues,
- * and Reeve would run those calls as a clean-up. A model or tool that is wrapped during the clean-up does run.
+ * Returns a check that throws once the task is cancelled. Without it, the AI SDK would report the interrupted tool to
+ * the model and continue its loop, and Reeve would run those calls as clean-up steps. A model or tool that is wrapped
+ * after the cancellation is meant as a clean-up, so its check never throws.
  */
 export function createCancellationCheck({ signal }: AiContext): () => void {
   return signal.aborted ? () => {} : () => signal.throwIfAborted();

@@ -31,7 +31,11 @@ export class AiPass {
     return pass;
   }
 
-  /** AI SDK 7 shows its `toolApproval` setting to no model or tool. Its request ends the loop, which would look like a success. */
+  /**
+   * Returns an error if the handler has returned while a tool call never ran. That happens with the `toolApproval`
+   * setting of AI SDK 7, which the wrappers cannot see: its approval request ends the loop, and the task would wrongly
+   * succeed.
+   */
   #refuseWithheldCalls(): Error | undefined {
     const [toolName] = this.withheldCalls.values();
     if (toolName === undefined) return undefined;

@@ -15,7 +15,7 @@ export class ChatAnswer {
   /** The id of the message that the answer follows. */
   readonly #after: string | undefined;
   #cancellation: Promise<void> | undefined;
-  /** The turn from which its message was built, before it was reopened. */
+  /** The turn from which the message was last settled. Set by `reopen`, so that an unchanged turn can be recognized. */
   #settledFrom: ChatTurn | undefined;
 
   constructor(turn: ChatTurn, after: string | undefined) {
@@ -23,7 +23,7 @@ export class ChatAnswer {
     this.#after = after;
   }
 
-  /** Forgets the end of its task. */
+  /** Marks the answer as unsettled again, because its task may have been retried since it ended. */
   reopen(turn: ChatTurn): void {
     if (this.isSettled) this.#settledFrom = this.turn;
     this.turn = turn;
@@ -32,7 +32,10 @@ export class ChatAnswer {
     this.#cancellation = undefined;
   }
 
-  /** Settles it without a change of its message, if the turn has nothing new. The page may have added outputs and approvals. */
+  /**
+   * Settles a reopened answer without rebuilding its message if the task has nothing new, and returns whether it did. A
+   * rebuild could lose the tool outputs and approvals that the page has added.
+   */
   keepIfUnchanged(turn: ChatTurn): boolean {
     const earlier = this.#settledFrom;
     if (earlier === undefined || !(turn.isGone || (turn.hasFinished && turn.endId === earlier.endId))) return false;
@@ -41,7 +44,7 @@ export class ChatAnswer {
     return true;
   }
 
-  /** Sends the request again only if it has failed. */
+  /** Cancels the task. Repeated calls share one request, unless that has failed. */
   cancel(): Promise<void> {
     this.#cancellation ??= this.turn.task.cancel().catch((error) => {
       if (codeOf(error) === 'task_finished') return;
@@ -80,7 +83,7 @@ export class ChatAnswer {
 
 /** Builds the parts of an answer from the whole stream of its finished task. */
 export async function buildParts(turn: ChatTurn): Promise<Part[]> {
-  // `reeve/ai` loads without its optional peer.
+  // Imported lazily, so that `reeve/ai` loads without the optional peer dependency `ai`.
   const { readUIMessageStream } = await import('ai');
   const builder = new MessageBuilder(turn);
   // The AI SDK copies the message for each chunk, so those that change no final part are left out.

@@ -39,7 +39,7 @@ export type ChatChunk = UIMessageChunk | ApprovalWait | ApprovalDecision | ToolS
 /** The worker sets it on a stream's writer. It resolves when all chunks so far are stored. */
 const DRAIN = Symbol.for('reeve.stream.drain');
 
-/** Waits until the chunk is stored, so that no crash leaves an effect of which the chat knows nothing. */
+/** Writes `tool-start` and waits until it is stored. After a crash, the chat then knows that the tool may have run. */
 export async function storeToolStart(
   context: AiContext,
   stream: string | undefined,

@@ -58,7 +58,10 @@ export class ChatSession {
   #opened: Promise<unknown> = Promise.resolve();
   /** The answer that the next `resume()` continues, because its message is being rebuilt. */
   #rebuilt: ChatAnswer | undefined;
-  /** The run with which the messages of the next turn end. */
+  /**
+   * The latest run that the page's messages include. Sent as `expectLatest`, so that a submit that has missed a turn is
+   * refused.
+   */
   #latestRun = 'none';
   #resumption: Resumption | undefined;
   /** The ids of the messages with which the page began to resume, until it has loaded the latest task. */
@@ -67,7 +70,10 @@ export class ChatSession {
   #untilStop = new AbortController();
   /** The requests for a new turn that have no task yet. */
   #starting = 0;
-  /** Until it resolves, the AI SDK's stopped request would overwrite the status and the error of a new one. */
+  /**
+   * Pending while a stopped request of the AI SDK ends. A new request waits for it, or its status and error would be
+   * overwritten.
+   */
   #stopping: Promise<void> | undefined;
   /** The messages before a regeneration or an edit, until its request has a task. The AI SDK removes answers first. */
   #before: UIMessage[] | undefined;
@@ -146,7 +152,8 @@ export class ChatSession {
     };
     const answer = await resumption.until(this.#open(load, options.abortSignal));
     if (answer === undefined) return null;
-    // The stream starts at the first chunk, and the AI SDK would keep a message that has an unfinished tool call.
+    // Clear the answer first: the stream restarts at its first chunk, and the AI SDK would append it to a message that
+    // has an unfinished tool call.
     const clear = <Message extends UIMessage>(message: Message) =>
       message.id === answer.turn.taskId ? { ...message, parts: [] } : message;
     if (!options.abortSignal?.aborted) this.#chat.setMessages((messages) => messages.map(clear));
@@ -174,7 +181,9 @@ export class ChatSession {
     return Reflect.get(Object(request[0]), 'messageId') == null ? send() : this.#rewind(send);
   };
 
-  /** Returns whether a request of the AI SDK has yet to end. */
+  /**
+   * Stops a pending resume request. Returns whether the caller has to await `#stopping` before it sends a new request.
+   */
   #stopResuming(): boolean {
     if (this.#resumption === undefined) return this.#stopping !== undefined;
     this.#resumption.supersede();
@@ -186,13 +195,16 @@ export class ChatSession {
     return true;
   }
 
-  /** Ignores a double click, whose second request would know nothing of the removed answer. */
+  /**
+   * Runs a regeneration or an edit, and remembers the messages that it removes. Ignores a second call meanwhile, as
+   * from a double click, because that call would no longer see the removed answer.
+   */
   async #rewind(request: () => Promise<void>): Promise<void> {
     if (this.#before !== undefined) return;
     const opened = this.#opened;
     this.#before = this.#getMessages();
     await request().finally(() => {
-      // The AI SDK has refused the request before it reached `start()`.
+      // If the AI SDK refused the request before it reached `start()`, nothing else will reset `#before`.
       if (this.#opened !== opened) return;
       this.#before = undefined;
       void this.#recover();
@@ -215,7 +227,8 @@ export class ChatSession {
     const answer = this.#current;
     if (answer === undefined || answer.isSettled) return;
     let isEnding = answer.isStopped;
-    // A task that has ended needs no cancellation, so a failed one matters only if the task is live.
+    // If the cancellation fails, do not wait for the task's end. That is an error only if the task turns out to be
+    // running.
     if (isEnding) await answer.cancel().catch(() => (isEnding = false));
     const turn = await answer.read(({ isLive }) => isLive && !isEnding, signal);
     if (turn.end === undefined) {
@@ -237,7 +250,7 @@ export class ChatSession {
     if (this.#current.isSettled || this.#current.turn.hasFinished) this.#current.reopen(latest);
   }
 
-  /** Replaces the answer's message with the content of its stream. If that is gone, the chat's copy has to do. */
+  /** Rebuilds the answer's message from the task's stream. If the stream has been deleted, keeps the page's copy. */
   async #settle(answer: ChatAnswer, turn: ChatTurn): Promise<void> {
     if (answer.isSettled || !(turn.hasFinished || turn.isGone)) return;
     answer.detach();
@@ -259,7 +272,11 @@ export class ChatSession {
     else this.#chat.setMessages((messages) => change(messages) as typeof messages);
   }
 
-  /** Continues the task of a failed answer. Otherwise the tool calls of the removed answers stay in the conversation. */
+  /**
+   * Sends a regenerated or edited question. If the removed answer had failed and the question is unchanged, retries its
+   * task instead. Otherwise the tool calls of the removed answers stay in the conversation, because they may have had
+   * effects.
+   */
   async #replace<Message extends UIMessage>(messages: Message[], source: TurnSource<Message>): Promise<ChatAnswer> {
     const before = this.#before ?? [];
     const removed = before.slice(messages.length);
@@ -297,7 +314,8 @@ export class ChatSession {
     const previous = this.#opened;
     const opening = open(previous);
     this.#opened = Promise.allSettled([previous, opening]).then(() => {});
-    // Resuming would clear the error, although the task cannot be reached.
+    // If no new answer was opened, show the previous one again. Not after a timeout: its task is unreachable, and
+    // resuming it would only clear the error.
     const isOrphaned = await opening.then(
       (answer) => answer === undefined,
       (error) => codeOf(error) !== 'deadline_exceeded',
@@ -306,20 +324,26 @@ export class ChatSession {
     return opening;
   }
 
-  /** The AI SDK keeps only its latest request, so after a failed one it neither shows nor stops the running answer. */
+  /**
+   * Reconnects the page to the running answer after a failed request. The AI SDK tracks only its latest request, so it
+   * would neither show nor stop that answer.
+   */
   async #recover(): Promise<void> {
     const [{ signal }, opened] = [this.#untilStop, this.#opened];
     await opened;
-    // The AI SDK first reports the failure.
+    // Let the AI SDK report the failure first.
     await sleep(0);
     const answer = this.#current;
     if (answer === undefined || answer.isSettled || answer.isStopped) return;
     if (signal.aborted || opened !== this.#opened) return;
-    // The next turn reads the answer again, and reports the error.
+    // A failure can be ignored here: the next turn reads the answer again, and reports the error.
     await (answer.turn.end === undefined ? this.#rebuild(answer) : this.#settle(answer, answer.turn).catch(() => {}));
   }
 
-  /** `useChat()` also stops its chat when it unmounts, so an abort alone must not cancel the task. */
+  /**
+   * Stops the answer and cancels its task. An abort signal alone never cancels, because `useChat()` also aborts on
+   * unmount.
+   */
   readonly stop = async (): Promise<void> => {
     this.#untilStop.abort();
     this.#untilStop = new AbortController();
@@ -333,14 +357,14 @@ export class ChatSession {
     if (answer?.isStopped && !answer.turn.hasFinished) await answer.cancel();
   };
 
-  /** The text stands still, and the rest of the answer appears when its task has ended. */
+  /** Freezes the answer's text. Its final content appears once the task has ended. */
   #stopReading(answer: ChatAnswer): void {
     if (answer.isSettled || answer.isStopped) return;
     answer.isStopped = true;
     answer.detach();
     answer.turn.close();
     const settling = answer.read(() => answer.isSettled).then((turn) => this.#settle(answer, turn));
-    // The next turn tries again, and reports the error.
+    // A failure can be ignored here: the next turn tries again, and reports the error.
     settling.catch(() => {});
   }
 
@@ -348,7 +372,8 @@ export class ChatSession {
     const { id, approved, reason } = response;
     await this.#opened;
     const turn = this.#current?.turn;
-    // The provider's own approvals are answered by the next turn.
+    // An approval that the model provider has requested has no wait in the task. The AI SDK sends its answer with the
+    // next turn.
     if (!turn?.hasApproval(id)) return this.#chat.addToolApprovalResponse(response);
     const wait = turn.waits.shown.find(({ name }) => name === id);
     if (wait === undefined || this.#current?.isStopped) return;
@@ -369,7 +394,8 @@ export class ChatSession {
     abortSignal?.addEventListener('abort', leave, { once: true });
     const pull = async (controller: ReadableStreamDefaultController<UIMessageChunk>) => {
       while (!isOver) {
-        // A chunk, an error or a rebuild of this answer would disturb the AI SDK's newer request.
+        // Pause while a new question is being sent, because a chunk, error or rebuild of this answer would disturb that
+        // request.
         if (this.#starting > 0) {
           await this.#opened;
           continue;
@@ -399,14 +425,17 @@ export class ChatSession {
   #finish(answer: ChatAnswer, controller: ReadableStreamDefaultController<UIMessageChunk>): void {
     const { turn } = answer;
     if (turn.hasFinished || turn.isGone) this.#complete(answer, (parts) => closeToolCalls(parts, turn));
-    // The failure of a running answer is later than the refusal of a question.
+    // Forget the error of a question that was refused while this answer ran, so that the page shows this newer failure.
     if (turn.isLive && turn.end?.kind === 'failed') this.error = undefined;
     if (turn.end?.kind === 'failed') return controller.error(turn.end.error);
     controller.enqueue({ type: turn.end?.kind === 'cancelled' ? 'abort' : 'finish' });
     controller.close();
   }
 
-  /** No chunk removes parts from a message in AI SDK 6, but a resumed stream replaces the message. It needs no request. */
+  /**
+   * Rebuilds the message from the start of the stream, for example after a retry has voided chunks. AI SDK 6 has no
+   * chunk that removes parts, but a resumed stream replaces the message. This does not call the application's `resume`.
+   */
   async #rebuild(answer: ChatAnswer): Promise<void> {
     const { signal } = this.#untilStop;
     answer.detach();

@@ -117,7 +117,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     const [session, request] = [this.#getSession(chatId), requests.find(chatId)];
     const find = async (signal: AbortSignal) => {
       if (request !== undefined) await session.adopt(request);
-      // If this page has gone too, the next one shows the error.
+      // If this page has been unmounted too, keep the request, so that the next page shows its error.
       if (request !== undefined && !signal.aborted) requests.remove(chatId, request);
       return this.#findLatest(chatId, signal);
     };
@@ -157,7 +157,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     const error = invalid(
       'The transport is not attached to this chat. Write transport.attach(useChat({ transport })), with one transport for each chat.',
     );
-    // The AI SDK only stores it in `chat.error`, which a new page may not show yet.
+    // Log it too, because the AI SDK only stores it in `chat.error`, which a page under development may not show.
     console.error(error);
     throw error;
   }

@@ -5,12 +5,12 @@ import type { WrappedTool } from './tool-call.ts';
 type Chunk = Readonly<Record<string, unknown>>;
 
 /**
- * Converts the parts of one model call to UI message chunks. The AI SDK does this only after a part has left the step,
- * where a replay would write it again.
+ * Converts the parts of one model call to UI message chunks, inside its step. The AI SDK's own conversion runs outside
+ * the step, so every replay would write those chunks again.
  */
 export class ChunkConverter {
   readonly #tools: ReadonlyMap<string, WrappedTool>;
-  /** Providers' ids are long, and every delta repeats one. */
+  /** Maps the provider's long block ids to short ones, because every delta repeats its id. */
   readonly #ids = new Map<unknown, string>();
 
   constructor(tools: ReadonlyMap<string, WrappedTool>) {
@@ -67,7 +67,10 @@ function toError(error: unknown) {
   return { type: 'tool-output-error', errorText: typeof error === 'string' ? error : JSON.stringify(error) } as const;
 }
 
-/** The message returns to a provider in the next turn, where a tool's input has to be an object. */
+/**
+ * Invalid JSON becomes `{}`, because the next turn sends this message to the provider, which requires an object as
+ * input.
+ */
 function parseInput(json: string): unknown {
   try {
     return JSON.parse(json);

@@ -34,7 +34,10 @@ export interface DurableModelOptions extends Omit<StepOptions, 'undo' | 'cost'> 
 interface ModelRecord extends GeneratedResponse {
   /** Whether the prompt had the results of an earlier step's tool calls. */
   readonly continues: boolean;
-  /** The called tools that were on offer, and not run by `durableTools()`. No record keeps them from running again. */
+  /**
+   * The tools that the response calls, and that were offered without `durableTools()`. They have no step, so each
+   * replay runs them again.
+   */
   readonly unwrapped: readonly string[];
 }
 
@@ -151,7 +154,7 @@ class ModelSteps {
     }
     if (!isComplete(recorder.parts))
       throw new CodedError({ code: 'response_incomplete' }, "The model's response ended before its last part");
-    // No step of the adapter sees these calls start.
+    // An unwrapped tool has no step that writes `tool-start`, so write it here: from now on the call may take effect.
     const unwrapped = this.#listUnwrapped(call, recorder.parts);
     for (const { toolName, toolCallId } of listToolCalls(recorder.parts))
       if (unwrapped.includes(toolName)) await write({ type: 'tool-start', toolCallId });
@@ -193,7 +196,10 @@ function describeChange(recorded: CallFacts, current: CallFacts): string | undef
   return removed && `calls the tool "${removed}", which ran outside durableTools(), and is now wrapped or unavailable`;
 }
 
-/** A failure breaks the stream. If `doStream` rejected, `streamText()` would only log that, and return the text so far. */
+/**
+ * Reports a failure as an error of the stream. If `doStream` rejected instead, `streamText()` would only log that and
+ * return the text so far.
+ */
 function toStream(parts: Promise<readonly ModelPart[]>): ReadableStream<ModelPart> {
   return new ReadableStream({
     async start(controller) {

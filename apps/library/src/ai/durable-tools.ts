@@ -77,7 +77,10 @@ export function getToolStep(call: { readonly toolCallId: string }): StepContext 
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
-/** A repair may have changed the tool's name. A call is unknown if its model is not wrapped. */
+/**
+ * Finds the model's request for a tool call. Falls back to the id alone, because the AI SDK's tool call repair may have
+ * changed the name. There is no request if the model is not wrapped.
+ */
 function claimCall(pass: AiPass, toolName: string, toolCallId: string): RequestedCall {
   const open = pass.openCalls.filter((call) => call.toolCallId === toolCallId && !call.isClaimed);
   const requested = open.find((call) => call.toolName === toolName) ?? open[0];

@@ -5,7 +5,10 @@ import type { ChatTurn, TurnEntry } from './chat-turn.ts';
 /** Selects the chunks with which the AI SDK builds one message from a turn. */
 export class MessageBuilder {
   readonly #turn: ChatTurn;
-  /** The approvals whose wait has not been seen open. An answer would be refused. */
+  /**
+   * The approval requests that are held back until their wait is open, because the console would refuse an earlier
+   * answer.
+   */
   readonly #withheld = new Map<string, ApprovalWait>();
   #position = 0;
   #last: TurnEntry | undefined;
@@ -37,7 +40,7 @@ export class MessageBuilder {
     }
   }
 
-  /** The AI SDK renders once for each chunk, which a long backlog cannot afford. */
+  /** Merges consecutive deltas, because the AI SDK renders once per chunk, which is too slow for a long backlog. */
   #joinDeltas(first: UIMessageChunk, step: string | undefined): UIMessageChunk {
     if (first.type !== 'text-delta' && first.type !== 'reasoning-delta') return first;
     let joined = first;

@@ -57,7 +57,10 @@ export class PartRecorder {
   }
 }
 
-/** A provider's package supplies the last part even if the connection closes early. It then has no reason and no usage. */
+/**
+ * Whether the response arrived in full. If the connection closes early, the provider's package still adds a `finish`
+ * part, but without a reason or usage.
+ */
 export function isComplete(parts: readonly ModelPart[]): boolean {
   const finish = parts.findLast(({ type }) => type === 'finish');
   if (finish === undefined) return false;

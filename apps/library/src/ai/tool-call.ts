@@ -102,8 +102,9 @@ class ToolDeniedError extends CodedError {
 }
 
 /**
- * The steps of one tool call. The tool's definition is consulted only inside steps, so a replay follows the records even if
- * a deployment has changed or removed the tool. No step stands in code that leads to a `throw`, which would make it a clean-up.
+ * The steps of one tool call. The tool's definition is consulted only inside steps, so a replay follows the records
+ * even if a deployment has changed or removed the tool. Do not call a step in a branch that ends with `throw`: the
+ * engine would classify it as a clean-up.
  */
 export class ToolCall {
   readonly #options: ToolCallOptions;
@@ -154,7 +155,8 @@ export class ToolCall {
     const { needsApproval } = tool;
     if (!(typeof needsApproval === 'function' ? await needsApproval.call(tool, input, call) : needsApproval))
       return plan;
-    // After a fresh retry it is another, because the same call id may stand for another action.
+    // The idempotency key gives the wait a new name after a fresh retry, in which the same call id may stand for
+    // another action.
     const id = `approve ${toolName.slice(0, NAME_LENGTH_MAX)} ${idempotencyKey.slice(0, 16)}`;
     // The user approves the input that will run, which the schema or a repair may have changed.
     await this.#write({ type: 'tool-input-available', toolCallId, toolName, input, ...label } as ChatChunk);
@@ -170,7 +172,8 @@ export class ToolCall {
     if (denial !== undefined) return { error: denial };
     checkCancellation();
     const execute = async (step: StepContext) => {
-      // It comes first, because this try has voided the chunks of any earlier one.
+      // Write `tool-start` before anything else: starting this try has voided the chunks of earlier tries, including
+      // theirs.
       await storeToolStart(context, requested.stream, requested.toolCallId);
       step.signal.throwIfAborted();
       return this.#execute(this.#toApproved(invocation, approval), step);
@@ -182,14 +185,20 @@ export class ToolCall {
     }
   }
 
-  /** Call it in a `catch` block. As a fallback, its step makes a manual retry keep the failure, on which the model has built. */
+  /**
+   * Reports a failed step to the chat. Call it in a `catch` block: its step then counts as a fallback, so a manual
+   * retry keeps the failure that the model has already seen.
+   */
   async #reportFailure(error: unknown): Promise<Error> {
     if (!(error instanceof StepFailedError)) throw error;
     await this.#report('error', [this.#toChunk({ type: 'error-text', value: error.cause.message })]);
     return error.cause;
   }
 
-  /** A call without a recorded outcome may have been cut off after its effect, so the model must not hear that it was invalid. */
+  /**
+   * Returns the invocation with the approved input. If changed code no longer accepts the call, this fails the task and
+   * does not tell the model that the call was invalid, because an earlier try may already have had its effect.
+   */
   #toApproved(invocation: Invocation | undefined, approval: Approval | undefined): Invocation {
     if (invocation === undefined) return this.#failAsChanged('no wrapped tool accepts that call any more');
     if (approval === undefined || approval.json === JSON.stringify(invocation.input ?? null)) return invocation;
@@ -219,7 +228,8 @@ export class ToolCall {
     const signal = await context.waitForSignal(approvalId, {
       signals: ['approve', 'reject'],
       timeout: wrapper?.options.approvalTimeout,
-      // The AI SDK may race the call against a signal of its own.
+      // The AI SDK may race the call against its own abort signal, and the wait must not close as the loser of that
+      // race.
       keepOpen: true,
     });
     const approved = signal?.name === 'approve';
@@ -246,7 +256,10 @@ export class ToolCall {
     return failAsChanged(context, `The task has begun "${requested.step}", and ${problem}.`);
   }
 
-  /** Writes chunks in a step of their own. The step exists even without a stream, so that `stream` can change. */
+  /**
+   * Writes chunks in a step of their own. The step runs even without a stream, so that a deployment can change `stream`
+   * without changing the steps.
+   */
   #report(subject: string, chunks: readonly ChatChunk[]): Promise<unknown> {
     const { context, requested } = this.#options;
     return context.step(`${requested.step} ${subject}`, async () => {
@@ -271,7 +284,8 @@ function toText(value: unknown): string {
 
 function isPlainJson(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value !== 'function';
-  // By depth, because the value may come from another realm.
+  // Compare the depth of the prototype chain and not `Object.prototype` itself, because the value may come from another
+  // realm.
   const isPlain =
     Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null;
   return isPlain && Object.values(value).every(isPlainJson);

@@ -20,7 +20,10 @@ interface Progress {
   hasStarted?: boolean;
 }
 
-/** No outcome will follow. The page would keep its buttons, and the model would not hear of a call that may have run. */
+/**
+ * Gives each open tool call of an ended answer a final state. Otherwise the page would keep its approval buttons, and
+ * the model would never learn of a call that may have run.
+ */
 export function closeToolCalls(parts: readonly Part[], turn: ChatTurn): Part[] {
   const { calls, approvals } = readProgress(turn);
   return parts.flatMap((part): Part[] => {
@@ -32,7 +35,7 @@ export function closeToolCalls(parts: readonly Part[], turn: ChatTurn): Part[] {
     if (part.state === 'input-streaming') return [];
     const { approvalId, hasStarted = turn.isGone } = calls.get(part.toolCallId) ?? {};
     const approval = approvals.get(approvalId);
-    // The browser answers the open calls of a successful task.
+    // Leave the open calls of a successful task alone: they are client-side tools, which the page answers.
     if (approval === undefined && turn.end?.kind === 'succeeded') return [part];
     const { output: _, preliminary: __, approval: ___, ...call } = part as ToolPart & { preliminary?: boolean };
     if (approval?.approved === false && !hasStarted) return [{ ...call, state: 'output-denied', approval } as Part];
@@ -80,7 +83,10 @@ function isToolCall(part: Part): part is ToolPart {
   return 'toolCallId' in part && !part.providerExecuted;
 }
 
-/** What `closeToolCalls()` has concluded no longer holds once the task is retried. */
+/**
+ * Whether the page has supplied the outcome. Ignores those that `closeToolCalls()` made up, which a retry of the task
+ * outdates.
+ */
 function hasPageOutcome(part: ToolPart): boolean {
   return (
     hasOutcome(part) && part.state !== 'output-denied' && ![INTERRUPTED, NOT_STARTED].includes(part.errorText ?? '')

@@ -96,7 +96,10 @@ function toSubject(entry: FamilyEntry): string {
   return `${entry.kind} ${entry.kind === 'failure' ? entry.key : entry.step}`;
 }
 
-/** The failed tasks whose work a nested workflow continues. A root has none, or a submitter could read any workflow. */
+/**
+ * The failed tasks whose work a nested workflow continues. A root workflow's `resumes` is ignored, because its
+ * submitter could name any workflow there and read its results.
+ */
 export function listPredecessors(spec: TaskSpec): readonly TaskId[] {
   return [...new Set(readResumes(spec).map(({ taskId }) => taskId))];
 }
@@ -127,7 +130,8 @@ export async function forgetSteps(
   const changes = new TaskChangesStore(client, layout);
   const [needed] = await changes.findNeeded(taskIds, request);
   if (needed !== undefined) throw new TaskStoreError({ code: 'task_not_finished', taskId: needed });
-  // Without their parents, a bulk retry could not tell that their children belong to an earlier run.
+  // Mark the children of the tasks to delete as rerun. Once their parents are gone, a bulk retry could not tell that
+  // they belong to an earlier run.
   const deleted = new Set(taskIds);
   const candidates = new Set((await Promise.all(taskIds.map((id) => scan.listCandidates(id, request)))).flat());
   const reruns = (await readFamilyOutlines(target, [...candidates], request)).flatMap(({ taskId, spec: { parent } }) =>
@@ -169,8 +173,9 @@ async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTas
 }
 
 /**
- * For a durable task without a record, which it gets with its first child. If it began on a later release, only a worker
- * of version 1.2 can have given it a child without one. Should that worker be gone, the next replay records the child.
+ * Whether a durable task without a record certainly has no children. Current workers create the record with the first
+ * child, so for a task begun after version 1.2, only a worker of 1.2 can have submitted an unrecorded one. If that
+ * worker is gone, the next replay records the child.
  */
 async function isChildless(
   { client, layout }: Target,
@@ -234,7 +239,10 @@ function findRun(runs: readonly Run[], taskId: string | undefined, redriven: num
   return runs.find((run) => run.taskId === taskId && run.redriven === redriven)?.number;
 }
 
-/** The keys of items are unknown, so only a workflow with `each` needs the list of all tasks. */
+/**
+ * Lists the possible ids of a workflow's tasks. They derive from the step names, except for items and hosts, whose keys
+ * are unknown and require a scan of all tasks.
+ */
 async function listCandidates(
   { scan }: AdoptionTarget,
   { workflow, runs }: { readonly workflow: FamilyTask; readonly runs: readonly Run[] },
@@ -260,7 +268,7 @@ function linkChild(
     if (submittedIn === undefined) continue;
     const resumedIn = findRun(runs, retried?.resumedBy?.taskId, retried?.resumedBy?.redriven) ?? submittedIn;
     const failedIn = findRun(runs, parent, retried?.failedInRun) ?? Number.NEGATIVE_INFINITY;
-    // A task that was retried by its id after the latest run looks unchanged here, so that the next run notices it.
+    // If the task was retried by its id after the latest run, omit `taskRun`, so that the next run notices the retry.
     if (failedIn >= current) return { kind: 'child', key, taskId, run: resumedIn, submittedIn };
     const run = Math.max(resumedIn, failedIn + 1);
     return { kind: 'child', key, taskId, run, submittedIn, taskRun, ...(run > resumedIn && { retried: true }) };
@@ -343,7 +351,7 @@ async function readCheckpoint(
   const [stored] = await readAll(client, [layout.checkpoint(taskId)], options);
   const raw = stored !== undefined && 'data' in stored ? tryParseJson(stored.data) : undefined;
   const state = (isRecord(raw) && isRecord(raw.state) ? raw.state : {}) as Checkpoint & { readonly hosts?: unknown };
-  // The checkpoint of a broadcast has a `run` too.
+  // The checkpoint of a broadcast has a `run` too, which does not mean a halt. Its `hosts` tell it apart.
   const isHalted = state.run === run && state.hosts === undefined;
   const halt: readonly RunHalt[] = isHalted ? [{ kind: 'halt', run, ...(state.cause && { cause: state.cause }) }] : [];
   const failures = (state.failures?.run === run ? state.failures.steps : []).flatMap(({ step, failure, indexes }) =>

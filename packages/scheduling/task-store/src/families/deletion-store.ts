@@ -10,7 +10,7 @@ import { FamilyStore } from './family-store.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 
 const PARENTS_IN_FLIGHT = 16;
-/** The cancellation controller may be writing the same requests. */
+/** A round can conflict with the cancellation controller, which may be writing the same requests. */
 const CASCADE_ROUNDS_MAX = 3;
 
 export interface DeletionStoreOptions extends AdoptionTarget {
@@ -48,8 +48,8 @@ export class DeletionStore {
   }
 
   /**
-   * The cancellation of a parent is read from its status, so it has to be passed on before that is deleted. Returns whether
-   * it has reached all children.
+   * Passes a parent's cancellation on to its children before the parent is deleted, because only its status records
+   * that cancellation. Returns whether it has reached all children.
    */
   async #completeCascade(parent: FamilyTask, options?: RequestOptions): Promise<boolean> {
     const stop = decideStop(parent);

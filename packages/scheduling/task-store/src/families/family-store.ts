@@ -158,7 +158,7 @@ export class FamilyStore {
     const { client, layout } = this.#target;
     const guard = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
     const [unfinished, writes] = [[] as TaskId[], [] as TransactionPart[][]];
-    // Deleting and resubmitting ids can form a cycle.
+    // The map visits each task once, because deleting and resubmitting ids can make a task its own ancestor.
     const runs = new Map([[parent.taskId, { task: parent, stop }]]);
     for (const { task, stop: own } of runs.values()) {
       const children = await this.#listStopped(task, own, options);
@@ -172,7 +172,7 @@ export class FamilyStore {
       for (const [at, request] of (await readAll(client, paths, options)).entries()) {
         const child = running[at] as FamilyTask;
         unfinished.push(child.taskId);
-        // A clean-up step runs to its end.
+        // Wait for a clean-up step without cancelling it, unless the cancellation is forced.
         if (child.spec.cleanUp && own.cancellation?.force !== true) continue;
         const parts = planCancelRequest(paths[at] as string, toStopRequest(task.taskId, own, child), request);
         const check = { op: 'check', path: layout.task(child.taskId), version: child.znode.stat.version } as const;
@@ -192,7 +192,7 @@ export class FamilyStore {
     );
   }
 
-  /** The worker reports a journal that cannot be read. */
+  /** Returns no entries for an unreadable journal. The worker reports that error when it loads the journal. */
   async #readJournal(taskId: TaskId, options?: RequestOptions): Promise<readonly EntryZnode[]> {
     const { client, layout } = this.#target;
     try {
@@ -225,7 +225,10 @@ function findFreshRun({ retried, spec: { restarted } }: FamilyTask): number | un
   return Math.max(restarted.firstRun, (retried?.freshRun ?? 0) + restarted.count);
 }
 
-/** Whether the child was retried after its parent's run had finished. The retry that this run had asked for may land that late. */
+/**
+ * Whether an operator has retried the child since the parent's run finished, so that it keeps running. A retry that the
+ * run itself requested can be applied that late too, and does not count.
+ */
 function isSpared(child: FamilyTask, parent: FamilyTask, { run: redriven, finishedZxid }: Stop): boolean {
   return (
     child.run > 0 && child.znode.stat.mzxid > finishedZxid && !isResumedFor(child, { taskId: parent.taskId, redriven })

@@ -41,7 +41,10 @@ export interface FamilyTask {
   readonly status: TaskStatus | undefined;
   /** The czxid of its status. */
   readonly finishedZxid: number | undefined;
-  /** The stop of an earlier run, if the retry that was to wait for it has ended before it started. */
+  /**
+   * The earlier run's descendants that still have to stop. Set if a retry ended before it started, while it waited for
+   * them.
+   */
   readonly pendingStop: Stop | undefined;
 }
 

@@ -68,7 +68,10 @@ export async function requireUnneededOutcome(target: Target, run: TaskRun, optio
   }
 }
 
-/** Call it before the retry of a task. After that of a succeeded step, its workflow's retry reruns the later steps. */
+/**
+ * Marks the workflows that have used a succeeded task which is about to be retried, because their own retry will then
+ * run the later steps again. Call it before the task's retry.
+ */
 export async function markReopenedReaders(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
   const { lines, hasSucceeded } = await readReaders(target, run, options);
   const workflows = hasSucceeded ? lines.flat().flatMap(({ taskId, kind }) => (kind === 'workflow' ? taskId : [])) : [];
@@ -136,8 +139,9 @@ export async function markOnceAncestors(
 }
 
 /**
- * Plans the marks of the durable tasks and workflows whose retry would repeat or revive one of these finished tasks.
- * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check it.
+ * Plans to mark as incomplete the durable tasks and workflows whose retry would run one of these deleted tasks again.
+ * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check
+ * it.
  */
 export async function planIncompleteMarks(
   target: Target,
@@ -146,7 +150,7 @@ export async function planIncompleteMarks(
 ): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
   const { client, layout } = target;
   const taskIds = deleted.flatMap((run) => (findReplayingParent(run) === undefined ? [] : run.taskId));
-  // The parent's retry submits a deleted plain task again, which is what it would do with that failure anyway.
+  // A failed plain child needs no mark: the parent's retry submits it again, and would have run it again anyway.
   const children = (await readFamilyOutlines(target, taskIds, options)).filter(
     ({ kind, status }) => kind !== 'plain' || status === undefined || isSettledChild(status),
   );
@@ -163,7 +167,8 @@ export async function planIncompleteMarks(
     const mark: TransactionPart = marked.has(path) ? { op: 'check', path } : { op: 'create', path, data: null };
     if (!marked.has(path)) await addPlainFolders(client, toMarkerFolders(layout, line[0].taskId));
     marked.add(path);
-    // An ancestor that has been retried meanwhile needs the task.
+    // Check that each ancestor is still finished. One that has been retried meanwhile needs the task, so the deletion
+    // must fail.
     parts.set(taskId, [...line.map((one) => ({ op: 'check' as const, path: layout.status(one.taskId) })), mark]);
   }
   return parts;

@@ -39,7 +39,7 @@ export async function readLines(
     const line: [FamilyTask, ...FamilyTask[]] = [reader];
     for (let task = reader; ; ) {
       const parent = tasks.get(findResumer(task) as TaskId);
-      // Deleting and resubmitting ids can form a cycle.
+      // Stop at a cycle, which deleting and resubmitting ids can form.
       if (parent === undefined || line.includes(parent) || !isResumedBy(task, parent)) break;
       line.push(parent);
       task = parent;
@@ -63,7 +63,10 @@ function findResumer({ kind, status, spec }: FamilyTask): TaskId | undefined {
   return kind !== 'plain' && status !== undefined && !isSettledChild(status) ? spec.parent : undefined;
 }
 
-/** Only the retry of a durable parent resumes its children, and not the run in which they have failed. */
+/**
+ * Whether the parent will resume this failed child. A durable parent does so only in a retry, not in the run in which
+ * the child failed.
+ */
 function isResumedBy(child: FamilyTask, parent: FamilyTask): boolean {
   if (!isReusing(parent, child.znode.stat.czxid)) return false;
   if (parent.kind === 'workflow') return true;

@@ -30,7 +30,7 @@ const CREATE_TRIES = 3;
 /** Names the pages that one writer adds to a record. Their names sort in the order of the calls. */
 export class PageWriter {
   readonly #folder: string;
-  /** An aborted attempt may still be writing pages with the same numbers. */
+  /** Keeps page names unique, because an aborted attempt may still be writing pages with the same numbers. */
   readonly #suffix = randomBytes(3).toString('hex');
   #next: number;
 
@@ -66,7 +66,10 @@ export interface StoredRecord {
   readonly isComplete: boolean;
 }
 
-/** Identifies the unbroken series of primaries that know records, from `layout.primary`. Undefined under any other primary. */
+/**
+ * Returns since when every primary has supported family records, or undefined if the current one does not. A record
+ * stored under another value may lack children.
+ */
 export function toFamiliesSince(primary: ReadResult | undefined): number | undefined {
   if (primary === undefined || !('data' in primary) || !primary.data?.length) return 0;
   const record = findValue(toRecordResult('primary', primary, decodePrimary));

@@ -23,7 +23,7 @@ import type { FamilyTask, Target } from './family-task.ts';
 const RECEIPT = /^~[\w-]{22}$/;
 /** Sorting the receipts takes a read of each, so they are deleted only once there are this many too many. */
 const SURPLUS_RECEIPTS_MIN = 200;
-/** These concern one task. They would end every term if they were thrown. */
+/** Errors that fail only the task. If they were thrown, one task would end the term of every primary. */
 const TASK_ERRORS: ReadonlySet<string | undefined> = new Set(['no_auth', 'spec_too_large', 'spec_invalid']);
 
 interface RestartTarget extends Target {
@@ -45,7 +45,8 @@ interface Restart {
 export async function restartTask(target: RestartTarget, restart: Restart): Promise<boolean> {
   const { task, request } = restart;
   if ((task.spec.restarted?.count ?? 0) < request.count) {
-    // A forced cancellation came first. The replay of a manual retry requests the restart again.
+    // The task has finished since the request, by a forced cancellation. If it is retried, its replay requests the
+    // restart again.
     if (task.kind !== 'durable' || task.finishedZxid !== undefined) return true;
     try {
       if (!(await beginRun(target, restart))) return false;
@@ -79,7 +80,7 @@ async function beginRun({ client, layout, store }: RestartTarget, { task, reques
   return refusal === undefined;
 }
 
-/** The journal stays, so a manual retry only repeats the restart. */
+/** Fails a task that cannot restart. Its journal stays, so a manual retry replays it and repeats only the restart. */
 async function failTask({ store, now }: RestartTarget, taskId: TaskId, cause: unknown): Promise<void> {
   const [retry] = await store.readRetries([taskId]);
   const { attempts = 1, resumptions } = retry ?? {};

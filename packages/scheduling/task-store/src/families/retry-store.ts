@@ -102,7 +102,7 @@ export class RetryStore {
       for (const { taskId: child, run } of sequence) {
         const fromRelease = family.record.findRepair({ taskId: child, run });
         const refusal = await this.#resume(child, { run, retried, parent, found: found.get(child), fromRelease });
-        // Siblings that share a deduplication key run one after the other.
+        // A sibling with the same deduplication key is running. Wait for it, and then retry this child.
         if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
         // The parent was moved or retried meanwhile, so its request is examined again.
@@ -114,9 +114,10 @@ export class RetryStore {
   }
 
   /**
-   * After an undo, a child could print a ticket for a seat that was released. So it is recorded as due, and the worker asks
-   * for its retry when the handler submits it again. So is a detached child, which may belong to a clean-up that this run does
-   * not need. Returns the other children, or undefined after a conflict.
+   * Postpones the retry of children until the handler submits them again, by recording them as due. After an undo that
+   * applies to all children, which could otherwise use a result that was undone, such as a released seat. It also
+   * applies to a detached child, which may belong to a clean-up that this run does not need. Returns the children to
+   * retry now, or undefined after a conflict.
    */
   async #leaveToWorker(
     { parent, family: { record, writer } }: { readonly parent: FamilyTask; readonly family: Family },
@@ -124,7 +125,7 @@ export class RetryStore {
   ): Promise<readonly FamilyTask[] | undefined> {
     if (writer === undefined) return children;
     const hasUndone = listUndoneSteps(entries).size > 0;
-    // The last run may have ended before it had repeated the undone step.
+    // A child that is still due stays due, because the last run may have ended before it had repeated the undone step.
     const isDue = ({ taskId, spec, finishedZxid = 0 }: FamilyTask) =>
       hasUndone || spec.attached !== true || record.findDue(taskId)?.finishedZxid === finishedZxid;
     const run = parent.run + (parent.spec.restarted?.count ?? 0);
@@ -137,7 +138,10 @@ export class RetryStore {
     return isWritten ? children.filter((child) => !isDue(child)) : undefined;
   }
 
-  /** The task comes first: a later retry replaces the request, and then fails the check of the task's version. */
+  /**
+   * Reads the task before the request. If a later retry replaces the request in between, the check of the task's
+   * version fails.
+   */
   async #readRequest(taskId: TaskId): Promise<readonly [FamilyTask | undefined, Znode | undefined]> {
     const { client, layout } = this.#options;
     const [task, [stored]] = await Promise.all([
@@ -153,7 +157,8 @@ export class RetryStore {
     if (task.finishedZxid !== undefined) return this.#drop(task.taskId, task);
     if (unfinished.length > 0) return { kind: 'waiting', taskIds: unfinished };
     if (task.kind !== 'durable') return this.#drop(task.taskId, task);
-    // The children would run beside the task that holds the keys of their parent.
+    // A parent with concurrency keys resumes its children only once it holds those keys. Otherwise they would run
+    // beside the task that holds them now.
     return task.spec.keys === undefined ? this.resumeChildren(task.taskId) : { kind: 'ready' };
   }
 
@@ -215,7 +220,10 @@ export class RetryStore {
     return new TaskStoreError({ code: 'task_contended', taskId });
   }
 
-  /** The client has checked the same plan, so it is refused only if the family has changed since. @throws TaskStoreError */
+  /**
+   * Plans a child's retry from a release. The client has validated the same plan, so this throws only if the family has
+   * changed since. @throws TaskStoreError
+   */
   async #planRepair(
     task: FamilyTask,
     release: string,
@@ -248,7 +256,10 @@ export class RetryStore {
   }
 }
 
-/** A restart has raised the version of the task's znode. After a manual retry, the request is that of another run. */
+/**
+ * Chooses the version against which the request is deleted: the new one, which the restart has raised, unless a manual
+ * retry has begun another run. The old version then fails the check, and that run's request stays.
+ */
 function keepRun(before: FamilyTask, now: FamilyTask | undefined): FamilyTask {
   return now?.run === before.run ? now : before;
 }

@@ -58,7 +58,7 @@ export interface Rewind extends RewindPoint {
 interface RewindRequest {
   readonly task: FamilyTask;
   readonly start: RetryStart;
-  /** Deleting and resubmitting ids can form a cycle. */
+  /** The tasks above this one, to stop at a cycle, which deleting and resubmitting ids can form. */
   readonly ancestors?: readonly TaskId[];
 }
 
@@ -126,7 +126,10 @@ export function listRewinds(rewind: Rewind): readonly Rewind[] {
   return [rewind, ...rewind.repairs.flatMap(listRewinds)];
 }
 
-/** Returns the first rewind with an obstacle. A child that is still being stopped takes its own children with it. */
+/**
+ * Returns the first rewind with an obstacle. Unfinished tasks do not count: stopping them also stops their running
+ * children.
+ */
 export function findBlocked(rewind: Rewind): Rewind | undefined {
   return listRewinds(rewind).find(({ task, obstacle }) => obstacle !== undefined && task.finishedZxid !== undefined);
 }
@@ -134,7 +137,7 @@ export function findBlocked(rewind: Rewind): Rewind | undefined {
 /** Whether the release has produced the task's outcome, or is to produce it. A cancellation is not its outcome. */
 function endsOnRelease({ kind, status, spec }: FamilyTask, release: string): boolean {
   if (kind === 'workflow' || spec.queue === NOTICE_QUEUE) return false;
-  // A durable task is resumed only to clean up, whereas a plain one was running.
+  // The release in a cancelled durable task's status may only have run its clean-up. For a plain task, it ran the work.
   const isCleanUp = kind === 'durable' && status?.outcome === 'cancelled';
   return (status?.release === release && !isCleanUp) || spec.pinnedTo === release;
 }
@@ -179,13 +182,19 @@ function splitAt(children: readonly FamilyTask[], zxid: number): Record<'before'
     : { before: children.slice(0, first), after: children.slice(first) };
 }
 
-/** After an undo, a child is repaired when the handler submits it again. The task is rewound already, and may never do so. */
+/**
+ * Whether an earlier retry has already planned this child's repair, and postponed it until the handler submits the
+ * child again. The parent is rewound already, so the child must not cause another rewind.
+ */
 function isRepairDue({ record }: Family, child: FamilyTask): boolean {
   const due = record.findDue(child.taskId);
   return due !== undefined && due.finishedZxid === child.finishedZxid && record.findRepair(child) !== undefined;
 }
 
-/** A detached child is a task of its own, and one that the handler has cancelled stays cancelled. */
+/**
+ * Plans the retry of each child that has work of the release. Skips detached children, which are independent, and those
+ * that the handler has cancelled.
+ */
 async function planRepairs(
   target: AdoptionTarget,
   { task, start, ancestors = [], children }: RewindRequest & { readonly children: readonly FamilyTask[] },

@@ -72,7 +72,8 @@ export function categorize({ by, action, outcome, unverified }: Classified): Aud
     if (by === ANONYMOUS) return 'anonymous';
     return outcome === 'refused' ? 'refusals' : 'failures';
   }
-  // Applications send these at any rate, under any name.
+  // Applications can send signals and cancellations at any rate and under any name, so they must not evict verified
+  // entries.
   if (unverified && (action === 'task.signal' || action === 'task.cancel')) return 'unverified';
   return CATEGORY_BY_ACTION.get(action) ?? 'changes';
 }

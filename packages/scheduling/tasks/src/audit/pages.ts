@@ -120,7 +120,8 @@ export function planEviction(
     while (shares.reduce((sum, share) => sum + share[part], 0) > budget[part]) {
       const largest = shares.reduce((most, share) => (share[part] > most[part] ? share : most));
       const { entries, bytes, to } = largest.own.pages.shift() as AuditPage;
-      // A category has no holes, so its archived pages go before those of its backlog.
+      // Pages are dropped oldest first, and archived pages are older than the backlog, so charge the archived share
+      // first.
       largest[largest.recentBytes > 0 ? 'recentBytes' : 'backlogBytes'] -= bytes;
       largest.own.dropped += entries;
       largest.own.droppedTo = Math.max(largest.own.droppedTo, to);

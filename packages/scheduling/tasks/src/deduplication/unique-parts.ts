@@ -64,7 +64,8 @@ function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, h
     const data = encodeStatus(replacedStatus(taskId, spec.submittedAt));
     return { op: 'create', path: layout.status(replaced), data };
   }
-  // Without its marker the task cannot be assigned before the primary has seen the request, and then only to clean up.
+  // Ask the primary to cancel the replaced task. The claim deletes its marker, so it cannot be assigned before the
+  // primary has seen this request, and then only to clean up.
   const request = { replacedBy: taskId, source: 'replacement', reason: describeReplacement(taskId) };
   return { op: 'create', path: layout.cancel(replaced), data: encodeCancellation(request) };
 }
@@ -113,8 +114,9 @@ function findAfter(found: FoundKey | undefined): NonNullable<UniqueRecord['after
 }
 
 /**
- * A manual retry may pass a newer task that has started, and a record can name only one of the two. Without such a task it
- * names itself, because it may have to clean up even if it is cancelled before it starts.
+ * Returns the `after` of a manual retry. If a newer task of the key has started, both may run and `after` can name only
+ * one, so it is unknown. Otherwise the task names itself, because it may have to clean up even if it is cancelled
+ * before it starts.
  */
 function findRerunAfter(taskId: TaskId, found: FoundKey | undefined): TaskId | undefined {
   const after = findAfter(found);

@@ -11,7 +11,7 @@ import {
   toStepLabel,
 } from './entry-names.ts';
 
-/** More steps than this after a failure are rather the handler's further work than its clean-up. */
+/** If more steps than this follow a failure, they are probably further work and not a clean-up. */
 const GUESSED_STEPS_MAX = 10;
 
 /** The steps of `catch` and `finally` blocks. */
@@ -77,7 +77,7 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   readonly children: readonly { readonly key: string; readonly order: number }[];
   /** The number of other children that preceded the oldest of their clean-ups. */
   readonly submits?: number;
-  /** The caught failures that run again if the handler gets no further with them. */
+  /** The caught failures that run again if the retry ends with the same error of the handler's own. */
   readonly doubtful: readonly number[];
   readonly kept?: readonly KeptOutcome[];
 }
@@ -143,7 +143,8 @@ export function findCleanUpEntries(
 ): readonly JournalEntry[] {
   const { cleanUp, suspected } = listCleanUp(entries);
   const orders = new Set<number | undefined>([...cleanUp, ...suspected, ...guessed]);
-  // The entry of a child gets its value before the `undo` is called, which it never is for a child without a result.
+  // A child without a result never has its `undo` called. Its entry shows that by having no value, which is set just
+  // before the call.
   const neverDue = new Set<string | undefined>(
     entries.flatMap(({ name, value }) => (value === undefined && parseChildEntryName(name) !== undefined ? name : [])),
   );

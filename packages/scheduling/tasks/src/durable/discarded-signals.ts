@@ -51,7 +51,10 @@ export function parseReturnedName(znodeName: string): ReturnedPlace | undefined 
   return run === undefined ? undefined : { run: Number(run), order: Number(order), receivedAt: Number(receivedAt) };
 }
 
-/** A later retry returns the signals that waits have taken from the front of those that an earlier one returned. */
+/**
+ * Sorts returned signals before the others, and those of a later retry first: waits took them from the front of the
+ * queue.
+ */
 export function compareReturned(a: ReturnedPlace | undefined, b: ReturnedPlace | undefined): number {
   if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined);
   return b.run - a.run || a.order - b.order;

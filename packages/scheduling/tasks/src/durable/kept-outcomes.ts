@@ -21,7 +21,8 @@ export function listKeptOutcomes(entries: readonly JournalEntry[]): readonly Kep
   const undone = listUndoneSteps(entries);
   const stands = (step: string) =>
     entries.some(({ name, state }) => toStepLabel(name) === step && state === 'succeeded' && !undone.has(name));
-  // An outcome keeps its number in a retry, and so precedes a step that is undone for the second time.
+  // Carry over the earlier list. A kept outcome has its old, lower number, so it no longer appears to follow a step
+  // that ran again and was undone a second time.
   const inherited = (findEarlierRuns(entries)?.kept ?? []).filter(
     ({ kind, name, after }) =>
       !stands(after) && (kind === 'child' ? !undone.has(toChildEntryName(name)) : kind !== 'step' || stands(name)),
@@ -60,7 +61,7 @@ export function listAllKept(
 /** Lists the children with an `undo` that were submitted after a step that runs again, by the key of their task. */
 export function listLaterUndoableChildren(entries: readonly JournalEntry[]): readonly KeptOutcome[] {
   const first = findFirstUndone(entries);
-  // The last run may have failed before it had repeated the step that an earlier one has undone.
+  // If this run has undone nothing, look for a step that an earlier run undid and this run failed to repeat.
   const step = first ?? entries.find(({ generation = 0, state }) => generation > 0 && state !== 'succeeded');
   if (step === undefined) return [];
   const inherited = new Set(findEarlierRuns(entries)?.afterUndone);
@@ -90,7 +91,7 @@ function listSuccesses(
   });
 }
 
-/** Signals come first, because a bulk retry depends on them. */
+/** Truncates the list. Signals come first, because a bulk retry must see whether any is kept. */
 export function limitKept<Outcome extends KeptOutcome>(kept: readonly Outcome[]): readonly Outcome[] {
   return kept.toSorted((a, b) => Number(b.kind === 'signal') - Number(a.kind === 'signal')).slice(0, KEPT_MAX);
 }
@@ -108,7 +109,8 @@ export function describeKeptOutcomes(
   const steps = [...new Set(shown.map(({ after }) => quote(after)))];
   const subject = steps.length === 1 ? `step ${steps[0]} runs` : `steps ${steps.join(', ')} run`;
   const list = names.join(', ') + (kept.length > NAMED_MAX ? ' and more' : '');
-  // A retry from the step delivers its later signals again, so only one from their waits helps with those.
+  // A retry from the step would deliver its later signals again, so to get a new signal the retry must start at that
+  // signal's wait.
   const starts = [
     kept.some(({ kind }) => kind !== 'signal') && 'the step that runs again',
     kept.some(({ kind }) => kind === 'signal') && 'the wait of a signal that has to be sent again',

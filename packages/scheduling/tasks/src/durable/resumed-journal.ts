@@ -37,7 +37,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
-    // The retry may end before it reads that child again.
+    // Keep the record of a child's failed undo, because the retry may end before it reads that child again.
     if (findFailedUndo(entry) !== undefined) return [entry];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
@@ -58,7 +58,10 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   ];
 }
 
-/** The entry of a child ends with its submit, but a timer races with the child itself. */
+/**
+ * Gives a child's entry the time at which the child finished. The entry itself ends with the submit, but a timer races
+ * the child.
+ */
 function withEndOfChild(entry: JournalEntry): JournalEntry {
   const child = parseChildEntryName(entry.name) === undefined ? undefined : (entry.value as ChildRecord | undefined);
   return child === undefined ? entry : { ...entry, finishedAt: child.finishedAt };

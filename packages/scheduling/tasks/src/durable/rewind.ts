@@ -84,10 +84,12 @@ export function rewindJournal(
   const isPlacedCall = (entry: JournalEntry) => isPlaced(entry) && isStepEntry(entry);
   const later = entries.slice(first).filter(isPlaced);
   const cut = Math.min(...later.flatMap(({ order }) => order ?? []));
-  // A timer that was still running may have raced with the step, whose next run would lose to it at once.
+  // Discard timers that were still running, too. One may have raced the step, whose next run would lose to the expired
+  // timer at once.
   const isOvertaken = ({ kind, state, signal, order = 0, wakeAt = Number.POSITIVE_INFINITY }: JournalEntry) =>
     kind !== 'step' && signal === undefined && (state === 'succeeded' ? order > cut : wakeAt > from.startedAt);
-  // No step before these answers runs again. Without its answer, the task would seem to have passed the call on old code.
+  // Reopen the `changed()` answers that precede the first discarded step instead of discarding them. Without an answer,
+  // the task would seem to have passed the call on old code.
   const firstCall = later.findIndex(isStepEntry);
   const isReopened = (entry: JournalEntry, at: number) =>
     (firstCall === -1 || at < firstCall) && readChange(entry)?.kind === 'new';
@@ -105,7 +107,10 @@ export function rewindJournal(
   ];
 }
 
-/** The discarded entries are the only other trace of the work that stays in place. */
+/**
+ * Records the discarded steps whose `undo` has not succeeded. Their effects stay in place, and no other entry will show
+ * that.
+ */
 function describeLeftovers(
   entries: readonly JournalEntry[],
   { later, startedAt }: { readonly later: readonly JournalEntry[]; readonly startedAt: number },
@@ -117,7 +122,7 @@ function describeLeftovers(
   return toLeftoverEntries([...listLeftoverSteps(entries), ...added], startedAt);
 }
 
-/** The next run gives these numbers to other outcomes. */
+/** Removes the outcome numbers from `cut` on from an entry, because the next run reuses them for other outcomes. */
 function withoutOutcomesSince(entry: JournalEntry, cut: number): JournalEntry {
   const end = findRunEnd([entry]);
   if (end !== undefined) return { ...entry, value: { ...end, doubtful: end.doubtful.filter((order) => order < cut) } };

@@ -21,8 +21,8 @@ export interface TaskRuns {
 }
 
 /**
- * Whether a plain task has had, or may have had, its effect. It has not only if the records show that each attempt of each
- * run has thrown. An attempt that the bounded history has dropped may have been interrupted.
+ * Whether a plain task has had, or may have had, its effect. Returns false only if the records show that each attempt
+ * of each run has thrown. An attempt that the bounded history has dropped may have been interrupted.
  */
 export function mayHaveHadEffect({ status, run, wasHarmless = false }: TaskRuns): boolean {
   if (status === undefined || status.outcome === 'succeeded' || (run > 0 && !wasHarmless)) return true;
@@ -32,7 +32,10 @@ export function mayHaveHadEffect({ status, run, wasHarmless = false }: TaskRuns)
   return thrown.size + deferrals + resumptions < attempts;
 }
 
-/** A command throws by exiting. One that a signal has killed was interrupted. */
+/**
+ * Whether an attempt ended with its own error. For a command that means an exit code; one killed by a signal was
+ * interrupted.
+ */
 function hasThrown({ code, exitCode }: { readonly code?: string; readonly exitCode?: number }): boolean {
   return HARMLESS_CODES.has(code) || (code === 'command_failed' && exitCode !== undefined);
 }
@@ -45,7 +48,8 @@ export function hasStandingWork(entries: readonly JournalEntry[]): boolean {
     if (!isHandlerStep(entry)) return signal !== undefined;
     if (undone.has(name) || parseChildEntryName(name) !== undefined) return false;
     if (undoable === true || failedTries.some((one) => one.error.code === 'timed_out')) return true;
-    // An earlier run has undone a pending step with a generation, and this run has not come to it.
+    // A pending step may have been cut off, unless it has a generation: then an earlier run undid it, and this run has
+    // not reached it.
     return state === 'pending' ? generation === undefined : error?.code !== 'step_failed' && wasIdle !== true;
   });
 }

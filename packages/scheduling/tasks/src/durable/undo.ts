@@ -73,7 +73,8 @@ export function isBlankJournal(entries: readonly JournalEntry[]): boolean {
 export function listLeftoverSteps(entries: readonly JournalEntry[]): readonly string[] {
   const names = entries.find(({ name }) => name === LEFTOVERS_ENTRY)?.value as readonly string[] | undefined;
   if (names === undefined) return [];
-  // The entry of a child succeeds with its submit. Its undo begins only if the child itself has succeeded.
+  // A child's entry succeeds with the submit, so it does not show that the child has. A completed undo does, as it
+  // needs a result.
   const undone = listUndoneSteps(entries);
   const hasSucceeded = ({ name, state }: JournalEntry) =>
     parseChildEntryName(name) === undefined ? state === 'succeeded' : undone.has(name);

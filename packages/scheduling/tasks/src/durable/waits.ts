@@ -62,7 +62,8 @@ export function decideWait<Signal extends Candidate>(
   const { closed: _, ...open } = entry;
   const decided = { ...open, state: 'succeeded', finishedAt: now } as const;
   const consumed = answer ?? (oldest !== undefined && oldest.sentAt < wakeAt ? oldest : undefined);
-  // A late signal shows that the timeout has passed, whatever this worker's clock says.
+  // Without a timely signal, the wait times out. A signal sent after `wakeAt` proves that, even if this worker's clock
+  // is behind.
   if (consumed === undefined) return oldest === undefined && now < wakeAt ? undefined : { decided };
   const { submittedAt: _task, run: _run, wait: _wait, sentIn: _sentIn, ...signal } = consumed.record as SignalRecord;
   return { decided: { ...decided, signal, ...(answer && { answered: true }) }, consumed };

@@ -114,11 +114,11 @@ export interface WaitingReason {
 /** Explains why a task is waiting, given all live workers. */
 export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   if (task.cancel !== undefined) return describeCancelled(task, workers, now);
-  // A sleeping task is reported at once, so that an operator can act before it is due.
+  // Report a missing release even while the task sleeps, so that an operator can act before it is due.
   const stranded =
     task.spec.pinnedTo === undefined ? undefined : describeMissingRelease(toRequirements(task.spec), workers);
   const reason = stranded ?? describeWait(task, workers, now) ?? describeDue(task, workers, now);
-  // A free slot does not help a task that the next worker hands back again.
+  // A task that workers keep handing back is not waiting for a slot, so report the missing code instead.
   const isInLine = reason.code === 'next_in_line' || reason.code === 'slots_busy';
   const change = isInLine ? toTaskProgress(task.retry).wake?.missingChange : undefined;
   if (change !== undefined) return describeMissingChange(change);
@@ -131,7 +131,9 @@ function describeBlobWait({ taskId, retry }: WaitingTask, workers: readonly Busy
   return describeDeferral(retry) ?? (isListed ? BLOB_WAIT : undefined);
 }
 
-/** A task that has not begun can be put off for longer than a worker lists it. */
+/**
+ * Reads a blob store outage from the retry record, because a deferral can outlast the worker's `awaitingBlob` entry.
+ */
 function describeDeferral(retry: RetryRecord | undefined): WaitingReason | undefined {
   const error = retry?.suspended === undefined ? retry?.lastError : undefined;
   return error?.code === 'blob_store_unavailable' ? { code: 'awaiting_blob', message: error.message } : undefined;
@@ -181,7 +183,8 @@ function describeWait(task: WaitingTask, workers: readonly BusyWorker[], now: nu
   const { wake } = toTaskProgress(retry);
   if (wake?.steps?.[0] !== undefined) return describeStepWait(task, workers, now);
   if (wake === undefined) return describeDeferral(retry) ?? notDue(notBefore, retry, now);
-  // Any other suspension has followed a transfer that succeeded, maybe on another worker.
+  // Only a short timer can be a pause for the blob store. Any other suspension shows that the transfer has succeeded
+  // since.
   const isPause = (wake.signals ?? wake.anyOf ?? wake.allOf) === undefined && notBefore <= now + BLOB_WAIT_KEEP_MS;
   return (isPause ? describeBlobWait(task, workers) : undefined) ?? describeSuspension(wake, now);
 }

@@ -31,7 +31,7 @@ export class FamilyRecord {
   constructor({ run, freshRun = Number.NEGATIVE_INFINITY }: RecordedRun, entries: readonly FamilyEntry[] = []) {
     this.run = run;
     this.firstRun = Math.max(0, freshRun);
-    // The write of an aborted attempt can land after those of the next run.
+    // Sort by run, because the write of an aborted attempt can land after those of the next run.
     const current = entries.filter((entry) => entry.run >= freshRun).sort((a, b) => a.run - b.run);
     for (const entry of dropRewound(current)) this.add(entry);
   }
@@ -125,7 +125,8 @@ function dropRewound(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
   for (const entry of entries) {
     const first =
       entry.kind === 'rewind' ? kept.findIndex((one) => one.kind === 'child' && one.taskId === entry.taskId) : -1;
-    // A repair concerns an earlier child, and may still be due.
+    // Keep the repair entries among the discarded ones: they concern children before the rewind point, and may still be
+    // due.
     if (first !== -1) for (const one of kept.splice(first)) if (one.kind === 'repair') kept.push(one);
     kept.push(entry);
   }

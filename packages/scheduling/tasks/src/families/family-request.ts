@@ -154,8 +154,9 @@ interface LastRun {
 }
 
 /**
- * A cancelled run can finish before its children, whose clean-ups would undo the work of the next run. A fresh retry would
- * run its new children beside the old ones. Any other retry takes over the children that are still running.
+ * Decides which descendants must stop before a retry. A cancelled run can finish before its children, whose clean-ups
+ * would undo the work of the next run. A fresh retry would run its new children beside the old ones. Any other retry
+ * takes over the children that are still running.
  */
 export function decideStop(
   { run, status, finishedZxid = 0, pendingStop }: LastRun,
@@ -178,7 +179,7 @@ const retryWithStop = z.object({ retried: z.object({ stop }) });
  * @param data the task's record
  */
 export function decodePendingStop(data: Uint8Array | null, status: TaskStatus | undefined): Stop | undefined {
-  // After a restore, a lost run without attempts may have started.
+  // A run that a restore has marked as lost may have started although it shows no attempts.
   if (status?.attempts !== 0 || status.outcome === 'lost') return undefined;
   return retryWithStop.safeParse(tryParseJson(data)).data?.retried.stop as Stop | undefined;
 }

@@ -36,7 +36,7 @@ export const DEFERRAL_MS_MAX = 24 * 3_600_000;
 /** A clean-up whose attempt fails, for example by a crash, gets this many retries beyond the task's policy. */
 const CLEAN_UP_RETRIES = 3;
 
-/** Older output of a task is no longer located, because every suspension rewrites the list. */
+/** Limits the list of log locations, because every suspension rewrites it. Older output can no longer be found. */
 const LOG_SEGMENTS_MAX = 50;
 
 const UNCONDITIONAL_SUSPENSION_MS = 5_000;

@@ -26,9 +26,10 @@ export function findKeepableKeys(keys: readonly string[], kind: DurableKind): re
 export function findKeptKeys(attempt: KeyKeeper, end: AttemptEnd): readonly string[] {
   const { keys = [], durable, keptKeys = [], isCleaningUp } = attempt;
   const isBackoff = end === 'failure' || end === 'deferral';
-  // An attempt may end before it shows that its task is durable.
+  // If the attempt ended before the task was known to be durable, fall back on the keys that it kept before.
   const keepable = durable === undefined ? keptKeys : findKeepableKeys(keys, durable);
-  // Later tasks pass one that backs off. A newer debounced task would replace it, and leave its steps without a clean-up.
+  // During a backoff, release serial keys so that later tasks can pass. Keep a debounce key, or a newer task would
+  // replace this one and leave its steps without a clean-up.
   return addOrderedKeys(isBackoff && isCleaningUp !== true ? keepable.filter(isDebounceLimitKey) : keepable, attempt);
 }
 

@@ -41,7 +41,7 @@ export function toLimitSetting(name: string): string | undefined {
   if (family === SERIAL || !SETTING.test(family)) return undefined;
   if (value === undefined) return `limits/${family}/atOnce`;
   if (SETTING.test(value)) return `limits/${family}/of/${value}/atOnce`;
-  // Below `of`, an encoded value would be taken for a plain one.
+  // Encoded values have their own subtree, because below `of` they could not be told from plain ones.
   const setting = `limits/${family}/ofEncoded/${encodeConfigName(value)}/atOnce`;
   return isLimitKey(name) && setting.length <= SETTING_LENGTH_MAX ? setting : undefined;
 }

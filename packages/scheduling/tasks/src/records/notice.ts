@@ -134,7 +134,7 @@ export function buildCompletionNotice(
   const isSensitive = sensitive !== undefined || (work.kind === 'handler' && hasSensitiveSteps(work));
   const payload: Notice = { to, event, ...(isSensitive && { sensitive: true }) };
   const notice = buildNoticeTask(payload, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
-  // The notification has a copy of the result.
+  // The notification contains a copy of the result, so it gets the same retention as the task.
   const ms = findRetainMs(task.spec, status);
   const retain = ms === undefined ? {} : { retainMs: { succeeded: ms, failed: ms, cancelled: ms, lost: ms } };
   // Each receiver is a tenant, so that the backlog of one that hangs does not delay the others.

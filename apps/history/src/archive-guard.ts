@@ -21,8 +21,9 @@ export interface ArchiveGuardOptions {
 }
 
 /**
- * Binds an archive to the roles under which it was written. Coordinators that start empty, or from a backup without roles,
- * let anyone become their operator. They lack the random value that the tree and the database share once there are roles.
+ * Binds an archive to the roles under which it was written. Coordinators that start empty, or from a backup without
+ * roles, let anyone become their operator, and so must not expose the archive. Once there are roles, the tree and the
+ * database share a random value, which such coordinators lack.
  */
 export class ArchiveGuard {
   readonly #options: ArchiveGuardOptions;

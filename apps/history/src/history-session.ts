@@ -113,7 +113,7 @@ export class HistorySession {
 
   /** Rejects if this process may not answer queries about the namespace's archive. */
   async checkArchive(namespace: string): Promise<void> {
-    // With a wrong bucket, the archive is still the right one.
+    // A refused store does not block queries if only the bucket is wrong, so check the database alone.
     if (this.#storeGuard.refusal !== undefined) await this.#storeGuard.verifyDatabase();
     await this.#guard.check(namespace);
   }
@@ -184,7 +184,7 @@ export class HistorySession {
   #onStoreChanged(): void {
     this.#registrar.blobProblem = this.storeMonitor.problem;
     this.#auditor?.wake();
-    // Otherwise the session is still starting.
+    // Before the first reconciliation the session is still starting, and will reconcile by itself.
     if (this.#reconciled !== undefined) this.#reconcileSoon();
   }
 

@@ -107,7 +107,7 @@ export class Registrar {
       for (const token of [paths.token, paths.auditToken])
         await create(token, Buffer.from(randomBytes(32).toString('hex')));
       await create(blobs, encodeHistoryRecord({ tree: randomBytes(6).toString('hex'), bytes: 0 }));
-      // Readers take `servers` as the sign that the others exist.
+      // Create `servers` last, because readers take it as the sign that the other znodes exist.
       for (const path of [...folders, paths.servers]) await create(path);
       await client.create(own, record, { mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
       await this.#rememberStandby(root);
@@ -127,7 +127,10 @@ export class Registrar {
     if (this.registrations.get(name)?.origin !== origin) this.registrations.set(name, { origin });
   }
 
-  /** The second process to register finds the first. A configured number needs no memory, and is right during a rolling update. */
+  /**
+   * Records that two processes have run together, so that the loss of one is reported later. Not needed if the expected
+   * number is configured.
+   */
   async #rememberStandby(root: string): Promise<void> {
     const { client, record } = this.#options;
     if (record.database === 'sqlite' || record.expectedProcesses !== undefined) return;

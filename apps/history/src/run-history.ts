@@ -141,7 +141,7 @@ class History {
       findToken: async (namespace, kind) => (this.#session ? this.#session.readToken(namespace, kind) : null),
       checkGuard: (namespace) => (this.#session as HistorySession).checkArchive(namespace),
       readDeleted: (namespace) => {
-        // A session has checked the query's token.
+        // The session exists, because it has just checked this query's token.
         const { client } = this.#session as HistorySession;
         return readUnerasedTasks({ client, driver: database.driver, root: this.#root }, namespace);
       },

@@ -7,7 +7,10 @@ import type { RowKey } from './outbox-table.ts';
 import { readFacts } from './page.ts';
 import { encodeReceipt, type OutboxPlace, type ReceiptEntry, toTaskId } from './receipts.ts';
 
-/** The write that submits a row: the creation of its task, or a signal to a task, which a submit may yet have to find. */
+/**
+ * The write that submits a row: the creation of its task, or a signal to a task. Plain `signal` is for a submit with a
+ * signal, whose task is not known in advance.
+ */
 export type Effect = `task:${TaskId}` | `signal:${TaskId}` | 'signal';
 
 /**

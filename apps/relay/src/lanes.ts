@@ -11,9 +11,12 @@ export const toQueueLane = (queue: string): string => `queue:${queue}`;
 export const toSignalsLane = (taskId: TaskId): string => `signals:${taskId}`;
 
 const RETRY_MS = 1_000;
-/** A try may wait for the blob store until its deadline, during which no other row moves. */
+/**
+ * The pause before rows that need the blob store are tried again. It is long, because a try can block all other rows
+ * until its deadline.
+ */
 const BLOBS_RETRY_MS = 30_000;
-/** A lane starts with few rows, because its cause has probably not ended. */
+/** The first retry of a lane reads only this many rows, because they will probably be refused again. */
 const FIRST_PAGE_ROWS = 16;
 
 /** What the order of rows depends on. */
@@ -35,7 +38,10 @@ interface Lane {
   pageRows: number;
 }
 
-/** What a relay remembers of the held rows. It does no I/O. */
+/**
+ * Tracks the rows that are held back. A *lane* is the group of rows that wait for one cause, such as a full queue. Does
+ * no I/O.
+ */
 export class Lanes {
   readonly #lanes = new Map<string, Lane>();
 

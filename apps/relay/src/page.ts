@@ -88,7 +88,10 @@ export class Page {
     return kind === 'signal_submit' || run.length >= (kind === 'signal' ? SIGNALS_PER_RUN : this.#runMax);
   }
 
-  /** New rows stay behind a lane with the same cause, or they would take all the room that it is waiting for. */
+  /**
+   * Holds a row that must wait behind a lane. A new row with the same cause waits too, or new rows would take all the
+   * room that the held ones are waiting for.
+   */
   #holdIfBlocked(row: Row): boolean {
     const isClosed = (gate: string) => this.#refused.has(gate) || (this.#own === undefined && this.#lanes.has(gate));
     const lane = row.gates.find(isClosed) ?? this.#lanes.findPredecessor(row, this.#own);
@@ -124,7 +127,10 @@ function toBatchKind(row: Row): string {
   return row.kind === 'task' && row.task.spec.unique !== undefined ? 'unique' : row.kind;
 }
 
-/** One submit cannot hold an id twice, and would let a serial task fall behind if its deduplication key came twice. */
+/**
+ * Returns the values that only one row of a submit may have: the task id, and the deduplication key of a task with
+ * concurrency keys, which could otherwise lose its place in a serial order.
+ */
 function listExclusive(row: Row): readonly string[] {
   if (row.kind === 'signal') return [];
   const { taskId, spec } = row.task;

@@ -83,7 +83,10 @@ function parseId(text: unknown, field: string): TaskId {
   }
 }
 
-/** A workflow may have steps that are commands, and a notification makes the console call a URL. */
+/**
+ * Refuses commands, and also workflows, whose steps may be commands, and notifications, which make the console call a
+ * URL.
+ */
 function refuseCommands(fields: Fields): void {
   const isCommand = WORK_FIELDS.command.some((field) => (fields[field] ?? undefined) !== undefined);
   if (!isCommand && classifyWork(fields).kind !== 'workflow' && fields.handler !== NOTICE_HANDLER) return;

@@ -18,7 +18,7 @@ const DEFAULTS = { pollMs: 100, lateAfterMs: 60_000, sessionTimeoutMs: 6_000 };
 const BACKOFF: Backoff = { baseMs: 100, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
 /** A term that has lasted this long resets the backoff. */
 const STEADY_MS = 10_000;
-/** A standby waits for this count. */
+/** The deadline for counting the rows after a failure. It is short, because a standby cannot take over meanwhile. */
 const FAILURE_COUNT_MS = 1_000;
 const FAILURE_WRITE = { timeoutMs: 2_000 };
 
@@ -143,7 +143,7 @@ class Relay implements OutboxRelay {
     }
   }
 
-  /** The relay then gives up its lease, because a standby may be able to do what it cannot. */
+  /** Publishes a failure. The relay then gives up its lease, because a standby may be able to do what it cannot. */
   async #reportFailure(client: Client | undefined, error: unknown): Promise<void> {
     const { name } = this.#options;
     const message = describeError(error);

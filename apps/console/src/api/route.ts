@@ -24,7 +24,7 @@ export interface RequestContext<Query, Body> {
   readonly freshness: 'now' | 'recent';
   /** Fires when the client disconnects. */
   readonly signal: AbortSignal;
-  /** Is told of each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
+  /** Called for each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
   readonly onSubmit?: (request: TaskRequest, depth: number) => void;
   /** Runs a long wait without counting against the caller's concurrency limit. */
   readonly whileWaiting: <T>(wait: (stopping: AbortSignal) => Promise<T>) => Promise<T>;

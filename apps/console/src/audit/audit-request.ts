@@ -85,7 +85,7 @@ export function auditProblem({ state, guard }: ServerOptions, request: FastifyRe
   const call = `${request.method} ${path}`;
   const known = recallCaller(request);
   const described = describeRoute(call, known === undefined ? {} : Object(request.params));
-  // A client that repeats wrong credentials is throttled.
+  // A 429 without a known caller is a refusal too: the client was throttled for repeating wrong credentials.
   const isRefusal = status === 401 || status === 403 || (status === 429 && known === undefined);
   if (!isRefusal && (known === undefined || described.action === 'api.request')) return;
   const outcome = isRefusal ? 'refused' : toOutcome(code);

@@ -11,7 +11,7 @@ export { ANONYMOUS } from '@reeve/tasks/audit';
 
 const WRITE_MS_MAX = 10_000;
 const STOP_MS_MAX = 2_000;
-/** How soon a new session gets its mark. */
+/** How often the console renews its mark, which a new session lacks. See `start`. */
 const MARK_INTERVAL_MS = 10_000;
 const CONFIRM_INTERVAL_MS = 60_000;
 /** An entry that has waited for longer shows that the console cannot store them. */

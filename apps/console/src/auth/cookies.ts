@@ -120,7 +120,7 @@ export class Cookies {
     return isValid ? { claim, until: Number(until) } : undefined;
   }
 
-  /** Each use starts `text` with a word of its own. */
+  /** Signs `text`. Each caller starts it with its own word, so that a signature is valid for only one purpose. */
   sign(text: string): string {
     return createHmac('sha256', this.#secret).update(text).digest('base64url');
   }

@@ -37,7 +37,7 @@ export async function setUpSignIn(reeve: Reeve, cookies: Cookies, options: SignI
   if (grants?.isEmpty)
     logger.warn({ event: 'console_no_grants', namespace }, 'no grant applies in this namespace, so no user has access');
   const directory = new UserDirectory(reeve, logger);
-  // With a first copy, sessions keep working if the coordinators fail before the first request.
+  // Read the sign-outs once now, so that sessions keep working if the coordinators fail before the first request.
   await directory.getSignOuts();
   const sessions = oidc && {
     audience: JSON.stringify([oidc.issuer.href.replace(/\/$/, ''), oidc.clientId, namespace]),
@@ -46,7 +46,7 @@ export async function setUpSignIn(reeve: Reeve, cookies: Cookies, options: SignI
   const users = new UserAccess({ cookies, directory, grants, sessions });
   if (oidc === undefined) return { users, proxyLogin: proxy && new ProxyLogin(proxy, grants?.groups ?? []) };
   invariant(publicUrl !== undefined && grants !== undefined, 'OpenID Connect has a public URL and grants');
-  // Other consoles do not load the library.
+  // Imported lazily, so that consoles without OpenID Connect do not load its library.
   const { Provider } = await import('./oidc/provider.ts');
   const redirectUri = `${publicUrl.origin}${CALLBACK_PATH}`;
   const provider = new Provider({ ...oidc, redirectUri, needsGroups: grants.groups.size > 0 });

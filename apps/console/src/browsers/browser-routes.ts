@@ -70,7 +70,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       const { state, claims, query, signal } = context;
       const { task, spec } = await openTask(context, 'stream_expired');
       const masking = { state, spec, choose: chooseForToken(context, spec) };
-      // Without names, the reader accepts a workflow too, whose waits a token may answer.
+      // `streams` may be undefined. The reader then accepts a workflow too, whose waits a token may answer.
       const options = { after: query.after, streams: claims.streams, waits: true, state: true, signal };
       return createStreamResponse(
         (given) => narrowWaits(maskEvents(task.readEvents(given), masking), claims.signals),
@@ -149,8 +149,8 @@ async function openTask(
 }
 
 /**
- * A token gets the real chunks of the streams that it lists, unless that would exceed its API key. Its creator has not
- * chosen the published state and the result, so those stay masked.
+ * Chooses between the real and the masked form of an event. A token gets the real chunks of the streams that it lists,
+ * if its API key may reveal them. The published state and the result stay masked, because a token does not list those.
  */
 function chooseForToken({ state, caller, claims, issuer }: BrowserContext<unknown, unknown>, { queue }: TaskSpec) {
   let auditing: Promise<void> | undefined;

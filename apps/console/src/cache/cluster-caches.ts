@@ -116,7 +116,7 @@ export class ClusterCaches {
         const findKeys = (taskId: TaskId) =>
           index.has(taskId) ? index.rows.keys.at(index.rows.columns.keys[index.rows.find(taskId)] as number) : [];
         const [limits, slots] = await connection.run(
-          // Unreadable limits count as no limits, so the last read is what detects an outage.
+          // A failed read of the limits counts as no limits, so it is the read of the primary that detects an outage.
           (client, request) =>
             Promise.all([
               readKeyLimits(client, layout, request),

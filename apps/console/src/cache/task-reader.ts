@@ -107,7 +107,7 @@ export class TaskReader {
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
     const { connection, layout } = getSession(this.#reeve);
     const index = this.#index;
-    // No payload enters the index while the paths are unknown.
+    // Wait for the sensitive paths, so that no payload enters the index unmasked.
     await this.#sensitive.current();
     for (let at = 0; at < unread.length; ) {
       const readNext = async (client: Coordination, request: RequestOptions) => {

@@ -206,7 +206,7 @@ function failingHandlers({ cluster }: Sources): readonly Problem[] {
     return {
       code: 'handler_failing',
       severity: 'error',
-      // Without the counts, which change all the time.
+      // Omit the counts, which change all the time.
       message: `Handler ${handler} is failing (last error: ${error})`,
       advice: 'If it fails by design, run "reeve handlers set" with --max-failure-rate.',
       ...(handler === '(command)'

@@ -8,7 +8,7 @@ import { foreignTaskError, requireQueueOfTask, requireRight } from '../auth/call
 
 /** A child is submitted with the rights of its worker's API key, not with those of the console. */
 export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown, unknown>, 'state' | 'caller'>) {
-  // The submit may outlast the poll that has carried it.
+  // Not the request's signal, because the submit may outlast the poll that carried it.
   const context = { state, caller, signal: new AbortController().signal };
   const authorize: AuthorizeChild = async (child) => {
     try {

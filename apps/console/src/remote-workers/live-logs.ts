@@ -30,7 +30,10 @@ export class LiveLogs {
     this.#store?.writeAt(spec, output);
   }
 
-  /** Without its rest, the log would hide the last lines, which the task's record has. */
+  /**
+   * Writes the last output of an attempt. If the worker sent none, drops the live log, which would otherwise be shown
+   * instead of the task's record and lack its last lines.
+   */
   complete(spec: AttemptSpec, rest: Output | undefined): void {
     if (rest === undefined) this.#store?.forget(spec);
     else this.write(spec, rest);

@@ -10,14 +10,17 @@ const LEFT_SHARE = 1 / 4;
 
 /** Until when a poll that arrives now may wait for the blob store, in the time of `performance.now()`. */
 export function findStoreDeadline({ leaseMs, endsAt }: Pick<Lease, 'leaseMs' | 'endsAt'>): number {
-  // The console that issued the lease may run an earlier release, or have another clock.
+  // Do not trust `endsAt` fully: a console of an earlier release omits it, and another console's clock may differ.
   const leftMs = endsAt === undefined ? leaseMs / 2 : Math.min(leaseMs, endsAt - Date.now());
   return performance.now() + leftMs * LEFT_SHARE;
 }
 
 /** Decides how long the polls of one worker wait for the uploads of the values in them. */
 export class StoreWait {
-  /** Set from a wait in vain until an upload succeeds, so that a silent store holds up the worker's other tasks only once. */
+  /**
+   * Set when a wait times out, until an upload succeeds. A store that hangs then delays the worker's other tasks only
+   * once.
+   */
   #isSilent = false;
 
   /** Resolves when `upload` has succeeded or the wait is over. Rejects if it fails before that. */

@@ -46,7 +46,7 @@ export class TaskInputs {
         continue;
       }
       const one = toApiTask(task);
-      // The engine enforces it.
+      // The console's engine enforces a durable handler's timeout, so the worker must not.
       if (pool.handlers.isDurable(spec)) delete one.timeoutMs;
       for (const input of ['payload', 'saved'] as const) {
         const blob = blobs[input];

@@ -96,7 +96,8 @@ export class TaskReports {
       this.#progress.set(reported.taskId, `${fraction} ${note}`);
       requests.reportProgress(given.spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
     }
-    // First, because the worker does not resend its writes if only its checkpoint was not stored.
+    // Store the stream writes before the checkpoint. If only the checkpoint fails, the worker does not resend the
+    // writes.
     const failure = await this.#storeStreams(reported, given);
     if (failure === undefined) await this.#save(reported, given, deadline);
     else this.#end(given, failure);
@@ -182,7 +183,8 @@ export class TaskReports {
     this.#requireIdle(given);
     const write = async (stored: StoredValue) => {
       if (!this.#isOpen(given)) return;
-      // The worker cannot know the cluster's limit, and rejecting the poll would stop its other tasks.
+      // Fail only this task if its checkpoint is too large. The worker cannot know the cluster's limit, and rejecting
+      // the poll would stop its other tasks.
       if (stored.kind === 'refused')
         this.#end(
           given,

@@ -111,7 +111,8 @@ export class TurnWorkers {
   }
 
   /**
-   * Taking a worker over replays all its durable attempts, so a worker behind a load balancer names the console that it wants.
+   * Refuses a poll that is meant for another console. A worker behind a load balancer names its console, because moving
+   * to another one replays all its durable attempts.
    *
    * @throws ApiError `other_console`
    */
@@ -346,8 +347,8 @@ function throwTransferError(cause: unknown): never {
 }
 
 /**
- * A console that was paused receives polls that the workers have since repeated elsewhere. Resuming their sessions
- * would disrupt them.
+ * Drops a poll whose client has left. After a pause, a console reads old polls that workers have since repeated
+ * elsewhere, and resuming their sessions here would take them from that other console.
  *
  * @throws ReeveError `unreachable` if the client has disconnected
  */

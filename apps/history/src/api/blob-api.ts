@@ -8,7 +8,7 @@ import { describeFailure } from '../database/open-database.ts';
 
 const PATH = /^\/v1\/namespaces\/([^/]+)\/blobs\?(.*)$/;
 const CONTENT_TYPE = 'application/octet-stream';
-/** Each holds a few chunks. The server's limit on connections bounds the requests that wait. */
+/** Limits memory: each transfer holds a few chunks. Further requests wait, up to the server's connection limit. */
 const TRANSFERS_MAX = 64;
 
 const TIMES = {
@@ -90,7 +90,8 @@ class Transfer {
       socket.off('end', leave);
       this.deadline.abort(toAbandonedError('has closed the connection'));
     };
-    // A process that was frozen reads the end of the connection together with the store's answer, and `close` comes later.
+    // Listen for `end` too. After this process was frozen, `end` arrives together with the store's answer, and `close`
+    // only later.
     socket.once('end', leave);
     response.once('close', leave);
     this.#expectStore(0);
@@ -113,7 +114,8 @@ class Transfer {
     let sent = 0;
     for await (const chunk of chunks) {
       this.deadline.signal.throwIfAborted();
-      // Until the first chunk, the client gets heartbeats, and the reason of a failure.
+      // Send the headers only with the first chunk. Until then the client gets heartbeats, and a failure can still be
+      // reported.
       if (!this.#response.headersSent) this.#writeHead(BLOB_STATUS.ok, bytes);
       this.#expectClient();
       await this.deadline.race(new Promise((resolve) => this.#response.write(chunk, resolve)));
@@ -125,7 +127,10 @@ class Transfer {
     this.#response.end();
   }
 
-  /** After a part of a download, only a broken connection tells the client that the blob is not corrupt. */
+  /**
+   * Sends a complete response. If a download has begun, breaks the connection instead, or the client would take the
+   * partial blob for a corrupt one.
+   */
   reply({ status, body }: BlobResponse): void {
     if (this.#response.writableEnded) return;
     if (this.#response.headersSent) return void this.#response.destroy();

@@ -114,7 +114,10 @@ export class QueryApi {
   }
 }
 
-/** Only the archiver deletes such a run, and an outage or a restore delays that. */
+/**
+ * Whether a run's own `retain` has passed. Queries hide such runs, because an outage or a restore can delay their
+ * deletion.
+ */
 function hasExpired(run: ArchivedRun): boolean {
   return (findExpiry(run) ?? Infinity) < Date.now();
 }

@@ -45,14 +45,14 @@ export class AuditArchiver {
     const { index, version, restore } = await this.#log.readIndex();
     this.#checkedAt = clock.now();
     const state = `${index?.origin} ${version} ${writer.epoch}`;
-    // After a restore, the numbers mean nothing until the primary has started them again.
+    // Skip the log after a restore until the primary has renumbered it, because the archived counts no longer apply.
     if (index === undefined || restore !== undefined || state === this.#done || !(await isReady())) return;
     const { origin } = index;
     const { counts } = await writer.transact((sql) => readAuditCursor(sql, namespace, origin));
     for (const [category, section] of listSections(index))
       counts[category] = await this.#archiveSection({ origin, category, archived: counts[category] }, section);
     const data = Buffer.from(JSON.stringify({ origin, counts }));
-    // Without this, the primary only keeps a longer backlog.
+    // A refused write is harmless: the primary just keeps archived entries for longer.
     await write({ op: 'setData', path: layout.auditLog.archived, data }).catch(ignoreCodes('no_auth', 'no_node'));
     this.#done = state;
   }
@@ -87,7 +87,8 @@ export class AuditArchiver {
     const { writer, namespace, logger } = this.#context;
     const { entries } = await writer.transact((sql) => listAudit(sql, namespace, { category: [category], limit: 1 }));
     const from = entries[0]?.lastAt ?? 0;
-    // A database from a backup has entries without their numbers.
+    // A database restored from a backup has entries but no counts. There is no gap if its entries reach past the
+    // dropped ones.
     if (archived === undefined && from >= droppedTo) return [];
     const about = { category, entries: dropped - (archived ?? 0) };
     logger.warn({ event: 'history_audit_gap', namespace, ...about }, 'audit entries are missing from history');

@@ -69,7 +69,10 @@ export class Eraser {
     return 'done';
   }
 
-  /** A database that lacks an erasure also lacks everything after it, so this never hits a task that reused an id. */
+  /**
+   * Repeats the erasures that a restored database lacks. This cannot hit a newer task with the same id, because the
+   * database also lacks everything that came after the erasure.
+   */
   async #replay(): Promise<'more' | 'done'> {
     const { client, paths, writer, namespace } = this.#context;
     this.#receipts = await listReceipts(client, paths);
@@ -93,7 +96,7 @@ export class Eraser {
       if ((await this.#erase(erasure, this.#serial + 1)) === 'more') return 'more';
       await this.#addReceipt(erasure);
     }
-    // A client may have added tasks to the request.
+    // Delete only the version that was read. If a client has added tasks to the request since, it is processed again.
     const deleted = write({ op: 'delete', path, version: znode.stat.version });
     return (await deleted.then(() => 'done' as const, ignoreCodes('bad_version'))) ?? 'more';
   }
@@ -141,7 +144,7 @@ export class Eraser {
       await write(...parts);
       this.#receipts = kept;
     } catch (error) {
-      // Roles that an earlier release has applied make the folder read-only.
+      // Roles applied by an earlier release do not let history write receipts, so continue without one.
       ignoreCodes('no_auth')(error);
       logger.warn(
         { event: 'history_erasure_unrecorded', namespace },

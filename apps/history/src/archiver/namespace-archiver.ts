@@ -151,7 +151,10 @@ export class NamespaceArchiver {
     return this.#feed;
   }
 
-  /** Runs before the commit, so that a crash reports a gap twice rather than never. */
+  /**
+   * Records the gaps that a batch reveals. Runs before the commit, so that a crash may report a gap twice but never
+   * loses one.
+   */
   async #reportGaps({ runs, unreadable }: Batch): Promise<void> {
     if (unreadable.length > 0) {
       const times = { from: Math.min(...unreadable), to: Math.max(...unreadable) };

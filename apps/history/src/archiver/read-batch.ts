@@ -93,7 +93,10 @@ function isDenied(result: ReadResult | undefined): boolean {
   return result?.ok === false && result.code === 'no_auth';
 }
 
-/** Returns the size of a znode. Any error but a missing or denied znode must hold the cursor back. */
+/**
+ * Returns the size of a znode. Throws for any error but a missing or denied znode, so that the cursor does not pass an
+ * unread run.
+ */
 function requireReadable(result: ReadResult, path: string | undefined): number {
   if (result.ok) return 'data' in result ? (result.data?.length ?? 0) : 0;
   if (result.code === 'no_node' || isDenied(result)) return 0;

@@ -20,7 +20,7 @@ export async function listReceipts(
 
 /** Yields the tasks of each erasure that is requested or has a receipt. */
 export async function* listErasedTasks(client: Coordination, paths: HistoryLayout): AsyncIterable<readonly TaskId[]> {
-  // In this order, because a request becomes a receipt.
+  // Read the requests first, so that one that becomes a receipt meanwhile is not missed.
   for (const folder of [paths.erasures, paths.erased]) {
     for (const name of (await client.getChildren(folder).catch(ignoreCodes('no_node'))) ?? []) {
       const znode = await client.getData(`${folder}/${name}`).catch(ignoreCodes('no_node'));

@@ -1,6 +1,6 @@
 import type { Sql } from '../database/driver.ts';
 
-/** An unfinished restore holds the claim that otherwise names the archiver. */
+/** The value of the `archiver` column while a restore is unfinished. */
 export const RESTORING = 'restore';
 
 export async function isRestoring(sql: Sql): Promise<boolean> {

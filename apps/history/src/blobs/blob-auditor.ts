@@ -87,7 +87,7 @@ export class BlobAuditor {
         },
       );
       endedAt = performance.now();
-      // The time of a failure is mostly that of a timeout.
+      // Ignore the duration of a failed audit, which is mostly a timeout and would make the next pause too long.
       if (!hasFailed) tookMs = endedAt - startedAt;
     }
   }
@@ -139,7 +139,8 @@ export class BlobAuditor {
       }
     }
     if (needed.size === 0) return;
-    // The listing may have come from a store that was swapped meanwhile.
+    // Verify the store again, because a mount or endpoint may have changed during the listing, and all blobs would seem
+    // lost.
     await guard.verify();
     for (const [namespace, found] of findings) {
       const absent = [...needed.values()].filter((blob) => blob.namespace === namespace);

@@ -74,7 +74,7 @@ export class SqlBlobCatalog implements BlobCatalog {
   }
 
   settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void> {
-    // The sum keeps the planner from using the index of `check_at`.
+    // `check_at + 0` keeps the planner on the primary key instead of the index of `check_at`.
     const where = `WHERE task_id = ? AND namespace = ? AND id = ? AND check_at + 0 = ? RETURNING ${COLUMNS}`;
     return this.#driver.transaction(async (sql) => {
       const [removed, added]: [BlobEntry[], BlobEntry[]] = [[], []];

@@ -32,7 +32,7 @@ export class BlobCollector {
   readonly #stopping = new AbortController();
   readonly #listings = new Map<string, Listing>();
   readonly #published = new Map<string, number>();
-  /** Counts the events after which the catalog may lack entries. */
+  /** Counts the events, such as a database failover, after which the catalog may lack entries. */
   #doubts = 0;
 
   constructor(context: CollectorContext) {
@@ -77,7 +77,8 @@ export class BlobCollector {
         namespace,
         due.filter((entry) => entry.namespace === namespace),
       );
-      // Another database lacks the runs that refer to a blob, and a deletion from another bucket would leave the blob behind.
+      // Verify the store before deleting. A wrong database lacks the runs that still refer to a blob, and a wrong
+      // bucket would leave the real blob behind.
       await guard.verify();
       await eachLimited(fates, DELETES_IN_FLIGHT, async ([{ id }, fate]) => {
         if (fate === 'delete') await backend.delete(`${namespace}/${id}`);
@@ -92,7 +93,7 @@ export class BlobCollector {
     const now = clock.now();
     const taskIds = [...new Set(entries.map(({ taskId }) => taskId))];
     const { layout, record } = await this.#readNamespace(namespace);
-    // The tree first, because a reference moves from there into history.
+    // Read the tree before history, because archiving moves a reference in that direction and it must not be missed.
     const references = await readBlobReferences(client, layout, taskIds);
     const archived = await catalog.listArchived(namespace, taskIds);
     const locate = ({ id, taskId }: BlobEntry): BlobUse['inTree'] => {
@@ -139,7 +140,7 @@ export class BlobCollector {
       });
       if (entries.length > 0) await catalog.add(entries);
     }
-    // An erasure marks only the entries that exist when it runs.
+    // Apply the recorded erasures to the new entries, because an erasure marks only those that exist when it runs.
     for await (const taskIds of listErasedTasks(client, new HistoryLayout(layout.root)))
       await catalog.markErased(taskIds, createState());
   }

@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto';
 import { CodedError } from '@reeve/base';
 import { hashBlob } from '@reeve/task-store';
 
-/** The slowest link to the store that is not taken for silence while buffers on the way hide its progress. */
+/**
+ * The slowest link to the store that is assumed. Socket buffers hide an upload's progress, so timeouts allow for this
+ * rate.
+ */
 const BYTES_PER_MS_MIN = 256;
 
 /** A blob in transit. Its chunks can be read once. */
@@ -47,7 +50,10 @@ export async function* verifyUpload({ bytes, sha256, chunks }: BlobUpload): Asyn
 
 export type BlobVerdict = 'intact' | 'corrupt';
 
-/** Passes all data on, because the client checks it too. The verdict precedes the last chunk, after which the client leaves. */
+/**
+ * Checks a download's size and hash, but passes on even corrupt data, because the client checks it too. Reports the
+ * verdict before the last chunk, after which the client disconnects.
+ */
 export async function* checkDownload(
   content: BlobContent,
   { bytes, sha256 }: Pick<BlobUpload, 'bytes' | 'sha256'>,

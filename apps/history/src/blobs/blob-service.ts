@@ -106,7 +106,7 @@ export class BlobService {
     const taskId = parseBlobId(id)?.taskId;
     if (taskId === undefined) return toResponse('missing', 'No such blob.');
     const content = await this.#observe(call, backend.get(`${namespace}/${id}`, signal));
-    // A file is shorter while a restore is still copying it.
+    // A file that is too short counts as missing, not as corrupt, because a restore may still be copying it.
     if (content !== undefined && content.bytes >= bytes)
       return sha256 === undefined
         ? content
@@ -149,7 +149,8 @@ export class BlobService {
       await catalog.settle(new Map([[entry, 'delete']]));
       throw signal.reason;
     } catch (error) {
-      // No client has learned the id, and each retry would leave another copy. If this fails, the next listing finds it.
+      // Delete the failed upload: no client knows its id, and each retry would leave another copy. If that fails, the
+      // collector's next listing finds it.
       backend.delete(`${namespace}/${id}`).catch(() => undefined);
       if (error instanceof TransferError && error.code === 'transfer_invalid')
         return toResponse('invalid', error.message);
@@ -157,7 +158,10 @@ export class BlobService {
     }
   }
 
-  /** Such an erasure would take the new blob for one of the deleted task. */
+  /**
+   * Whether an erasure of this task id is pending. It would also delete a blob that is uploaded now for a new task with
+   * that id.
+   */
   async #isBeingErased(namespace: string, taskId: TaskId): Promise<boolean> {
     const { client, root } = this.#context;
     const folders = [...new Set([root, namespaceRoot({ root, namespace })])].map(

@@ -25,7 +25,7 @@ export async function* listLiveBlobs(
     const names = (await listFolders(client, folders)).flatMap((found) => found ?? []);
     for (const taskIds of chunk(names.filter(isTaskId), TASKS_PER_PAGE)) {
       yield [...(await readBlobReferences(client, layout, taskIds))].flatMap(([taskId, blobs]) =>
-        // The references of a workflow include the signals of nested ones, whose owner is another task.
+        // Skip blobs that belong to another task: a workflow's references include the signals of its nested workflows.
         blobs === 'unreadable'
           ? []
           : blobs.filter(({ id }) => id.includes(taskId)).map(({ id, bytes }) => ({ namespace, taskId, id, bytes })),

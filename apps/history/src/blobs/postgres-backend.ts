@@ -5,7 +5,7 @@ import type { BlobBackend, ListedBlob } from './blob-backend.ts';
 import type { BlobContent } from './blob-content.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
-/** Smaller, because a client sees no progress of a download while a statement runs. */
+/** Reads are smaller than chunks, because a client sees no progress of its download while a statement runs. */
 const READ_BYTES = 256 * 1024;
 const PAGE_MAX = 500;
 

@@ -10,7 +10,7 @@ import type { S3Location, S3Place } from './s3-location.ts';
 /** A value up to this size is received first, so that history can repeat its request. The client repeats a larger one. */
 const HELD_BYTES_MAX = 1024 * 1024;
 
-/** Any other 404, such as `NoSuchBucket`, says nothing about the blob. */
+/** Only `NoSuchKey` means that the blob is missing. Another 404, such as `NoSuchBucket`, is a failure of the store. */
 const ignoreMissingKey = ignoreCodes('NoSuchKey');
 
 /** Keeps blobs in an S3-compatible store. */
@@ -96,7 +96,10 @@ export class S3Backend implements BlobBackend {
     return this.#place;
   }
 
-  /** Only the store knows whether `https://shop.example.com` is the bucket `shop`, or a server that has it. */
+  /**
+   * Finds out by a request whether an endpoint such as `https://shop.example.com` is the bucket `shop` itself, or a
+   * server that has that bucket.
+   */
   async #resolveEndpoint(): Promise<S3Place> {
     const { bucket, prefix, endpointAsBucketUrl: bucketUrl } = this.#location;
     if (bucketUrl === undefined) return this.#location;
@@ -107,7 +110,8 @@ export class S3Backend implements BlobBackend {
       await this.#readPage(this.#location).catch(() => Promise.reject(error));
       return this.#location;
     }
-    // Version 1.2 added the bucket to such an endpoint, which made its name a part of each key.
+    // Version 1.2 appended the bucket to such an endpoint, so its objects are below `<bucket>/`. Keep using that prefix
+    // if it has any.
     const nested = { bucketUrl, prefix: `${bucket}/${prefix}` };
     const page = await this.#readPage(nested).catch(ignoreCodes('AccessDenied'));
     return page?.blobs.some(({ key }) => isOwnKey(key)) === true ? nested : { bucketUrl, prefix };

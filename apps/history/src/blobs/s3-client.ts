@@ -104,7 +104,7 @@ export class S3Client {
 
   async #sign({ method, url, headers, body }: S3Request) {
     const { accessKeyId, secretAccessKey, sessionToken } = await this.#credentials.read();
-    // Each day and each refresh of the credentials adds one.
+    // Bound the cache, which gains a key each day and with each refresh of the credentials.
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     return new AwsV4Signer({
       accessKeyId,

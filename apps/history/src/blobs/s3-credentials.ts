@@ -34,8 +34,8 @@ export class S3Credentials {
   }
 
   /**
-   * Call when S3 has refused the keys. Those of a revoked session, or of a file that a sidecar rewrites, end before any
-   * expiry that the provider knows. Returns whether `read` may return other keys.
+   * Call when S3 has refused the keys. Keys can stop working before their known expiry, if the session is revoked or a
+   * sidecar rewrites their file. Returns whether `read` may return other keys.
    */
   renew(): boolean {
     if (performance.now() >= this.#renewedAt + RENEWAL_MS_MIN) {
@@ -59,7 +59,7 @@ export class S3Credentials {
   }
 
   #fail(reason: string): never {
-    // The provider shares one request among all callers, so one that hangs would block them for good.
+    // Replace the provider: it shares one request among all callers, so a request that hangs would block them for good.
     this.renew();
     const message = `Cannot get AWS credentials: ${reason.slice(0, 300).replace(/\.$/, '')}. ${SOURCES}`;
     throw new S3Error({ code: 'NoCredentials', isTransient: false }, message);

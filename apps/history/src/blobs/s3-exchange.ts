@@ -72,7 +72,7 @@ export class S3Exchange {
       const accepted = new Promise((resolve) => request.once('continue', resolve).once('response', resolve));
       await withTimeout(accepted, CONTINUE_MS_MAX);
     }
-    // A source that is still unread can be sent again.
+    // If S3 has already refused the request, leave the source unread, so that a retry can send it.
     if (this.#isOver()) return;
     let bytes = 0;
     this.#expectSource();
@@ -98,7 +98,9 @@ export class S3Exchange {
     this.#deadline.expectProgress(TRANSFER_MS_MAX, () => toNetworkError('the upload has stalled'));
   }
 
-  /** History does not repeat a request after a silence, so that its client can try another process in time. */
+  /**
+   * Limits the wait for S3. The timeout is not retried, so that history's client still has time to try another process.
+   */
   #expectS3(bytesInFlight: number): void {
     this.#deadline.expectProgress(
       this.#silenceMsMax + toDeliveryMs(bytesInFlight),

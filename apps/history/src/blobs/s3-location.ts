@@ -111,7 +111,7 @@ function toEncryptionHeaders(query: URLSearchParams, option: string): S3Location
 }
 
 function readCa(file: string | undefined, { NODE_EXTRA_CA_CERTS: extra }: NodeJS.ProcessEnv): string[] | undefined {
-  // A connection with a list of its own does not trust Node's extra certificates.
+  // Add `NODE_EXTRA_CA_CERTS`, which Node.js ignores for a connection that has its own list of authorities.
   return file === undefined ? undefined : [file, ...(extra ? [extra] : [])].flatMap(readCertificates);
 }
 

@@ -36,7 +36,10 @@ export interface StoreGuardOptions {
   readonly backend: BlobBackend;
   readonly catalog: BlobCatalog;
   readonly place: StorePlace;
-  /** True for a process that has just started. A running one must not take the blobs back from its successor's bucket. */
+  /**
+   * Whether the process may switch the cluster to its bucket. Only at its start: a running process must not switch back
+   * after its replacement has moved the blobs.
+   */
   readonly mayMove: boolean;
 }
 
@@ -46,8 +49,9 @@ interface DatabaseRow {
 }
 
 /**
- * Decides whether a process has the cluster's store. The tree names the database, and the database names the bucket and
- * has a marker among the blobs. Where the tree or the marker is silent, the blobs in use are the evidence. See ADR 71.
+ * Decides whether a process has the cluster's store. The tree names the database, the database names the bucket, and
+ * the bucket holds a marker with the database's id. If the tree's entry or the marker is missing, the store must have
+ * the blobs that are in use. See ADR 71.
  *
  * Methods throw HistoryError: `blob_store_unusable` for a wrong store, and `blob_store_failing` if it cannot answer.
  */
@@ -158,7 +162,7 @@ export class StoreGuard {
     if (await isMarked()) return;
     await this.verify();
     await this.mark();
-    // The verification may have begun before the store was swapped.
+    // Check the marker again, because `verify` may have joined a check that began before the store was swapped.
     if (!(await isMarked())) throw new HistoryError({ code: 'blob_store_failing' }, 'the store has lost its marker');
   }
 
@@ -202,7 +206,10 @@ export class StoreGuard {
     );
   }
 
-  /** A copy that is still in progress may have the marker, but lacks the newest blob. */
+  /**
+   * Allows a move to another bucket only if that has the newest blob. The marker is no proof: an unfinished copy may
+   * have it.
+   */
   async #checkMove(previous: string): Promise<void> {
     const { backend, catalog } = this.#options;
     if (this.#mayMove) {
@@ -214,7 +221,10 @@ export class StoreGuard {
     throw toRefusal(`The blobs of this database are in ${previous}`, advice);
   }
 
-  /** Without a blob to look for, a mistyped prefix looks like a move, and would take the store from a running process. */
+  /**
+   * Refuses a move while another history process runs. With no blob to look for, a mistyped prefix would pass as a
+   * move, and take the store away from that process.
+   */
   async #requireAlone(previous: string): Promise<void> {
     const { client, root } = this.#options;
     const sessions = await client.getChildren(new HistoryLayout(root).servers, REQUEST).catch(ignoreCodes('no_node'));
@@ -235,7 +245,7 @@ export class StoreGuard {
       throw toRefusal(
         `${place.description} lacks large values of this cluster, such as one of task ${missing[0].taskId}`,
       );
-    // With the right bucket and another database, the collector would delete the blobs of all archived runs.
+    // Refuse the right bucket with a wrong database, or the collector would delete the blobs of all archived runs.
     if (!this.#isBound && live.length > 0 && known.length === 0)
       throw toRefusal(`The database of ${place.description} knows none of the large values of this cluster`);
   }
@@ -262,7 +272,7 @@ export class StoreGuard {
     return names.filter((_, at) => records[at]?.mayHaveBlobs === true);
   }
 
-  /** A store without blobs of this cluster proves nothing, and can be replaced without harm. */
+  /** Whether the store has any blobs of this cluster. If not, it can be replaced without harm. */
   async #holdsBlobs(): Promise<boolean> {
     const known = await this.call(() => this.#options.catalog.listNewest(1));
     return known.length > 0 && (await this.#listUsers()).length > 0;

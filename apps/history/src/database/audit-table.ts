@@ -75,14 +75,14 @@ export async function saveAuditCursor(sql: Sql, at: Section & { origin: string; 
 /** Deletes some expired entries, or the oldest of the largest category. Call it again until it returns `done`. */
 export async function pruneAudit(sql: Sql, retention: AuditRetention, now: number): Promise<'more' | 'done'> {
   const totals = await sql.query<Total>('SELECT namespace, category, bytes FROM reeve_audit_totals WHERE bytes > 0');
-  // A gap may have begun long before the retention period, and still reach into it.
+  // Gap entries do not expire by age: one that began long ago may still reach into the retention period.
   for (const total of totals.filter(({ category }) => category !== 'gaps')) {
     if ((await deleteOldest(sql, total, { before: Math.max(0, now - retention.retainMs) })) > 0) return 'more';
   }
   const surplus = totals.reduce((sum, { bytes }) => sum + bytes, 0) - retention.retainBytes;
   const [largest] = totals.toSorted((a, b) => b.bytes - a.bytes);
   if (surplus <= 0 || largest === undefined) return 'done';
-  // One step never empties a category, because another one may be the largest by then.
+  // Delete at most a tenth of the category per step, because another category may be the largest by then.
   return (await deleteOldest(sql, largest, { bytes: Math.min(surplus, largest.bytes / 10) })) > 0 ? 'more' : 'done';
 }
 
@@ -117,7 +117,7 @@ export async function listAudit(sql: Sql, namespace: string, query: AuditQuery):
 async function scan(sql: Sql, range: Record<'namespace' | 'column' | 'value', string>, query: AuditQuery) {
   const { since = 0, until = Number.MAX_SAFE_INTEGER, limit } = query;
   const matches = toMatcher(query);
-  // A gap can begin at any time before it ends.
+  // Other entries span at most an hour, but a gap that reaches into the period may have begun at any time.
   const from = range.value === 'gaps' ? 0 : Math.max(0, since - AUDIT_SPAN_MS_MAX);
   const entries: AuditEntry[] = [];
   let next: AuditPosition = query.before && query.before.firstAt < until ? query.before : { firstAt: until, id: '' };

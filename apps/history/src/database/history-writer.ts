@@ -9,7 +9,10 @@ import { addToIdRanges } from './id-ranges.ts';
 import { type NewRun, toExpiryRows, toLogRows, toRunRow, toTagRows, toTime } from './rows.ts';
 
 const DELETED_PER_STEP = 1_000;
-/** Has the collector check blobs at once. The value always changes, which voids a check in progress. */
+/**
+ * Makes the collector check these blobs at once. `check_at` always changes, so that a check in progress cannot
+ * overwrite it.
+ */
 const RECHECK_BLOBS = 'UPDATE reeve_blobs SET check_at = CASE WHEN check_at > 0 THEN 0 ELSE check_at - 1 END';
 const ERASE_BLOBS = `${RECHECK_BLOBS}, erased = 1 WHERE namespace = ?`;
 /** A blob that is this much younger than a run belongs to a later task or run with the same id. */
@@ -116,7 +119,7 @@ export class HistoryWriter {
   async countSkipped(namespace: string, runs: readonly NewRun[]): Promise<readonly number[]> {
     const stored = await readKeys(this.#driver, namespace, runs);
     return runs.map(({ taskId, run, spec, status }) => {
-      // Its earlier runs may have expired.
+      // Report no gap for a task with its own `retain`, because its earlier runs may have expired.
       if ((spec.retainMs ?? status.retainMs) !== undefined) return 0;
       const next = (stored.get(taskId) ?? []).reduce((highest, key) => Math.max(highest, key.run + 1), 0);
       return Math.max(0, run - next);
@@ -377,7 +380,7 @@ async function deleteSummaries(sql: Sql, namespace: string, before: number): Pro
     const text = 'DELETE FROM reeve_aggregates WHERE namespace = ? AND span_ms = ? AND starts_at <= ?';
     await sql.query(text, [namespace, spanMs, before - spanMs]);
   }
-  // A range must outlive its runs, and expired runs are deleted in steps.
+  // Keep an id range as long as any of its runs exists. Expired runs are deleted in steps, so some may remain.
   await sql.query(
     `DELETE FROM reeve_id_ranges WHERE namespace = ? AND event IN ('submitted', 'finished') AND starts_at < ?
       AND last_finished_at < coalesce(${OLDEST_FINISH}, ?)`,

@@ -85,7 +85,7 @@ export async function listRuns(
     const step = await findCandidates(sql, searches, { namespace, first: range.first, below });
     const wanted = isTested ? step.ids.length : limit + 1 - page.length;
     const matches = await readMatches(sql, namespace, { ids: step.ids, conditions, limit: wanted });
-    // The test precedes the paging, because `next` would show that a run has matched.
+    // Test the masked values before paging. Otherwise `next` would reveal that a sensitive value has matched.
     const passes = (run: ArchivedRun) => matchesMasked(run, given, handlers);
     for await (const match of isTested ? keepPassing(sql, namespace, { matches, passes }) : matches) {
       if (page.length === limit || bytes > PAGE_BYTES_MAX) return finish(page.at(-1));
@@ -103,7 +103,7 @@ interface Match {
   readonly bytes: number;
 }
 
-/** No column holds a masked cause, but each stands for an error code. */
+/** Replaces masked causes, which no column holds, with the error codes that they stand for. */
 function withoutMaskedCauses(filter: HistoryFilter): HistoryFilter {
   const { cause = [], ...rest } = filter;
   const codes = cause.flatMap((id) => parseMaskedCause(id) ?? []);
@@ -167,7 +167,10 @@ function toSearches(filter: HistoryFilter): readonly IndexSearch[] {
   return searches.length > 0 ? searches : [byColumn(COLUMNS.state, OUTCOMES)];
 }
 
-/** The conditions are expressions, so that the database finds the rows by id and uses no other index. */
+/**
+ * Wraps each column in an expression (`|| ''`, `0 +`), so that the database finds the rows by id and uses no other
+ * index.
+ */
 function toConditions(filter: HistoryFilter): readonly Clause[] {
   const clauses: Clause[] = [];
   for (const [field, column] of Object.entries(COLUMNS)) {

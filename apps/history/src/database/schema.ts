@@ -65,7 +65,8 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
       ),
     ],
     [
-      // A new index on `reeve_runs` would scan that table, which can take longer than a statement may.
+      // Expiries have their own table, because building a new index on a large `reeve_runs` could exceed the statement
+      // timeout.
       `CREATE TABLE reeve_expiries (${run}, expires_at BIGINT NOT NULL,
         PRIMARY KEY (task_id, namespace, run, expires_at)) ${clustered}`,
       'CREATE INDEX reeve_expiries_expires_at ON reeve_expiries (namespace, expires_at) WHERE expires_at IS NOT NULL',

@@ -76,7 +76,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     headers: KEY_HEADER,
     response: responses.changePreview,
     lineResponse: responses.changeLine,
-    // The reason is stored with the tasks, and must disappear with them.
+    // Leave the reason out of the audit log: it is stored with the tasks, and must disappear when they are deleted.
     about: ({ body: { dryRun, upTo: _, reason: __, ...rest } }) => (dryRun === true ? undefined : rest),
     run: async (context) => {
       const { state, caller, body, signal } = context;
@@ -179,7 +179,7 @@ interface Selected {
   readonly leftOut: ReadonlyMap<TaskId, LeftOutTask>;
 }
 
-/** `latest` must not be a task that is left out. */
+/** Replaces a group's `latest` task if the change leaves that task out. */
 function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Selected): TaskGroup {
   if (!leftOut.has(group.latest)) return group;
   const { queue = '', handler = '', command = '' } = group;

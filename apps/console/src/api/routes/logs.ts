@@ -104,7 +104,7 @@ function buildSources(context: LogRequest): LogSources {
   const workers = () => readShared(context, 'workers', (options) => state.reeve.workers(options));
   const taskId = parseTaskId(params.id);
   const logs = new AttemptLogs({ workers, token, fallback: state.turnWorkers.logsAddress }, taskId);
-  // A worker checks each request with the coordinator.
+  // Share the reads, because the worker checks each log request with the coordinator.
   const read: AttemptLogs['read'] = (location, from) =>
     readShared(context, `log ${JSON.stringify([taskId, location, from])}`, () => logs.read(location, from));
   return {

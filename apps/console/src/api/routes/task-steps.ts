@@ -80,7 +80,7 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     }),
     headers: KEY_HEADER,
     response: sentSignal,
-    // The transaction that sends the signal adds its audit entry.
+    // No audit entry here, because the transaction that sends the signal adds its own.
     about: () => undefined,
     run: async (context) => {
       const { state, caller, body, params, signal } = context;

@@ -42,7 +42,8 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
       throw new ApiError({ code: 'invalid_argument' }, 'Give either "of" or "step".');
     const part = step === undefined ? (of ?? 'result') : { step };
     const report = await readRequestedTask(context);
-    // The error about a task without a result quotes its message.
+    // Mask the report of a failed task first, because the error about its missing result quotes the task's error
+    // message.
     const hasFailed = part === 'result' && report.status?.error !== undefined;
     const source = hasFailed ? await maskView(context, report, (masker) => masker.maskReport(report)) : undefined;
     const value = await readTaskValue(state.reeve, source ?? report, { part, signal });

@@ -181,7 +181,8 @@ async function authorizeCorrection(
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
   const workflow = await checkedWorkflow(name, given);
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
-  // Its steps could pass the sensitive input and results to any handler.
+  // A corrected definition could pass the sensitive input and results to any handler, so it needs the "reveal" right
+  // too.
   if ((await findMasks(context, task)) !== undefined) requireRight(context.caller, 'reveal', queue);
   return workflow;
 }

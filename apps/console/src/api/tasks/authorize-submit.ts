@@ -50,7 +50,7 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   if (steps === undefined) requireUnrestricted(caller);
   for (const step of steps ?? []) {
     if (caller.queues !== undefined) rejectSharedKey(step);
-    // The id may be computed when the step starts.
+    // A step's `retryOf` may be computed when the step starts, so it could name a task in any queue.
     if (step.request.retryOf !== undefined) requireAllQueues(caller);
     await authorizeSubmit(context, step.request, depth + 1);
   }
@@ -72,7 +72,10 @@ export async function findForeignIds(
   return new Set((await history.dropLive(foreign, { signal })).map(({ taskId }) => taskId));
 }
 
-/** When the step starts, a task in any queue may hold its key. The step would read that task's result, or replace it. */
+/**
+ * Refuses a step with a deduplication key, for a caller that is restricted to queues. When the step starts, a task in
+ * any queue may hold that key, and the step would read its result or replace it.
+ */
 function rejectSharedKey({ name, request }: StepRequest): void {
   const isRefusing = typeof request.unique === 'object' && request.unique.then === 'refuse';
   if (isRefusing || buildSpec(request, 0).unique === undefined) return;
@@ -96,7 +99,7 @@ async function listStepTasks(name: string, request: TaskRequest): Promise<readon
   }
 }
 
-/** An unknown task could be any command in any queue. */
+/** Requires the right to run commands in all queues, because a task that cannot be inspected could do that. */
 function requireUnrestricted(caller: Caller): void {
   requireAllQueues(narrowTo(caller, 'commands'));
 }
@@ -119,7 +122,7 @@ async function checkReached({ state, caller, signal }: SubmitContext, request: T
     );
     if (holder === undefined) return undefined;
     const held = findValue((await new TaskStore(client, layout).readSpecs([holder.taskId], options))[0]);
-    // The repetition of a signal reveals even a finished holder.
+    // A submit with a signal reaches even a finished holder, because repeating the signal returns that task.
     return held && (sent !== undefined || reachesHolder(spec, { holder, held })) ? held : undefined;
   };
   const reached = await connection.run(findReached, { signal });

@@ -12,7 +12,7 @@ export const CALLBACK_PATH = '/api/v1/oidc/callback';
 
 /** Marks a browser whose user has signed out. */
 const SIGNED_OUT = 'out';
-/** Anybody can make the console call the provider. */
+/** Limits the concurrent callbacks, because any unauthenticated client can make the console call the provider. */
 const CALLBACKS_MAX = 100;
 
 export interface OidcLoginOptions {
@@ -52,7 +52,8 @@ export class OidcLogin {
   async start(header: string, path: string, now: number): Promise<{ readonly url: URL; readonly cookies: string[] }> {
     const { provider, cookies: jar } = this.#options;
     const { challenge, cookies } = this.#attempts.start(header, path, now);
-    // The provider still has its own session, and would sign the next person in as the previous one.
+    // After a sign-out, make the provider ask for credentials. Its own session would otherwise sign the next person in
+    // as the previous one.
     const wasSignedOut = jar.readLax(header, SIGNED_OUT) !== undefined;
     return { url: await provider.buildUrl(challenge, wasSignedOut ? { prompt: 'login' } : {}), cookies };
   }

@@ -124,7 +124,8 @@ export class Provider {
 
   async #fetchMetadata(): Promise<oidc.ServerMetadata> {
     const { issuer, clientId } = this.#options;
-    // Given the document's own URL, the library leaves the issuer to us. Its comparison fails on a trailing slash.
+    // Pass the document's own URL, so that the library skips its issuer check, which fails on a trailing slash. It is
+    // done below.
     const url = new URL(`${trimSlash(issuer.href)}/.well-known/openid-configuration`);
     const options = { [oidc.customFetch]: this.#fetch, execute: this.#extensions };
     const found = await oidc.discovery(url, clientId, undefined, oidc.None(), options).catch((error: unknown) => {
@@ -151,7 +152,10 @@ export class Provider {
   }
 }
 
-/** The library also escapes `-`, `_` and `.`, which providers that skip the decoding reject. */
+/**
+ * Replaces the library's Basic authentication, which also escapes `-`, `_` and `.`. Providers that do not decode the
+ * credentials reject those escapes.
+ */
 function sendAsBasic(secret: string): oidc.ClientAuth {
   return (_server, { client_id: id }, _body, headers) =>
     headers.set('authorization', `Basic ${btoa(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`)}`);

@@ -34,7 +34,8 @@ export function parseGrant(given: string): Grant {
   if (prefix === undefined) throw invalid('expected group:NAME=RIGHTS, email:ADDRESS=RIGHTS or user:NAME=RIGHTS');
   if (/=.*[\s,;](queue|namespace)s?\s*$/is.test(subject))
     throw invalid('write "queues:" and "namespaces:" with a colon');
-  // Otherwise the first grant would become part of a name that nobody has.
+  // Detect two grants in one string. The first would otherwise be parsed as part of the second one's name, and match no
+  // user.
   if (/=.*[\s,;](group|email|user):/is.test(subject)) throw invalid('give each grant separately');
   const kind = prefix.toLowerCase() as Grant['kind'];
   const name = kind === 'email' ? foldAddress(unquote(subject)) : unquote(subject).normalize();

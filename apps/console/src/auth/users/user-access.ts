@@ -71,7 +71,7 @@ export class UserAccess {
 
   /** Ends all sessions of the caller. Returns whether that reached the other consoles. */
   async endSessions({ user, rights }: Caller, now: number): Promise<boolean> {
-    // Anybody may have an account at the provider, and must not be able to fill the list of sign-outs.
+    // Store no sign-out for a user without rights, or anyone with an account at the provider could fill the list.
     if (user?.via !== 'oidc' || listRights(rights).length === 0) return true;
     return this.#options.directory.signOut(user, now);
   }

@@ -39,7 +39,8 @@ export class UserDirectory {
 
   /** Returns the stamp for a new session. An outdated one can only end the session early. */
   async readStamp(): Promise<number> {
-    // While the session is suspended, a request can wait for longer than the read has.
+    // Bound the wait here too: while the coordinator session is suspended, a request can outlast the read's own
+    // deadline.
     await withTimeout(this.#read(), READ_MS_MAX).catch(() => {});
     return this.#stored?.signOuts.latest ?? 0;
   }

@@ -27,7 +27,8 @@ export async function runAudited(invocation: Invocation, context: Context, work:
   const record = (ending: Ending) => store(context, invocation, listEvents(invocation, changes, ending));
   try {
     const exitCode = await work({ ...context, onChange: (change) => void changes.push(change) });
-    // The exit code may be that of a wait after the change, or mean that only some tasks were changed.
+    // A non-zero exit code does not show that nothing changed: it may come from a wait after the change, or from a
+    // partial change.
     await record(exitCode ? { outcome: 'unknown', reason: `exit_${exitCode}` } : {});
     return exitCode;
   } catch (error) {
@@ -54,7 +55,7 @@ function listEvents({ path, command, audited }: Invocation, changes: readonly Re
   const about = { ...pick(options), ...extra };
   const event = { by: localIdentity(), unverified: true, action, call: `reeve ${path}`, about } as const;
   if (bulk !== undefined && names.length === 0) {
-    // Without a report, it has found no tasks, or was not confirmed.
+    // A bulk command that has reported no change found no tasks or was not confirmed, so there is nothing to record.
     if (changes.length === 0 && ending.outcome === undefined) return [];
     const selection = { filter: pick(FILTER_OPTIONS), ...pick(['all', 'limit']), tasks: changes[0]?.tasks };
     return [{ ...event, ...ending, action: bulk, about: { ...about, ...selection } }];
@@ -67,7 +68,7 @@ function listEvents({ path, command, audited }: Invocation, changes: readonly Re
 
 async function store(context: Context, { audited }: Invocation, events: readonly AuditEvent[]): Promise<void> {
   if (events.length === 0) return;
-  // Ctrl-C must not skip the entry of a change that has taken effect.
+  // Use a fresh stop signal, so that Ctrl-C does not skip the entry of a change that has taken effect.
   const own = { ...(audited.isClusterWide ? withoutNamespace(context) : context), stop: new AbortController().signal };
   const layout = new Layout(own.settings.root);
   const problem = await withClient(own, async (client) => {

@@ -18,7 +18,7 @@ export interface AuditedCommand {
 const RETRY = ['fresh', 'from', 'fromRelease', 'includeOnce', 'includeCleanedUp'];
 const RATE = ['rate', 'burst'];
 
-/** A digest identity contains a password or its hash. */
+/** Records a digest identity by its user name only, because the rest is a password or its hash. */
 const describeRole: AuditedCommand['describe'] = ([role, identities]) => ({
   names: (identities as string[]).map((identity) => identity.trim().replace(/^(digest:[^:]*):.*/s, '$1')),
   about: { role },
@@ -82,7 +82,7 @@ export const AUDITED_COMMANDS: ReadonlyMap<string, AuditedCommand> = new Map(
       action: 'config.set',
       kind: 'setting',
       options: ['under'],
-      // Values may be secret.
+      // Record only the keys, because the values may be secret.
       describe: ([words]) => ({
         names: (words as string[]).map((word) => word.slice(0, Math.max(0, word.indexOf('=')))),
       }),

@@ -30,7 +30,10 @@ export interface ScheduleOptions {
   readonly logger: Logger;
 }
 
-/** Returns how long the newest complete backup remains fresh. One from the future counts for nothing. */
+/**
+ * Returns how long the newest complete backup remains fresh. One that is dated more than a period ahead counts as
+ * stale.
+ */
 export function findFreshMs(newest: Pick<Manifest, 'at'> | undefined, everyMs: number, now: number): number {
   const ageMs = now - (newest?.at ?? Number.NEGATIVE_INFINITY);
   return ageMs < -everyMs ? 0 : Math.max(0, Math.min(everyMs, everyMs - ageMs));
@@ -45,7 +48,8 @@ export async function backUpAlone(
   if (!(await isDue())) return 'fresh';
   return RepositoryLock.hold(repository, { kind: 'schedule' }, async (lock) => {
     const since = Date.now() - RUNNING_MS_MAX;
-    // The locks first, because a backup releases them after it has written its manifest.
+    // Check the locks before `isDue`: a backup writes its manifest before it releases its lock, so one of the checks
+    // sees it.
     if ((await lock.hasRival(since)) || (await findLock(repository, 'backup', since)) !== undefined) return 'busy';
     if (await isDue()) await takeBackup();
     return 'fresh';
@@ -119,7 +123,8 @@ export class BackupSchedule {
     const cluster = await this.#reachCluster();
     const findNewest = async () =>
       listManifests(await repository.listBackups()).find((one) => one.cluster === cluster && one.problems.length === 0);
-    // After a failure, such as that of a prune, only a success of its own shows that this host works again.
+    // After a failure, such as a failed prune, back up even if a fresh backup exists, to show that this host works
+    // again.
     const isDue = async () => this.#failures > 0 || findFreshMs(await findNewest(), everyMs, Date.now()) === 0;
     if ((await backUpAlone(repository, isDue, () => this.#takeBackup())) === 'busy')
       return Math.min(everyMs / 4, RETRY_MS_MIN);
@@ -132,7 +137,7 @@ export class BackupSchedule {
     return findFreshMs(newest, everyMs, Date.now());
   }
 
-  /** A backup needs the memory of a coordinator, which a child process gives back. */
+  /** Runs the backup in a child process, because it needs as much memory as a coordinator, and the exit frees that. */
   async #takeBackup(): Promise<void> {
     const { settings, stop } = this.#context;
     const { args, logger } = this.#options;

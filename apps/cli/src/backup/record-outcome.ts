@@ -9,7 +9,7 @@ const MESSAGE_LENGTH_MAX = 500;
 export function recordSuccess(record: BackupRecord, manifest: Manifest, destination: string): BackupRecord {
   const { id, host, at, tookMs } = manifest;
   const known = record.lastSuccess?.at ?? 0;
-  // A time in the future would hide every later backup.
+  // Replace a recorded time that lies in the future, or it would hide every later backup.
   return known >= at && known <= Date.now() ? {} : { lastSuccess: { id, destination, host, at, tookMs } };
 }
 

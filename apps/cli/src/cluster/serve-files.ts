@@ -125,7 +125,7 @@ export function updateServeFiles(
       if (config.has('id')) config.set('id', Number(after.get(`${host}/myid`)));
       if (config.get('host') === model) config.set('host', host);
       if (config.getIn(['history', 'host']) === model) config.setIn(['history', 'host'], host);
-      // They name the machine, and default to its host name.
+      // Drop the copied host name and label. They name the old machine, and default to the new one's host name.
       for (const path of [['host'], ['labels', 'host']]) {
         if (config.hasIn(['agent', ...path])) config.deleteIn(['agent', ...path]);
       }

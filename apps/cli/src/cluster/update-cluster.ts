@@ -35,7 +35,7 @@ export async function updateCluster(
 ): Promise<ClusterFiles> {
   const known = listHosts(before);
   const models = chooseModels(before, hosts);
-  // A majority of empty members could found a second cluster.
+  // Refuse a majority of new members, because with their empty data they could form a second cluster.
   if (models.size * 2 >= hosts.length && !restore) {
     throw refusal(
       `${models.size} of the ${hosts.length} hosts are new, but most must be current members`,
@@ -127,7 +127,8 @@ function listMembers(
 }
 
 function addWorkerAsSubmitter(files: ClusterFiles): ClusterFiles {
-  // Only files from before the super user lack it by default. In later ones, the operator has removed it.
+  // Only a directory from before `super.auth` existed lacks the worker's submitter role by default. In a newer one, the
+  // operator has removed it on purpose.
   if (files.has('super.auth')) return files;
   return editFiles(files, /^roles\.json$/, (text) => {
     const roles = JSON.parse(text) as { readonly submitter?: readonly string[] };
@@ -144,7 +145,8 @@ function addSuperUser(files: ClusterFiles): ClusterFiles {
   );
   return editFiles(withUser, /\/zoo\.cfg$/, (text) => {
     const lines = text.trimEnd().split('\n');
-    // Another super user keeps its line, because the key may have any suffix.
+    // Rename an existing `superUser` key instead of replacing it. The key may have any suffix, so that user stays a
+    // super user.
     const kept = lines
       .filter((line) => !/^reconfigEnabled\b/.test(line) && !MEMBERSHIP_SETTINGS.includes(line))
       .map((line) => line.replace(/^superUser(?=\s*=)/, 'superUser.earlier'));

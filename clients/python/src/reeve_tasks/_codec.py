@@ -55,7 +55,7 @@ def find_decoder(annotation: object) -> Decoder:
         hash(annotation)
     except TypeError:
         return _build_decoder(annotation)
-    # Unions that differ in their order are equal, but decode differently.
+    # The repr is part of the cache key, because unions in a different order compare equal but decode differently.
     return _find_cached(annotation, None if isinstance(annotation, type) else repr(annotation))
 
 
@@ -231,7 +231,7 @@ def _build_mapping(key: object, value: object) -> Decoder:
 def _build_union(members: tuple[Any, ...]) -> Decoder:
     """Prefers the member whose JSON form is exactly the data, because a dataclass also accepts further fields."""
     is_optional = types.NoneType in members
-    # 1 is also a float.
+    # Try int first, because the float decoder would accept 1 too.
     ordered = sorted((one for one in members if one is not types.NoneType), key=lambda one: one is not int)
     decoders = [find_decoder(member) for member in ordered]
 

@@ -37,7 +37,7 @@ def to_ms(value: object, name: str, *, code: str = "invalid_argument", clamp: bo
     if clamp and -math.inf < ms < 0:
         return 0
     if 0 <= ms <= DURATION_MS_MAX:
-        # 1.1 * 1000 is slightly more than 1100.
+        # Round before ceil, because 1.1 * 1000 is slightly more than 1100 in floating point.
         return math.ceil(round(ms, 6))
     advice = 'Use up to ten years, with a unit, as in "30s" or "1h 30m". Code may pass a timedelta or seconds.'
     raise ReeveError(code, f"Invalid {name} {quote(value)}.", advice=advice)

@@ -21,7 +21,7 @@ export class BlobCopier {
   readonly #index: FileWriter;
   readonly #live = new Set<string>();
   readonly #totals = { count: 0, bytes: 0, deleted: 0, missing: 0 };
-  /** After an outage, the other blobs of its namespace are not tried. */
+  /** The namespaces whose blob store has failed. Their remaining blobs are not tried. */
   readonly #unreachable = new Set<string>();
   #reason: string | undefined;
 

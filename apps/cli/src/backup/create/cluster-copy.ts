@@ -18,7 +18,10 @@ import { type NamespaceSource, withNamespaceSource } from './namespace-source.ts
 import { listReleases, ReleaseCopier } from './release-copier.ts';
 import { toSnapshotClient } from './snapshot-client.ts';
 
-/** One task id in 4,096 has this random end. A part of the archive ends there, whichever runs were added or deleted. */
+/**
+ * The archive is cut into parts at ids that end in this, one in 4,096. The cuts thus stay in place when runs are added
+ * or deleted, and the next backup can reuse the unchanged parts.
+ */
 const PART_END = '000';
 /** Likewise for the audit log, by the time of an entry. */
 const AUDIT_ENTRIES_PER_PART = 4_093;
@@ -183,7 +186,10 @@ export class ClusterCopy {
     return bound ?? (await new HistoryStore(this.client, this.#root).read())?.servers[0]?.databaseId;
   }
 
-  /** A failure of the cluster leaves the backup incomplete. One of the destination ends it. */
+  /**
+   * Runs `work` against a namespace's processes. If the cluster fails, the backup continues as incomplete. If the
+   * destination fails, it is aborted.
+   */
   async #withSource<T>(namespace: string, what: string, work: (source: NamespaceSource) => Promise<T>) {
     const { context } = this.#options;
     try {

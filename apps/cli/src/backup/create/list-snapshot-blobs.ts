@@ -24,7 +24,7 @@ export async function* listSnapshotBlobs(
   }
 }
 
-/** The collector keeps all blobs of a task whose records it cannot follow. A backup takes those that their text names. */
+/** Finds the blobs of a task whose records cannot be decoded, by searching their text for references. */
 async function searchRecords(
   snapshot: Coordination,
   layout: Layout,

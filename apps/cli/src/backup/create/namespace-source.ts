@@ -9,7 +9,7 @@ import { type BlobReference, namespaceRoot } from '@reeve/tasks';
 import type { AuditListing, AuditQuery } from '@reeve/tasks/audit';
 import { type Context, withReeve } from '../../context.ts';
 
-/** Bridges a restart of history. */
+/** Retries for long enough to outlast a restart of history. */
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 4_000, jitter: 0.2 };
 const TRIES_MAX = 6;
 

@@ -98,7 +98,7 @@ export class ReleaseCopier {
       const [hash, writer] = [createHash('sha256'), new FileWriter(this.#objects)];
       for await (const chunk of response.body) {
         hash.update(chunk);
-        // The repository has limits of its own.
+        // Lift the limit on the agent's silence during the write, because the repository has its own timeouts.
         expectWithin(TRANSFER_MS_MAX);
         await writer.write(Buffer.from(chunk));
         expectWithin(SILENCE_MS_MAX);

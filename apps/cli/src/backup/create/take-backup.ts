@@ -70,7 +70,10 @@ async function copyCluster(options: CopyOptions, check: (own: Pick<Manifest, 'cl
   }
 }
 
-/** Keeps an empty or outdated cluster from hiding the backups that a restore needs, and from pruning them. */
+/**
+ * Refuses to back up a cluster that is another one, or older, than that of the newest backup. An empty or outdated
+ * cluster would otherwise hide, and then prune, the backups that a restore needs.
+ */
 export function requireSuccessor(
   own: Pick<Manifest, 'cluster' | 'zxid'>,
   newest: Pick<Manifest, 'id' | 'cluster' | 'zxid'> | undefined,

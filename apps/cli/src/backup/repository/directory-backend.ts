@@ -42,7 +42,7 @@ export class DirectoryBackend {
   async delete(key: string): Promise<void> {
     const file = join(this.#directory, key);
     await rm(file, { force: true });
-    // A manifest must not return after a crash, when its objects are gone.
+    // Make a manifest's deletion durable, or a crash could bring it back after its objects have been deleted.
     if (key.endsWith('.json')) await nodeDisk.syncDirectory(dirname(file));
   }
 
@@ -54,7 +54,7 @@ export class DirectoryBackend {
     yield page;
   }
 
-  /** A backup that root takes by hand must not lock the service out of its own directory. */
+  /** If root runs the backup, gives new files to the directory's owner, so that the service can still use them. */
   async #handOver(path: string): Promise<void> {
     if (process.getuid?.() !== 0) return;
     const { uid, gid } = await stat(this.#directory);

@@ -50,7 +50,7 @@ export class RepositoryLock {
     } finally {
       clearInterval(timer);
       await lock.#renewing;
-      // A lock that stays behind expires.
+      // A failed deletion is harmless, because the lock expires.
       await repository.delete('locks', lock.#name).catch(() => undefined);
     }
   }

@@ -76,7 +76,7 @@ export async function restoreFile(target: HostTarget, file: string): Promise<Res
   try {
     const aside = nameAside();
     const replaced = await listReplaced(pending, target, aside);
-    // Standard input can be read only once.
+    // Validate the file before anything changes, unless it is standard input, which can be read only once.
     if (file !== '-') await readBackup(file);
     await pending?.begin(aside);
     return { ...(await finishCoordinator(pending, target, file)), replaced };
@@ -118,7 +118,7 @@ function requireReplaceable({ database }: HistoryTarget, { force }: HostTarget):
   return database.directory;
 }
 
-/** Working data must not make way for a backup that turns out to be corrupt. */
+/** Verifies the whole backup before existing data is moved aside for it. */
 async function requireIntact(source: RestoreSource): Promise<void> {
   const [damage] = (await verifyBackup(source.repository, source.manifest, source)).damage;
   if (damage !== undefined)

@@ -6,7 +6,7 @@ import { updateCluster } from '../update-cluster.ts';
 import type { Deployment } from './deployment.ts';
 import { checksum, ETC, inspectionScript, parseHostState } from './host-state.ts';
 
-/** The manual told operators to add their database to this file on the host. */
+/** On hosts with separate units, operators added their database URL to this file by hand. */
 const HISTORY_ENV = 'history.env';
 const PATHS = { dataDir: '/var/lib/reeve', logDir: '/var/lib/reeve', historyDir: HISTORY_DIR };
 

@@ -14,7 +14,7 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   const { version } = deployment.options;
   const hosts = await deployment.inspectAll(names);
   requireSafeInstall(hosts, deployment.options);
-  // From now on, hosts may run with secrets that a rotation must not withdraw.
+  // Mark the directory as deployed, so that `reeve rotate finish` does not withdraw secrets that hosts still use.
   if (!deployment.files.has(APPLIED_FILE)) await deployment.save(new Map(deployment.files).set(APPLIED_FILE, ''));
   await prepareHosts(deployment, hosts);
   const { status } = await deployment.queryEnsemble();

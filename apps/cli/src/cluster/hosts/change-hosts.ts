@@ -95,7 +95,7 @@ async function renewHost(deployment: Deployment, address: string): Promise<void>
   await requireEnsemble(deployment);
   const hosts = await deployment.inspectAll();
   const host = hosts.find((one) => one.address === address) as Host;
-  // Only the other members may have the latest writes afterwards.
+  // This host loses its data, so the other members need a majority by themselves.
   const { members } = await deployment.queryEnsemble(deployment.addresses.filter((one) => one !== address));
   if (members.filter(({ state }) => state === 'serving').length * 2 <= hosts.length) {
     throw refusal(`The members other than ${address} have no majority`, 'Check "reeve coordinator status".');
@@ -131,7 +131,8 @@ async function inspectLeaving(deployment: Deployment, address: string, model?: s
   try {
     return await deployment.inspect(address, model);
   } catch (error) {
-    // If its coordinator answers, so might its history process, which must not get a twin.
+    // Treat the host as lost only if its coordinator is unreachable too. Otherwise its history process may still run,
+    // and the successor would start a second one.
     const [member] = (await deployment.queryEnsemble([address])).members;
     if (codeOf(error) !== 'unreachable' || member?.state !== 'unreachable') throw error;
     await deployment.report(address, 'unreachable', 'does not answer, so it counts as lost');

@@ -8,7 +8,10 @@ import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
 import { findAgentName, type Host } from './host-plan.ts';
 
-/** Marks the drains that these commands lift again, also in a later run. An operator's own drain stays. */
+/**
+ * The reason stored with the drains of these commands. They lift only those, even in a later run, and never an
+ * operator's.
+ */
 const REASON = 'reeve cluster';
 
 /** The fleet workers of a host, from before its restart. */

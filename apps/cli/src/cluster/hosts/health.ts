@@ -14,7 +14,10 @@ import { READ_LOG, READ_SERVICE } from './host-scripts.ts';
 
 const POLL_MS = 500;
 const REQUEST_MS_MAX = 5_000;
-/** A service in a crash loop is healthy for moments. This outlasts the restart delay of the unit. */
+/**
+ * How long a host must stay healthy. It exceeds the unit's restart delay, because a service in a crash loop is briefly
+ * healthy.
+ */
 const STEADY_MS = 4_000;
 /** How often to ask systemd whether it has given up. */
 const SERVICE_POLL_MS = 5_000;

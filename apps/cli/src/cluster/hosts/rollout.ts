@@ -142,7 +142,7 @@ export async function prepareStop(deployment: Deployment, host: Host): Promise<E
     requireSpareMember(await deployment.queryEnsemble(addresses), deployment.toClientAddress(host.address));
   await requireSpare();
   const earlier = await drainWorkers(deployment, host);
-  // A member may have failed during the wait.
+  // Check again, because a member may have failed during the drain.
   await requireSpare();
   return earlier;
 }
@@ -153,7 +153,10 @@ async function cycle(deployment: Deployment, host: Host, { whileStopped }: Resta
   await startHost(deployment, host);
 }
 
-/** A firewall or a wrong certificate hides working coordinators from this machine. Restarting those together is an outage. */
+/**
+ * Refuses to restart several running hosts together only because their coordinators do not answer. A firewall or a
+ * wrong certificate may be hiding them from this machine, and the restart would cause an outage.
+ */
 function requireReallyDown(hidden: readonly Host[]): void {
   if (hidden.length < 2) return;
   throw refusal(

@@ -65,7 +65,7 @@ export class Ssh {
       signal: this.#stop,
       timeout: timeoutMs,
     });
-    // The exit code explains a pipe that closes early.
+    // Ignore a pipe that closes early: the exit code reports the failure.
     child.stdin.on('error', () => {});
     return child;
   }

@@ -60,7 +60,7 @@ export async function showAudit(context: Context, raw: RawAudit): Promise<ExitCo
       left -= entries.length;
       before = report.next;
     } while (before !== undefined && left > 0 && report.incomplete === undefined);
-    // Unless they were asked for, and so are among the entries.
+    // Print the gaps separately, unless the filter selects them and they are already among the entries.
     const areGapsListed = filter.category?.includes('gaps') ?? filter.action?.includes('audit.gap');
     if (output.format === 'json' && !areGapsListed && raw.before === undefined)
       for (const gap of report.gaps) await output.json(gap);

@@ -56,7 +56,7 @@ function addSubcommands(parent: Command, act: Act): void {
     .action((raw: RawRepository, self: Command) =>
       act(self, async (context) => (await loadRepository()).verify(context, raw)),
     );
-  // The parent consumes `--keep`.
+  // The parent command also defines `--keep` and parses it, so it is read with `optsWithGlobals()`.
   add('prune', 'Delete older backups, and the files that no backup uses')
     .option('--keep <count>', 'Number of complete backups to keep', keepCount)
     .action((_raw, self: Command) =>

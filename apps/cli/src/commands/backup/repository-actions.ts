@@ -74,7 +74,8 @@ export async function verify({ output, signal }: Context, raw: RawRepository): P
 export async function prune({ output, signal }: Context, { from, keep }: RawRepository): Promise<ExitCode> {
   if (keep === undefined) throw usageError('--keep is required', 'Example: --keep 48.');
   const repository = openRepository(from, '--from');
-  // A mistyped directory must not get a lock, nor lose files that look like objects.
+  // Fail if the directory has no backups: a mistyped one must not get a lock file, or lose files that look like
+  // objects.
   if ((await repository.listBackups()).length === 0) await findBackup(repository, undefined);
   const result = await pruneBackups(repository, { keep, signal });
   await output.show(result, () => describePrune(result));

@@ -37,7 +37,8 @@ export async function signOut(context: Context, given: string, scope: 'cluster' 
     }
   }
   if (outcomes.length === 0) throw [...failures.values()][0];
-  // Once the command has returned, the consoles refuse the next request.
+  // Wait until all consoles know of the sign-out, so that they refuse the user's next request once this command
+  // returns.
   await sleep(SIGN_OUT_MS);
   if (failures.size > 0) throw toPartialError(user, outcomes, failures);
   return report(context, user, outcomes);

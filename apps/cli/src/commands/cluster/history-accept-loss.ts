@@ -28,7 +28,10 @@ export async function acceptLoss(context: Context): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-/** Keeps the store's identity while a process serves it, so that a misconfigured second process cannot take its place. */
+/**
+ * Records that the lost blobs are given up. The store itself is given up only if no process serves it, or a
+ * misconfigured second process could take its place.
+ */
 export async function recordAcceptance(client: Coordination, root: string): Promise<'blobs' | 'store'> {
   const servers = (await new HistoryStore(client, root).read())?.servers ?? [];
   const accepted = servers.some(({ blobProblem }) => blobProblem === undefined || blobProblem.kind === 'corrupt')

@@ -182,7 +182,7 @@ async function changeAll(
     stillFitting,
     scope,
   };
-  // A process that is killed cannot print this afterwards.
+  // Print how to continue before a long change starts, because a killed process cannot print it afterwards.
   const isLong = taskIds.length > Math.min(perSecond ?? LONG_CHANGE_TASKS, LONG_CHANGE_TASKS);
   if (isLong && raw.upTo === undefined) output.note(`If this is interrupted, ${describeContinuation(upTo)}.`);
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });

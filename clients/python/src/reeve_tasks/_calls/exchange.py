@@ -199,7 +199,8 @@ class Exchange:
         if self._awaited.pop(number, None) is None:
             return False
         if self._is_durable:
-            # Their outcomes are recorded. An undo begins only after the last answer that the handler will get.
+            # A durable handler's answer means that the outcomes of all tries are recorded. No undo try is lost, because
+            # undos begin only after the last answer.
             self._tries.clear()
         else:
             del self._kept[number]

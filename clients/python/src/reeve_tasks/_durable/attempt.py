@@ -33,7 +33,7 @@ async def run_durable(run: Run, handler: Handler[Any, Any]) -> Json | None:
     with contextlib.suppress(asyncio.CancelledError):
         await asyncio.Event().wait()
     session.close()
-    # The steps first, because they may use what the handler's `with` blocks close.
+    # Unwind the steps before the handler, because they may use resources that its `with` blocks close.
     left = (await asyncio.wait(session.tasks, timeout=UNWIND_SECONDS))[1] if session.tasks else ()
     if not session.unwind():
         main.cancel()

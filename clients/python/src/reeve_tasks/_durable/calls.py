@@ -109,14 +109,15 @@ class Calls:
     async def _make(self, subject: str, add: Callable[[], tuple[list[int], object]], *, blocks: bool) -> Any:
         session = self.session
         if session.is_over:
-            # A loop that swallows `Suspended` must not block the other handlers.
+            # Yield first, so that a loop that swallows `Suspended` does not block the other handlers.
             await asyncio.sleep(0)
         with session.open(subject):
             numbers, recorded = add()
             try:
                 if recorded is UNKNOWN:
                     return await session.ask(numbers[-1], blocks=blocks)
-                # A concurrent call has to fail on a replay too.
+                # Yield although the outcome is recorded, so that a concurrent call is detected and refused on a replay
+                # too.
                 await asyncio.sleep(0)
                 return recorded
             finally:

@@ -204,7 +204,8 @@ class DurableContext(TaskContext):
         try:
             return signal and ReceivedSignal(signal["name"], decode(signal.get("payload"), payload_type))
         except InvalidValueError as error:
-            # The step tells later replays that the handler has seen this error, and that the type has not changed.
+            # Record the refusal as a step. A replay then raises this error again, and does not mistake it for a changed
+            # type.
             refusal = f"{name[:REFUSAL_NAME_LENGTH_MAX]} (invalid payload)"
             if name in self._session.succeeded and refusal not in self._session.succeeded:
                 self._session.hand_back(f"the signal of wait {quote(name)}", error)

@@ -193,7 +193,8 @@ class Session:
             if (running := self._tries.get(message["id"])) is not None:
                 running.stop(message["stop"])
         elif self._answer is not None and self._answer[0] == message["id"] and not self._answer[1].done():
-            # Another console has interrupted the call without knowing of them.
+            # Stop the tries that still run: after a move, the new console may have interrupted the call without knowing
+            # of them.
             for running in list(self._tries.values()):
                 running.stop("cancelled")
             self._answer[1].set_result(message)

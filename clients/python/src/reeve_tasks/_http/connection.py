@@ -82,7 +82,7 @@ class Connection:
     async def send(self, message: bytes) -> None:
         self._is_kept, self.status = False, 0
         view = memoryview(message)
-        # A timeout covers one whole send, and a slow link is not a silent one.
+        # Send in blocks, so that the timeout applies to each and a slow link is not mistaken for a silent one.
         for start in range(0, len(view), SEND_BYTES):
             block = view[start : start + SEND_BYTES]
             if self._tls is not None:

@@ -160,7 +160,8 @@ class Tries:
         self._untrusted = self._untrusted + 1 if failure.kind == "untrusted" else 0
         if failure.kind in ("final", "foreign") or self._untrusted == count:
             raise failure.error
-        # Also at the deadline, or operations with a short one would never get past a silent console.
+        # Switch consoles before checking the deadline, or operations with a short one would never get past a silent
+        # console.
         self._index = self._transport.current = (self._index + 1) % count
         deadline.check()
         deadline.obstacle = failure.error

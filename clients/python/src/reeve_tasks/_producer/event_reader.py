@@ -47,7 +47,8 @@ class EventReader:
         """`grace` is how long a task that does not exist is awaited. With `poll_ms`, it reads only one response."""
         self._transport, self._task_id, self._deadline = transport, task_id, deadline
         self._streams = None if streams is None else check_names(streams, "stream")
-        # The id of the last event would get the status 204, and not that event again.
+        # Strip the suffix of the final event's id. With it, the console would answer 204 instead of sending that event
+        # again.
         self._after = _check_event_id(after or "").removesuffix(LAST_EVENT_SUFFIX)
         self._waits, self._state, self._poll_ms = waits, state, poll_ms
         self._grace_end = time.monotonic() + grace

@@ -108,7 +108,8 @@ class TaskCalls:
         fields = {"payload": payload, **without_none(id=new_task_id() if id is None else id, wait=wait, by=by)}
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
         receipt = await self._write(Request("POST", path, dumps(to_value(fields, "signal")), is_write=True))
-        # Without an `id`, only this call's own try can have sent it, before a lost response.
+        # A duplicate without the caller's `id` is this call's own earlier try, whose response was lost, so it counts as
+        # sent.
         return id is None or not receipt["duplicate"]
 
     async def create_token(

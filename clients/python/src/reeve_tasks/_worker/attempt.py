@@ -104,7 +104,7 @@ class Attempt:
         with self._lock:
             if self.stop_reason is None and self._exchange is not None and self._exchange.is_hung:
                 self._is_end_held = True
-            # What a stopped handler returns may be partial.
+            # Discard the result of a handler that was told to stop, because it may be partial.
             elif self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
                 self.end = Part.from_failure(self._describe_stop())
             elif isinstance(outcome, bytes):
@@ -155,7 +155,8 @@ class Attempt:
                     Part("published state", b'"serial":%d,"value":%b' % (self._serial, self._published))
                 )
                 self._serial, self._published = self._serial + 1, None
-            # An upload continues although there is a later checkpoint, or none might ever be stored.
+            # Finish the current upload before a newer checkpoint, or a handler that saves often would never get one
+            # stored.
             if self.saving is None or not self.saving.is_uploading:
                 self.saving = self._state
             parts = self._writes + ([self.saving] if self.saving else [])

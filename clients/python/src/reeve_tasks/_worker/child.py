@@ -89,7 +89,7 @@ def _leave_signals_to_parent() -> None:
     """A service manager may signal all processes at once. Not SIG_IGN, which a handler's subprocesses would inherit."""
     for number in _SIGNALS:
         signal.signal(number, lambda _number, _frame: None)
-    # The parent has blocked them, so that none arrives earlier.
+    # The parent blocks these signals at the start, so that none arrives before the handlers above are installed.
     signal.pthread_sigmask(signal.SIG_UNBLOCK, _SIGNALS)
 
 

@@ -69,7 +69,8 @@ class Consoles:
                 if error.code != "other_console" or is_over:
                     raise
                 if misses % MISSES_PER_CONNECTION == 0:
-                    # A balancer may assign whole connections, and two workers may take turns at a round robin.
+                    # Reconnect after a random pause. A balancer may pin a connection to one console, and with round
+                    # robin two workers that retry in step could each keep reaching the wrong one.
                     self._transport.close()
                     time.sleep(_random.uniform(0, PAUSE_SECONDS_MAX))
                 if not is_due():

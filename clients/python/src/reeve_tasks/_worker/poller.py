@@ -88,8 +88,8 @@ class Poller:
                 return True
             sent = time.monotonic()
             left = max(0.1, lease.until - sent)
-            # After a failure, a poll without values secures the lease. Chance keeps the polls with values from
-            # always meeting the same dead console behind a load balancer.
+            # After a failure, send a poll without values to renew the lease. Choose at random, or behind a round-robin
+            # load balancer the polls with values could always reach the same dead console.
             is_bare = failures > 0 and (left < lease.seconds / 2 or _random.random() < 0.5)
             poll = self._attempts.build_poll(is_bare=is_bare, inline_bytes_max=lease.inline_bytes_max)
             self._in_flight = [call for call in self._in_flight if not call.done()]
@@ -196,7 +196,8 @@ class Poller:
         attempt = Attempt(task, self._news.announce)
         self._attempts.add(attempt)
         if self._leave_at < math.inf:
-            # From a poll that was lost. Its handler has not run, so even an at-most-once task can go back.
+            # The task comes from a poll whose response was lost. Its handler has not run, so even an at-most-once task
+            # can be returned.
             attempt.finish({"returned": True})
         elif has_downloads(task):
             self._threads.start(functools.partial(self._download, self._lease, attempt, task))

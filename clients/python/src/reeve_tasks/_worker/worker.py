@@ -78,7 +78,7 @@ class Worker:
         if not LEASE_MS_MIN <= lease_ms <= LEASE_MS_MAX:
             raise invalid_options(f"Invalid lease {quote(lease)}.", "Use 4 to 40 seconds.")
         self._drain_seconds = to_seconds(drain_timeout, "drain_timeout")
-        # First, because a module may load the environment.
+        # Import the handlers first, because a module may set environment variables that the options below read.
         catalog = Catalog([handlers] if isinstance(handlers, str | Handler | types.ModuleType) else handlers)
         self._target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._handlers = catalog.handlers
@@ -117,7 +117,7 @@ class Worker:
             try:
                 done.set_result(self._serve(loop))
             except BaseException as error:
-                # An application may not look at its task until it shuts down.
+                # Log the error now, because an application may not await the worker's task until it shuts down.
                 log.error("the worker has stopped: %s", error)
                 done.set_exception(error)
 

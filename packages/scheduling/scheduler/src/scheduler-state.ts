@@ -279,7 +279,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Applies the spec of a task from `takeUncounted`. */
   learnQueue(task: PendingTask, { spec }: TaskRecords): void {
     const view = this.#cluster.task(task.taskId);
-    // Otherwise the task has finished meanwhile, and the read is stale.
+    // Ignore the read if the task has finished meanwhile.
     if (view?.pending !== task) return;
     if (spec?.kind === 'found') this.#applySpec(task, spec);
     this.shares.update(view);
@@ -307,10 +307,11 @@ export class SchedulerState implements ClusterStateListener {
     const task = view?.pending;
     if (view === undefined || task?.stage !== 'reserved') return;
     task.unreserve();
-    // The never-assigned marker is gone. A replacement would have been seen already, so a worker once had the task.
+    // The write failed on the deduplication key's never-assigned marker. A replacement would have been seen already, so
+    // a worker once had the task: do not expect the marker again.
     if (part > 0) task.unstarted = undefined;
     this.#backlog.leave(task);
-    // A delay would let later tasks of a serial key pass.
+    // Do not delay a task with a serial key, or later tasks of that key would pass it.
     if (!hasSerialKey(task)) task.notBefore = Math.max(task.notBefore, until);
     if (task.spec === 'outdated') this.#reread(view);
     else if (view.phase === 'waiting') this.#classifyWaiting(view);
@@ -376,7 +377,10 @@ export class SchedulerState implements ClusterStateListener {
     return 'learned';
   }
 
-  /** An attempt that ends in a retry frees a slot too. A task that was handed back or inherited says nothing about a rate. */
+  /**
+   * Counts an attempt that ended in a retry towards its worker's rate, because it frees a slot too. Ignores tasks that
+   * were handed back or inherited.
+   */
   #countRetried(task: PendingTask, { history }: RetryRecord): void {
     const last = history?.at(-1);
     if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
@@ -668,7 +672,8 @@ export class SchedulerState implements ClusterStateListener {
   #enter(task: PendingTask): void {
     const view = this.#cluster.task(task.taskId);
     if (view?.hasJournal || view?.hasLinks) this.#backlog.requireResumer(task, view);
-    // Its spec is read first, because a parent with an unread spec holds back the children that it has to wait for.
+    // Hold a task back for its request only once its spec is read. An unread parent holds back its children, which it
+    // may be waiting for.
     const isPreparing = view !== undefined && task.requirements !== undefined && this.requests.holdBack(view);
     if (isPreparing || this.#successors.holdBack(task)) this.#backlog.lock(task);
     else this.#backlog.enter(task, this.#now);

@@ -394,7 +394,8 @@ export class PendingTask {
     const details = PendingTask.#edit(this);
     details.isRetryInherited = false;
     const { keptKeys: recorded, lastEnd, isCleaningUp } = toTaskProgress(record);
-    // The record lacks the keys of `keepOrder` if the worker was lost, or is of an earlier release.
+    // Add the keys that `keepOrder` keeps, because the record lacks them if the worker was lost or is of an earlier
+    // release.
     const keptKeys = lastEnd === undefined ? recorded : addOrderedKeys(recorded, details);
     const cost = findNextCost(details, record);
     details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp, cost };

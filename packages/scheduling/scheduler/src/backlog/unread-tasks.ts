@@ -88,7 +88,8 @@ export class UnreadTasks {
   #takeFresh(countMax: number): readonly PendingTask[] {
     this.#end = this.#end === 'oldest' && this.#latest.length > 0 ? 'latest' : 'oldest';
     const latest = this.#end === 'latest' ? this.#takeFrom(this.#latest, countMax) : [];
-    // The rest is read in its turn. The tasks of both ends thus reach their ready queues in order, which is cheapest.
+    // Forget the remaining latest arrivals, which `#fresh` yields in their turn. Both ends then reach their ready
+    // queues in order, which is cheapest.
     if (this.#end === 'latest') this.#latest = [];
     return latest.length > 0 ? latest.toReversed() : this.#takeFrom(this.#fresh, countMax);
   }

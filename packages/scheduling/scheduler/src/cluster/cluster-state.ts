@@ -169,7 +169,10 @@ export class ClusterState {
     }
   }
 
-  /** The end of an attempt looks its task up in several maps, which is much faster with the very string that they hold. */
+  /**
+   * Swaps in the id string that the maps already hold. The end of an attempt looks its task up several times, which is
+   * much faster with the identical string.
+   */
   #withStoredId(location: PathKind): PathKind {
     if (location.kind !== 'status' && location.kind !== 'retry') return location;
     return { kind: location.kind, taskId: this.task(location.taskId)?.taskId ?? location.taskId };

@@ -180,12 +180,13 @@ export class Cancellations {
     this.check(parent);
     if (isUnfinished(this.#find(parent))) return;
     this.#bridge(parent);
-    // A cascade may have passed through the parent before this child was read.
+    // Check the ancestors again, because a cascade may have passed through the parent before this child's spec was
+    // read.
     for (const id of this.#listLine(parent)) if (this.#families.get(id)?.mayBeCancelled) this.check(id);
   }
 
   #linkFinished(link: FinishedLink): void {
-    // Deleting and resubmitting ids can form a cycle.
+    // Stop at a cycle, which deleting and resubmitting ids can form.
     if (link.parent === link.taskId || this.#listLine(link.parent).includes(link.taskId)) return;
     const { gap, above, mayBeCancelled } = this.#families.get(link.taskId) as Family;
     this.#link(link, link, { gap: gap + 1, above: above.slice(above.indexOf(link.parent) + 1), mayBeCancelled });
@@ -205,7 +206,7 @@ export class Cancellations {
     if (isPending && this.#families.get(parent)?.mayBeCancelled === true) return true;
     const view = this.#find(parent);
     if (view?.hasSpec !== true || view.finished) return false;
-    // An unread spec may name a deadline, or a parent that is cancelled.
+    // Hold the children back while the parent's spec is unread: it may show a missed deadline, or a cancelled ancestor.
     return view.pending?.requirements === undefined || this.#isOverdue(view);
   }
 

@@ -135,7 +135,7 @@ export class SuspendedTasks {
     this.#watchers.set(taskId, (this.#watchers.get(taskId) ?? new Set<PendingTask>()).add(task));
   }
 
-  /** A deleted task will never finish, and the handler has to learn that. */
+  /** A deleted task counts as finished. It never will finish, so the waiting handler must be woken to learn that. */
   #hasFinished(taskId: TaskId): boolean {
     const phase = this.#options.find(taskId)?.phase;
     return phase !== 'waiting' && phase !== 'assigned';

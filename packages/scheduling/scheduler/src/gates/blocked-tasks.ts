@@ -58,7 +58,8 @@ export class BlockedTasks {
   /** Parks a task that was taken from its ready queue. */
   add(task: PendingTask, readyQueue: ReadyQueue, { gate, allowance }: KeyBlock): void {
     const line = this.findLine(gate, allowance.name) ?? this.#addLine(new KeyLine(gate, allowance, this.#isRunnable));
-    // A task that returns to its line shows that the key is full again, so the line needs no check.
+    // A released task that is parked again shows that the key is full, so remove it without scheduling a check of the
+    // line.
     if (task.line === line) line.remove(task);
     else this.remove(task);
     line.add(task, readyQueue);

@@ -98,7 +98,8 @@ export class ConcurrencyGate implements Gate {
   /** Updates the counts after a task or its reservation changed. */
   update(view: TaskView): void {
     if (!this.isCounting) return;
-    // A task that was handed back may be assigned again, and start, before its worker has updated its record.
+    // Forget the blob store wait once the task is unassigned. It may be assigned again and start before its worker has
+    // updated its record.
     if (view.phase !== 'assigned' && this.#awaitingStore.size > 0) this.#awaitingStore.delete(view.taskId);
     const task = view.pending;
     const isTaken = view.phase === 'assigned' || task?.stage === 'reserved';

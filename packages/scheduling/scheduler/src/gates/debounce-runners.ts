@@ -36,7 +36,7 @@ export class DebounceRunners {
 }
 
 function toRunners(record: RecordResult<UniqueRecord>): Runners {
-  // A key is deleted only after its holder and that task's predecessor.
+  // A missing key has no runners, because a key is deleted only after its holder and that task's predecessor.
   if (record.kind !== 'found') return record.kind === 'missing' ? [] : 'any';
   const { taskId, after = 'unknown' } = record.value;
   return after === 'unknown' ? 'any' : [taskId, after].filter(isTaskId);

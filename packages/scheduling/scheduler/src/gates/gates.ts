@@ -83,7 +83,8 @@ export class Gates {
 
   /** Returns the limit that blocks a ready queue, given its first task. */
   findQueueBlock(head: PendingTask): Allowance | undefined {
-    // The task of a step has passed the pauses and limits of its queue. The step only waits for the restore of the rates.
+    // A step's task has already passed the pauses and limits of its queue, so the step waits only while a new primary
+    // restores the rate limits.
     if (head instanceof PendingStep) return this.rates.ofQueue(head)[0];
     for (const gate of this.#all) {
       const allowances = gate.ofQueue?.(head) ?? NONE;

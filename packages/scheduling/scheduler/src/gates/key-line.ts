@@ -99,7 +99,7 @@ export class KeyLine {
     const isParked = this.has(task);
     task.line = undefined;
     if (section === undefined) return false;
-    // The task behind a parked one may cost less.
+    // Removing a parked task needs a check too, because the next one may cost less and fit.
     if (isParked) this.#takeOut(task, section);
     else if (section.released === task) section.released = undefined;
     else return false;
@@ -124,7 +124,8 @@ export class KeyLine {
       const allowance = this.gate.ofKey?.(task, this.key);
       if (allowance === undefined || !isBlocking(allowance, section.needsRelease ? 0 : promised)) {
         promised += allowance?.cost ?? 0;
-        // Each start changes whose turn it is, and has the line checked again.
+        // With several tenants, release one task at a time: each start changes whose turn it is, and triggers another
+        // check.
         if (section.soleAccount === undefined) contenders.remove(section);
         this.#release(task, section);
         continue;
@@ -137,7 +138,10 @@ export class KeyLine {
     return passedBlock;
   }
 
-  /** Reservations go by age and the line by fairness, so a task may stand behind one that waits for it. */
+  /**
+   * Releases the tasks for which the blocking room is reserved. Reservations go by age and the line by fairness, so
+   * such a task may be parked behind one that waits for it.
+   */
   stopAt(block: Allowance): Allowance {
     for (const earlier of block.reservedFor ?? NONE) this.#releaseOnly(earlier);
     return block;

@@ -120,7 +120,7 @@ export class RateGate implements Gate {
       const amount = costOfKey(cost, key);
       if (bucket === undefined || amount === 0) continue;
       charges.push(this.buckets.charge(bucket, amount, this.#now));
-      // It may be another tenant's turn now, with a lower cost.
+      // Check the key's line again: it may now be the turn of another tenant, whose task costs less.
       this.#options.blocked.open(key);
     }
     return charges;

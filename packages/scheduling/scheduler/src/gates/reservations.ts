@@ -5,7 +5,10 @@ import { PendingStep } from '../steps/pending-step.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
 import { type Allowance, type Gate, NONE, RECHECK_MS } from './gate.ts';
 
-/** Two setbacks only show that a task has several limits. The third shows that it has lost a turn that it had. */
+/**
+ * How often a task is blocked before it reserves room. Twice only shows that it has several limits; a third time shows
+ * that it has lost room that it had.
+ */
 const SETBACKS_MIN = 3;
 /**
  * How long a task's first reservation lasts. It must lapse, because the task that holds a missing limit may wait for any

@@ -30,7 +30,10 @@ export interface Charge {
 /** Ordinary latency must not make a worker hand back a rate-limited task or step. */
 const START_WITHIN_MS_MIN = 250;
 
-/** A delay of one refill adds at most one start to a window, and is not worth the loss of a token. */
+/**
+ * Returns how late a rate-limited task may still start. A delay of up to one refill adds at most one start to a window,
+ * which is better than wasting its token.
+ */
 export function toStartWithinMs(charges: readonly Charge[]): number {
   return Math.max(START_WITHIN_MS_MIN, Math.min(...charges.map(({ refillMs }) => refillMs)));
 }

@@ -150,7 +150,8 @@ class Placement {
     if (isShared && !this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
     const load = (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
     if (load === undefined || prefetch !== 'allowed') return load;
-    // A task that was queued at a worker when it stopped would stay pinned to a release on which it has never run.
+    // Do not prefetch a task that this worker would pin: if the worker stopped first, it would stay pinned to a release
+    // that never ran it.
     if (findNewPin(load.record, requirements) !== undefined && load.room('never') === 0) return undefined;
     if (head.largeBytes === 0) return load;
     return fitsPrefetch(head.largeBytes, load.tasks - load.record.slots) ? load : undefined;
@@ -170,7 +171,8 @@ class Placement {
   #awaitWorker(readyQueue: ReadyQueue, head: PendingTask): void {
     const { workers, gates } = this.#input;
     if (head.setbacks > 0) gates.reservations.noteNoWorker(head, (turn) => this.#wasOvertaken(turn, readyQueue));
-    // A task that is not prefetched would never get a free slot while later tasks keep being queued at its workers.
+    // Stop prefetching at these workers, or later tasks would keep filling their slots and this task would never get
+    // one.
     if (readyQueue.requirements.needs) for (const load of this.#resources.block(readyQueue, head)) load.stopPrefetch();
     else for (const group of readyQueue.groups) group.stopPrefetch();
     workers.awaitRoom(readyQueue);

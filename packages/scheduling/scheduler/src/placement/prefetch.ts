@@ -53,7 +53,10 @@ export class PrefetchEstimate {
     return Math.min(tasksMax, Math.floor(Math.max(steady, this.#countAtStart(now, slots, horizonMs))));
   }
 
-  /** A worker with many slots would idle between rounds until its rate shows. The length of its first tasks shows at once. */
+  /**
+   * Estimates the prefetch count from the length of the first tasks of a burst. Otherwise a worker with many slots
+   * would idle until its rate is measured.
+   */
   #countAtStart(now: number, slots: number, horizonMs: number): number {
     const elapsedMs = now - this.#runSince;
     if (elapsedMs <= 0 || elapsedMs > RAMP_MS || this.#endedInRun < RAMP_SAMPLE_MIN) return 0;

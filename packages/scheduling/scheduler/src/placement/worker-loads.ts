@@ -119,7 +119,8 @@ export class WorkerLoads {
   sweep(): void {
     for (const workerClass of this.#classes.values()) {
       workerClass.dropUnusedGroups();
-      // No event reports that a limit now blocks a task for which resources were reserved.
+      // Wake the queues that need resources on each sweep, because no event reports that a limit now blocks a task for
+      // which resources were reserved.
       for (const readyQueue of workerClass.waiting.keys()) if (readyQueue.requirements.needs) readyQueue.wake();
     }
   }

@@ -105,7 +105,8 @@ export class ExpiringTasks {
     if (expiry === undefined) return true;
     const views = readers.flatMap((taskId) => this.#find(taskId) ?? []);
     const holder = views.find((reader) => this.#needsChildren(reader) && !this.#isKeptFor(reader, view));
-    // The census has yet to read whether it is a workflow.
+    // Keep it while a finished reader is uncounted, because the census has yet to read whether that reader is a
+    // workflow.
     if (holder === undefined) return views.some(({ finished, counter }) => finished && counter === undefined);
     expiry.holder = holder;
     expiry.dueAt = undefined;
@@ -119,7 +120,10 @@ export class ExpiringTasks {
     this.#timers.push(expiry, dueAt);
   }
 
-  /** Tasks that have joined each other, or an ancestor, must not keep each other for ever. */
+  /**
+   * Whether `view` is kept, directly or not, for `holder`. Tasks that have joined each other must not keep each other
+   * for ever.
+   */
   #isKeptFor(view: TaskView, holder: TaskView): boolean {
     for (let next: TaskView | undefined = view; next !== undefined; next = this.#expiries.get(next)?.holder)
       if (next === holder) return true;

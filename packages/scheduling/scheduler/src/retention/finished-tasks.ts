@@ -176,7 +176,7 @@ export class FinishedTasks {
     if (status.kind === 'missing') return 'keep';
     // An unreadable status is of no use.
     if (status.kind === 'unreadable') return 'delete';
-    // It has another entry in the list of its family.
+    // Drop this entry, because the task has another one in `#largeFailures`.
     if (task.outcome !== 'failed_large' && this.#largeFailures.hasFamily(task.view.taskId)) return 'keep';
     const known = { ...task, at: status.ctime };
     const parents = this.#listParents(status, context.joiners?.get(task.view.taskId));
@@ -193,7 +193,7 @@ export class FinishedTasks {
     const { isResumable = true } = parents.get(parent.taskId) ?? {};
     if (parent.phase === 'absent' || findNeed({ isFinished: parent.finished, isResumable }) === undefined) return false;
     const holder = this.#findHolder(parent) ?? parent;
-    // Deleting and resubmitting ids can form a cycle.
+    // Stop at a cycle, which deleting and resubmitting ids can form.
     if (holder === task.view) return false;
     // A task that was retried and finished again can be a candidate twice.
     if (this.#children.findHolder(task.view) !== undefined) return true;

@@ -133,7 +133,8 @@ export class LimitedSteps {
       if (owner !== undefined) owner.getsNoOffers = false;
       this.#update(taskId);
     }
-    // One per plan, because two tasks may each need a key that is offered to the other.
+    // Lapse only one offer per plan: two tasks may each need a key that is offered to the other, and one lapse frees
+    // both.
     const owner = this.#lapses.takeDue(now);
     if (owner !== undefined) this.#lapse(owner);
   }
@@ -189,7 +190,10 @@ export class LimitedSteps {
     return this.#orphans.length === 0 ? NONE : this.#orphans.splice(0);
   }
 
-  /** A worker may act on a batch before the primary has the reply to its write. */
+  /**
+   * Whether the permit belongs to the task's current worker. A reserved worker counts, because it may act on a batch
+   * before the primary has the reply to its write.
+   */
   #isCurrent(taskId: TaskId, { record: { workerId } }: Permit): boolean {
     const view = this.#options.find(taskId);
     if (view?.phase === 'assigned') return view.workerId === workerId;
@@ -257,7 +261,10 @@ export class LimitedSteps {
     step.room = undefined;
   }
 
-  /** The task stays awake. Its steps return to their places when it asks for them. */
+  /**
+   * Withdraws the offers of a task that has not resumed in time. It stays awake, and its steps regain their places when
+   * it asks for them.
+   */
   #lapse(owner: Owner): void {
     const task = this.#options.find(owner.taskId)?.pending;
     if (task?.stage === 'reserved') return this.#startOffer(owner);
@@ -297,7 +304,10 @@ export class LimitedSteps {
     if (steps.length === 0) this.#owners.delete(taskId);
   }
 
-  /** An earlier primary may have granted it, and a worker asks again for a grant that has arrived late. */
+  /**
+   * Follows the stored state of a permit, which can differ: an earlier primary may have granted it, or a worker may
+   * have asked again after a late grant.
+   */
   #followPermit(step: PendingStep): void {
     if (step.room?.kind === 'granting') return;
     if (step.permit?.record.state === 'granted') {

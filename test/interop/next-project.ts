@@ -19,7 +19,7 @@ export class NextProject {
     cpSync(join(ROOT, 'examples/agent'), this.directory, { recursive: true, filter });
     const tarball = await pack();
     this.edit('package.json', (text) => text.replace('file:../..', `file:${tarball}`));
-    for (const [, path = '', text = ''] of `${readGuide('nextjs')}${readGuide('agents')}`.matchAll(
+    for (const [, path = '', text = ''] of `${readGuide('nextjs')}${readGuide('agent-chat')}`.matchAll(
       /```tsx\n\/\/ (\S+)\n(.*?)```/gs,
     )) {
       mkdirSync(dirname(join(this.directory, path)), { recursive: true });

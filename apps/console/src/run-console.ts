@@ -139,7 +139,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     live.stop();
     // Releasing the HTTP workers ends their polls, which the server would otherwise wait for.
     await Promise.all([ports.close(), turnWorkers.stop(), notifier.stop()]);
-    // A request in flight may have registered another worker.
+    // Stop them again, because a request in flight may have registered another worker.
     await turnWorkers.stop();
     watcher.stop();
     await audit.stop();

@@ -118,7 +118,7 @@ export class Term {
     const { pending, stopReason: reason } = page;
     const head = pending[0]?.seq ?? last.seq + 1;
     this.#lanes.advance(name, { head, left: rows.filter(({ seq }) => seq < head), reason, now: performance.now() });
-    // Otherwise a steady flow of new rows would keep joining the lane.
+    // Close an empty lane at once, or a steady flow of new rows would keep joining it.
     if (reason === undefined && (await this.#read(state, 1)).length === 0) this.#lanes.close(name);
     return reason === undefined;
   }

@@ -144,7 +144,10 @@ export class Child {
     if (this.#process.connected) this.#process.send(message, () => {});
   }
 
-  /** A signal to the child is meant only for the child, unless the parent receives one too. */
+  /**
+   * Stops a child that has received a stop signal. If the parent receives one too, its ordered shutdown does that
+   * instead.
+   */
   #onSignalled(): void {
     setTimeout(() => {
       if (!this.#stop.aborted) this.#send({ kind: 'stop' });

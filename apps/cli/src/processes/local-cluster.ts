@@ -133,7 +133,10 @@ export class LocalCluster {
     await history.ready().catch((error: unknown) => this.#reportStartFailure('history', messageOf(error)));
   }
 
-  /** If an earlier run had history, retention and queries would keep waiting for it. The database stays on disk. */
+  /**
+   * Disables the history of an earlier run, or retention and queries would keep waiting for it. The database stays on
+   * disk.
+   */
   async #disableHistory(): Promise<void> {
     if (!existsSync(this.#layout.historyDir)) return;
     const child = new Child(this.#toChildOptions('history', ['history', 'disable', '--connect', this.connect]));

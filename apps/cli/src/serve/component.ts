@@ -81,7 +81,8 @@ export class Component {
 
   #follow(child: Child): void {
     this.#missedChecks = 0;
-    // Before it is ready, an agent or a worker already starts processes, which inherit the score.
+    // Raise the score before the child is ready: an agent or a worker starts processes by then, and they must inherit
+    // it.
     if (child.pid !== undefined && this.plan.stage !== 'coordinator') raiseOomScore(child.pid);
     child.ready.then(
       (facts) => {

@@ -27,7 +27,7 @@ export class ConsoleProxy {
     upstream.once('response', (answer) => {
       const { connection: _own, 'keep-alive': _keepAlive, 'transfer-encoding': _encoding, ...rest } = answer.headers;
       response.writeHead(answer.statusCode ?? 502, rest);
-      // A stream may stay silent for long.
+      // Send the headers of a stream at once, because its first data may take long.
       if (rest['content-length'] === undefined) response.flushHeaders();
       answer.on('error', () => response.destroy()).pipe(response);
     });
@@ -37,7 +37,7 @@ export class ConsoleProxy {
       discardBody(request);
     });
     request.pipe(upstream);
-    // The console may reject a stream before its first line.
+    // Forward the headers of a streamed upload at once, so that the console can reject it before its first line.
     if (headers['transfer-encoding'] !== undefined) upstream.flushHeaders();
   }
 

@@ -95,7 +95,8 @@ async function announce(
   const url = `${gateway.protocol}//${formatAddress(gateway)}`;
   const facts = { connect: supervisor.connect, url, httpPort: gateway.port, dataDirectory: locateData(config).dataDir };
   log.logger.info({ event: 'serve_ready', ...facts }, 'all components are ready');
-  // Elsewhere, standard output is part of the log, which has one format and must not let its readers sign in.
+  // Print the text banner only on a terminal. Elsewhere, standard output is part of the log, which has one format and
+  // whose readers must not get the sign-in link.
   if (output.format === 'text' && !process.stdout.isTTY) return;
   await log.flush();
   const { consoleLink } = supervisor;

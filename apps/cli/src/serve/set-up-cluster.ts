@@ -36,7 +36,7 @@ export function setUpCluster(
     );
   };
   const setUp = async () => {
-    // A new namespace copies the operators and masters of the default one.
+    // Grant the roles first, because a new namespace copies the operators and masters of the default one.
     if (roles !== undefined) await grantRoles(roles, options);
     await createNamespaces(namespaces, options);
     for (const [namespace, settings] of Object.entries(namespaces)) {

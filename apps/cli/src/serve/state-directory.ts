@@ -17,7 +17,10 @@ const POLL_MS = 20;
 const TOKEN_BYTES = 32;
 
 interface ChildRecord {
-  /** Process ids and start times repeat after a reboot, and in another container. */
+  /**
+   * Identifies the boot, container and directory. Process ids and start times repeat after a reboot or in another
+   * container.
+   */
   readonly system: string;
   readonly children: readonly ProcessIdentity[];
 }
@@ -32,7 +35,10 @@ export class StateDirectory {
     this.#lock = lock;
   }
 
-  /** The coordinator has a lock of its own, but does not hold it while it restarts. @throws CliError `refused` */
+  /**
+   * Locks the directory against a second server. The coordinator's own lock is not enough, because it is released
+   * during a restart. @throws CliError `refused`
+   */
   static async lock(dataDir: string): Promise<StateDirectory> {
     const directory = join(dataDir, 'serve');
     try {
@@ -94,7 +100,8 @@ export class StateDirectory {
   #readChildren(): readonly ProcessIdentity[] {
     try {
       const { system, children } = JSON.parse(readFileSync(this.#childFile, 'utf8')) as ChildRecord;
-      // In a copy of a running server's directory, the record names that server's children.
+      // Ignore a record from another system or directory. In a copy of a running server's directory, it names live
+      // children of that server.
       return system === identifySystem(this.#directory) ? children : [];
     } catch {
       return [];

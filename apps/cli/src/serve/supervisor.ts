@@ -64,7 +64,7 @@ export class Supervisor {
     const coordinator = this.#config.coordinator === false ? Promise.resolve() : this.#startCoordinator();
     if (this.#connect === undefined) await coordinator;
     const setup = coordinator.then(() => this.#setUp());
-    // After a failure, the clients wait until they are stopped.
+    // If the coordinator or the setup fails, the clients never get their turn, and wait until they are stopped.
     const toTurn = (step: Promise<void>) => step.catch(() => new Promise(() => {}));
     const spawnClient = async (plan: ComponentPlan) => {
       const component = this.#spawn(() => plan, toTurn(plan.namespace === undefined ? coordinator : setup));

@@ -74,7 +74,7 @@ export class DeclaredPaths {
         end();
         throw error;
       });
-      // The event may be delivered before this function resumes.
+      // Read again if the watch has already fired: its event may be delivered before this function resumes.
       if (state !== 'reading') continue;
       state = 'armed';
       this.#known = new SensitiveHandlers(declarations);

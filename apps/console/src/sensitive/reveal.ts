@@ -101,7 +101,7 @@ export async function* maskEvents(
 ): AsyncGenerator<readonly FollowedEvent[], void> {
   for await (const batch of batches) {
     const masks = await findMasks({ state }, { spec }).catch(() => null);
-    // The reader reconnects after any end.
+    // End the stream if the paths cannot be read. The reader reconnects after any end.
     if (masks === null) return;
     if (masks === undefined) {
       yield batch;
@@ -117,7 +117,7 @@ export async function* maskEvents(
   }
 }
 
-/** For a caller that has asked for a value, and would take a mask for it. */
+/** The error for a caller that may not see a value, and would mistake a mask for the real one. */
 export function maskedError({ caller }: Pick<ViewContext, 'caller'>, what: string, taskId: string): ApiError {
   const advice = 'Use the "reveal" right, or add masked=true to the query to get it with masks.';
   const message = `The ${what} of task ${taskId} has sensitive values. ${describeCaller(caller)} lacks the "reveal" right.`;

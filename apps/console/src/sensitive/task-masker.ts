@@ -46,7 +46,7 @@ export class TaskMasker {
 
   maskReport(report: TaskReport): TaskReport {
     const { spec, status, retry, published, attempts, progress } = report;
-    // The hashes of logged lines would confirm a guess.
+    // Drop the hashes of logged lines, with which a reader could confirm a guess of a masked value.
     const { logged: _, ...retried } = retry ?? {};
     return {
       ...report,
@@ -133,7 +133,7 @@ export class TaskMasker {
     };
   }
 
-  /** The preview is the start of the value, and a hash would confirm a guess. */
+  /** Masks a blob's preview, which is the start of the value, and its hash, which could confirm a guess. */
   #maskBlob(blob: BlobReference, of: ValueKind): BlobReference {
     if (this.#masks[of].length === 0) return blob;
     this.changes += 1;

@@ -90,7 +90,7 @@ export class AttemptLogs {
     const headers = { authorization: `Bearer ${this.#token}` };
     const answer = await fetch(url, { headers, signal: timeoutSignal(TIMEOUT_MS) });
     if (answer.status === 401) {
-      // A revocation replaces the token.
+      // Retry with the current token, because a revocation replaces it.
       const refused = this.#token;
       this.#token = await this.#access.token();
       if (this.#token !== refused) return this.#fetch(url);

@@ -21,7 +21,7 @@ export function openPostgres(url: string, onIgnored: (parameters: readonly strin
       client.release();
       return result;
     } catch (error) {
-      // The next statement connects again, which finds a new primary.
+      // Discard the connection, so that the next statement connects again and finds a new primary.
       client.release(true);
       throw error;
     }

@@ -111,7 +111,7 @@ function needsNoUndo(pair: UndoPair, task: PastTask | undefined): boolean {
   }
 }
 
-/** A retry resets the count of attempts. */
+/** Whether the task may have run. A manual retry resets the count of attempts, so a retried task always counts. */
 export function mayHaveBegun({ status, wasRetried }: PastTask): boolean {
   return status === undefined || status.attempts > 0 || wasRetried;
 }

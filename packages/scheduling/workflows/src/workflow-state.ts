@@ -83,7 +83,10 @@ export class WorkflowState {
     this.#isHalted = true;
   }
 
-  /** A halt changes only the steps that would start. A replay then skips the others as the first attempt did. */
+  /**
+   * Applies a halt only to steps that would start. A replay then skips the other steps for the same reason as the first
+   * attempt.
+   */
   #decide(name: StepName, step: AnyStep): Pick<ReadyStep, 'skip' | 'error'> {
     const decision = this.#decideWithoutHalt(name, step);
     return decision.skip === undefined && this.#isHalted && !isCleanupStep(step) ? { skip: 'stopped' } : decision;
@@ -100,7 +103,8 @@ export class WorkflowState {
     }
     const isNeeded = fallbackFor !== undefined && this.#outcomes.get(fallbackFor)?.kind === 'failed';
     if (!isNeeded || skip === undefined || skip === 'upstream_failed') return { skip };
-    // Otherwise the workflow would succeed although neither step has done the work.
+    // Fail a fallback that is needed but skipped, or the workflow would succeed although neither step has done the
+    // work.
     const message = `Step ${fallbackFor} failed, and its fallback cannot replace it: ${SKIP_MESSAGES[skip]}.`;
     return { error: new StepError({ code: 'value_invalid' }, message) };
   }

@@ -40,20 +40,25 @@ export class TaskChecker {
     const handler = handlers.get(toHandlerWork(spec).handler) ?? handlers.get(FALLBACK_HANDLER);
     if (handler === undefined) return toUnchecked('the files have changed during the check');
     if (journal === undefined) return this.#checkPayload(handler, spec);
-    // The handler may change its payload and the results of its steps in place.
+    // Copy the task for a second replay, because the handler may change its payload and the results of its steps in
+    // place.
     const stored =
       journal.links.length > 0 || journal.record.hasSchema === undefined ? JSON.stringify(task) : undefined;
     const first = await this.#replay(handler, { ...task, journal });
     if (first.problem !== undefined) return toUnchecked(first.problem);
     if (first.changed.size === 0 || stored === undefined) return judgeReplay(first.observed);
-    // A payload with the current time or a random value differs on unchanged code too, and then between any two replays.
+    // A child's payload differs from the recorded one. Replay again, and report it only if both replays agree: a
+    // payload with the current time or a random value differs even on unchanged code.
     await sleep(CLOCK_TICK_MS);
     const second = await this.#replay(handler, JSON.parse(stored) as BegunTask);
     const changedChild = [...first.changed.values()].find(({ key, hash }) => second.changed.get(key)?.hash === hash);
     return judgeReplay({ ...first.observed, changedChild });
   }
 
-  /** The handler is not called, because its code outside steps must not run before the task is due. */
+  /**
+   * Checks only the payload of a task that has not begun. Calling the handler would run its code outside steps before
+   * the task is due.
+   */
   async #checkPayload(handler: HostedHandler, spec: TaskSpec): Promise<Verdict> {
     if (spec.repeat === 'once') return toVerdict('would_fail', 'would fail: a durable handler cannot run at most once');
     const checking = checkStored(handler.payload, toHandlerWork(spec).payload).then(

@@ -95,7 +95,7 @@ export function countCrashes({ workersLost, workersStopped = 0 }: Assignment): n
 /** Returns the counters of the retry record that ends an assignment. */
 export function encodeEnd({ attempt, workersLost, workersStopped }: Assignment, end: AttemptEnd): Counters {
   const lost = end === 'failure' ? workersLost : workersLost + 1;
-  // A task that has reached a wait is not what crashed its earlier workers.
+  // A suspension resets the crash count: a task that has reached a wait did not crash its earlier workers.
   if (end === 'suspension') return { attempts: attempt, workersLost: lost, workersStopped: lost };
   const stopped = (workersStopped ?? 0) + (end === 'deferral' || end === 'worker_stopped' ? 1 : 0);
   return { attempts: attempt, workersLost: lost, ...(stopped > 0 && { workersStopped: stopped }) };

@@ -48,7 +48,7 @@ export function distinct(paths: readonly KeyPath[]): readonly KeyPath[] {
 
 /** Whether a value was copied from a masked view. */
 export function containsMask(value: unknown): boolean {
-  // A request can be nested deeper than the stack allows.
+  // Iterate, because recursion could overflow the stack on a deeply nested request.
   const pending = [value];
   while (pending.length > 0) {
     const next = pending.pop();

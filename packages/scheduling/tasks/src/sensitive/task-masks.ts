@@ -51,7 +51,7 @@ export class SensitiveHandlers {
     const names = new Set([...this.#paths.keys(), ...earlier.#paths.keys()]);
     const changed = [...names].filter((name) => `${this.#paths.get(name)}` !== `${earlier.#paths.get(name)}`);
     if (changed.length === 0) return undefined;
-    // An index keeps only the start of a long name.
+    // Match by prefix, because an index keeps only the start of a long handler name.
     return (handler) =>
       handler === NOTICE_HANDLER ||
       parseWorkflowName(handler) !== undefined ||

@@ -117,7 +117,7 @@ export function buildPlatformSchemas(): Readonly<Record<string, SettingsSchema>>
     // `properties` does not constrain values that are not objects.
     limits: { additionalProperties: { properties: toJsonSchema(family).properties ?? {} } },
     workers: toJsonSchema(workers),
-    // Objects belong to applications.
+    // Allow any object, because applications may keep their own settings under `weights`.
     weights: {
       additionalProperties: {
         if: { type: 'object' },
@@ -150,7 +150,7 @@ function keepObjects(settings: unknown): Record<string, unknown> {
   );
 }
 
-/** Other values belong to applications. */
+/** Drops the values that are not positive integers, which belong to applications. */
 function keepDurations(settings: unknown): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(settings ?? {}).filter(([, value]) => Number.isSafeInteger(value) && value > 0),

@@ -274,7 +274,7 @@ export class StreamLog {
     head.follows = last && { fence: last.fence, position };
     head.page += 1;
     head.segments = [];
-    // Only headers take a log this far, because void chunks are erased.
+    // Pack the headers of a large log. Void chunks are erased, so only headers can make it this large.
     if (head.bytes > PACK_FROM_BYTES) head.isPacked = true;
     this.#headBytes = 0;
     this.#headEntries = 0;

@@ -84,7 +84,7 @@ export class ValidChunks {
     return start < (this.#written.get(step)?.get(stream)?.start ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Fillers keep the positions of the later entries, which readers have as event ids. */
+  /** Replaces void chunks with fillers, so that later entries keep their positions, which readers use as event ids. */
   #withoutVoid(page: StreamPage): StreamSegment[] {
     const segments: StreamSegment[] = [];
     for (const { segment, start } of locateSegments([page])) {
@@ -99,7 +99,7 @@ export class ValidChunks {
   }
 }
 
-/** Readers of every release skip a reset of chunks that they have not reached. */
+/** A filler is stored as a reset of a position that no reader reaches, which readers of every release skip. */
 const FILLER = { stream: '', voids: Number.MAX_SAFE_INTEGER };
 
 function isFiller(segment: StreamSegment | undefined): boolean {

@@ -43,6 +43,7 @@ const ALL_STORIES = {
   release: 0,
   loop: 0,
   conversation: 0,
+  turns: 0,
   'limited-steps': 0,
   outbox: 0,
   tenants: 0.1,
@@ -125,6 +126,7 @@ const STORY_PROFILES = {
     streams: [
       { everyMs: 300, weights: { 'unique-burst': 1 } },
       { everyMs: 200, weights: { ...LINKS, stop: 0.5, kill: 0.5 } },
+      { everyMs: 300, untilMs: 1_000, isPrompt: true, weights: { turns: 1 } },
     ],
   },
   /** Workers and masters exit while long tasks, parents and workflows run. */

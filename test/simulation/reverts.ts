@@ -37,6 +37,18 @@ const READS_BY_COUNT: readonly Patch[] = [
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'turn-ignores-retry': {
+    bug: 'a turn is accepted although the latest turn was retried after its submitter had read it',
+    patches: [{ find: '(finishedAt ?? Number(at)) === Number(at)', replace: 'true' }],
+    rules: ['turn-missed'],
+    profile: 'unique-batches',
+  },
+  'superseded-turn-is-retried': {
+    bug: 'a turn is retried after a later turn has built on its failure',
+    patches: [{ find: 'unique.latestOnly === true && holder?.taskId !== taskId', replace: 'false' }],
+    rules: ['turn-superseded'],
+    profile: 'unique-batches',
+  },
   'outbox-without-receipts': {
     bug: 'a new relay submits the rows that its predecessor had submitted, but not deleted',
     patches: [

@@ -20,6 +20,7 @@ import { checkSwarm } from './checkers/swarm/check-swarm.ts';
 import { listPairs } from './checkers/swarm/coverage.ts';
 import { type Evidence, listSubjects } from './checkers/swarm/subject.ts';
 import { Calm } from './checkers/swarm/timing.ts';
+import { checkTurns } from './checkers/turns.ts';
 import { Cluster, type Node } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
 import { type Call, type Commit, isHanging, type Violation } from './history.ts';
@@ -91,6 +92,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkLoops(recorder.loops, ledger, history.commits)) recorder.report(violation);
   for (const violation of checkConversations(recorder.conversations, ledger, history.commits))
     recorder.report(violation);
+  for (const violation of checkTurns(ledger)) recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);

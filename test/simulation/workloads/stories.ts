@@ -14,6 +14,7 @@ import { releaseStory } from './releases.ts';
 import { repairStory } from './repairs.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
 import { tenantsStory } from './tenants.ts';
+import { turnsStory } from './turns.ts';
 import { uniqueBurstStory } from './unique-burst.ts';
 import { workflowWaitsStory } from './workflow-waits.ts';
 
@@ -215,6 +216,7 @@ export const STORIES = {
   repair: repairStory,
   loop: loopStory,
   conversation: conversationStory,
+  turns: turnsStory,
   'workflow-waits': workflowWaitsStory,
 
   /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */

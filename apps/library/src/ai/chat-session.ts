@@ -247,7 +247,10 @@ export class ChatSession {
     if (latest.taskId !== (this.#current?.turn.taskId ?? lastAnswer?.id))
       throw outdated('The chat has an answer that this page does not show. Reload the page.');
     this.#current ??= new ChatAnswer(latest, undefined);
-    if (this.#current.isSettled || this.#current.turn.hasFinished) this.#current.reopen(latest);
+    const answer = this.#current;
+    if (answer.isSettled || answer.turn.hasFinished) answer.reopen(latest);
+    // Nothing reads it any more, possibly because its token was refused. The next read uses the new token.
+    else if (answer.isStopped || answer.turn.end !== undefined) answer.turn = latest;
   }
 
   /** Rebuilds the answer's message from the task's stream. If the stream has been deleted, keeps the page's copy. */

@@ -6,7 +6,7 @@ import { stepCountIs, streamText, tool, type UIMessage, validateUIMessages } fro
 import { z } from 'zod';
 import { durableModel, durableTools, ReeveChatTransport, type ReeveChatTransportOptions } from '../../src/ai.ts';
 import { runHandler } from '../../src/testing.ts';
-import { CONSOLE, FakeConsole, toTaskId, toToken, toWaits, until } from './fake-console.ts';
+import { CONSOLE, FakeConsole, toRefusal, toTaskId, toToken, toWaits, until } from './fake-console.ts';
 import { callTool, createModel, finish, type Part, say } from './mock-model.ts';
 import { openChat } from './open-chat.ts';
 
@@ -263,6 +263,19 @@ test('a transport that is not attached says so, also in the log, before it submi
   expect([chat.error?.message, send.mock.calls]).toEqual([expect.stringContaining('transport.attach('), []]);
   expect(log.mock.calls).toEqual([[chat.error]]);
   log.mockRestore();
+});
+
+test('a question reads an answer whose token was refused with a new token', async () => {
+  const server = new FakeConsole();
+  server.send({ type: 'finished', outcome: 'succeeded' });
+  server.refuse = ({ token }) => (token === toToken(1) ? toRefusal(403, 'not_allowed') : undefined);
+  const send = jest.fn(async () => toToken(send.mock.calls.length));
+  const resume = async () => (send.mock.calls.length === 0 ? undefined : { token: toToken(1, 1), messages: [] });
+  const { chat, attached } = openChat(server, { send, resume });
+  await attached.sendMessage({ text: 'One' });
+  expect(chat.status).toBe('error');
+  await attached.sendMessage({ text: 'Two' });
+  expect([chat.error, send.mock.calls.length]).toEqual([undefined, 2]);
 });
 
 test('no turn builds on an answer whose stream the API key may not read', async () => {

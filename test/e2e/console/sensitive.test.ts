@@ -52,7 +52,7 @@ beforeAll(async () => {
   };
   const url = `http://127.0.0.1:${web.port}/api/v1/events?task=${tasks.review.taskId}`;
   const response = await fetch(url, { headers: { authorization: `Bearer ${web.key}` } });
-  await tasks.review.sendSignal('pay', { iban: `iban-${SECRET}` });
+  await tasks.review.sendSignal('pay', { iban: `iban-${SECRET}`, reason: `Use card ${SECRET}` });
   for await (const bytes of response.body as AsyncIterable<Uint8Array>) {
     events += Buffer.from(bytes).toString();
     if (events.includes('"finished"')) break;

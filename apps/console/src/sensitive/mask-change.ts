@@ -8,7 +8,7 @@ import { TaskMasker } from './task-masker.ts';
 type Finished = Extract<TaskChange, { readonly kind: 'finished' }>;
 
 const READ_MS_MAX = 3_000;
-const EVERYTHING = { payload: [[]], result: [[]], other: [[]] };
+const EVERYTHING = { payload: [[]], result: [[]], published: [[]] };
 
 /** Masks the status in a task event. If the task or its paths cannot be read, it masks every value. Never rejects. */
 export async function maskChange(state: ConsoleState, change: Finished): Promise<Marked<Finished>> {

@@ -20,7 +20,7 @@ const LAST_ERROR = /(?<=; last error: ).*/s;
 type ValueKind = keyof TaskMasks | 'whole';
 
 /**
- * Masks the views of one task. Its handler's texts, step results and stream chunks are masked as a whole. They can hold a
+ * Masks the views of one task. Its handler's texts, step results, signals and stream chunks are masked as a whole. They can hold a
  * value in any form, such as a card number in a model's answer, or the result of a deleted child in an error.
  */
 export class TaskMasker {
@@ -55,7 +55,7 @@ export class TaskMasker {
       ...(status && { status: this.maskStatus(status) }),
       ...(retry && { retry: this.maskTexts(retried as typeof retry) }),
       ...(progress && { progress: this.maskTexts(progress) }),
-      ...(published !== undefined && { published: this.maskValue(published, 'other') }),
+      ...(published !== undefined && { published: this.maskValue(published, 'published') }),
     };
   }
 
@@ -73,15 +73,15 @@ export class TaskMasker {
         ...this.maskTexts(rest),
         ...(value !== undefined && { value: this.maskValue(value, 'whole') }),
         ...(valueBlob && { valueBlob: this.#maskBlob(valueBlob, 'whole') }),
-        ...(signal && { signal: this.#maskPayload(signal, 'other') }),
+        ...(signal && { signal: this.#maskPayload(signal, 'whole') }),
       })),
-      signals: signals.map((signal) => this.#maskPayload(signal, 'other')),
+      signals: signals.map((signal) => this.#maskPayload(signal, 'whole')),
     };
   }
 
   maskEvent(event: FollowedEvent): FollowedEvent {
     if (event.type === 'chunk') return { ...event, value: this.maskValue(event.value, 'whole') };
-    if (event.type === 'published') return { ...event, value: this.maskValue(event.value, 'other') };
+    if (event.type === 'published') return { ...event, value: this.maskValue(event.value, 'published') };
     if (event.type !== 'finished' || event.result === undefined) return event;
     return { ...event, result: this.maskValue(event.result, 'result') };
   }
@@ -123,7 +123,7 @@ export class TaskMasker {
 
   #maskPayload<T extends { readonly payload?: unknown; readonly payloadBlob?: BlobReference }>(
     holder: T,
-    of: 'payload' | 'other',
+    of: ValueKind,
   ): T {
     const { payload, payloadBlob } = holder;
     return {

@@ -7,8 +7,7 @@ export type KeyPath = readonly string[];
 export interface TaskMasks {
   readonly payload: readonly KeyPath[];
   readonly result: readonly KeyPath[];
-  /** For signals and published states. */
-  readonly other: readonly KeyPath[];
+  readonly published: readonly KeyPath[];
 }
 
 /**

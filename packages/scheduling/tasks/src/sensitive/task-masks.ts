@@ -13,7 +13,7 @@ const NOTICE_MASKS: TaskMasks = {
     ['event', 'data', 'error', 'message'],
   ],
   result: [],
-  other: [],
+  published: [],
 };
 
 /** The paths that the workers of a namespace have declared. */
@@ -64,7 +64,7 @@ export class SensitiveHandlers {
     const declared = work.kind === 'workflow' ? [] : this.#listDeclared(String(call.handler));
     const listed = new Set([...declared, ...(Array.isArray(sensitive) ? sensitive : [])]);
     const own = [...listed].map((path) => String(path).split('.'));
-    if (work.kind !== 'workflow') return own.length === 0 ? undefined : { payload: own, result: own, other: own };
+    if (work.kind !== 'workflow') return own.length === 0 ? undefined : { payload: own, result: own, published: own };
     const findStepMasks = (task: Readonly<Record<string, unknown>>) => this.#findMasks(task, task.sensitive);
     return traceWorkflow(call.payload, { own, fanOut: work.fanOut, findStepMasks });
   }

@@ -27,24 +27,19 @@ export function traceWorkflow(payload: unknown, { own, fanOut, findStepMasks }: 
   const steps = Object.entries(toFields(workflow.steps)).map(([name, step]) => [name, toFields(step)] as const);
   const origins: Origins = { literals: [], references: prefix(['input'], own) };
   const outputs: KeyPath[] = [];
-  const other = [...own];
   for (const [name, step] of steps) {
     const masks = findStepMasks(toFields(step.task));
     if (masks === undefined) continue;
     traceStep(step, { at: ['workflow', 'steps', name], paths: masks.payload }, origins);
     outputs.push(...prefix([name], masks.result), ['steps', name, 'error']);
-    // A signal to a workflow also reaches those nested in it.
-    other.push(...masks.other);
   }
   if (own.length === 0 && outputs.length === 0) return undefined;
   const { literals, references } = origins;
-  for (const [name, step] of steps)
-    if (step.signal !== undefined) other.push(...descend(descend(references, name), 'payload'));
   const ofParts = fanOut && prefix(fanOut === 'hosts' ? [ANY_KEY, 'result'] : [], descend(outputs, fanOut));
   return {
     payload: distinct([...literals, ...prefix(['input'], descend(references, 'input'))]),
     result: distinct([...own, ...(ofParts ?? locate(workflow.result, [...references, ...outputs]))]),
-    other: distinct(other),
+    published: own,
   };
 }
 

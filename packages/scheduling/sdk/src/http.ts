@@ -1,12 +1,10 @@
 /** `reeve/http`: a client of the console's HTTP API for any runtime with `fetch`. Nothing that it imports may use Node. */
 export type { CallOptions } from './connection/call.ts';
+export type { HandlerInput, HandlerReference, HandlerResult } from './handlers/handler-reference.ts';
 export type { HttpOptions } from './http/console-target.ts';
 export type { FollowOptions } from './http/follow-events.ts';
 export {
   connect,
-  type HandlerInput,
-  type HandlerReference,
-  type HandlerResult,
   type HttpConnectOptions,
   type HttpReeve,
 } from './http/http-reeve.ts';

@@ -16,6 +16,7 @@ import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { shareSession } from './connection/shared-sessions.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
+import type { HandlerInput, HandlerReference, HandlerResult } from './handlers/handler-reference.ts';
 import { HistoryClient } from './history/history-client.ts';
 import { listLive, listWithArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
@@ -176,6 +177,33 @@ export class Reeve {
     handler: NamedHandler<Input, Payload, Result>,
     ...payload: OmittedPayload<Input>
   ): Promise<ShareableTaskHandle<Result>>;
+  // Without a type argument, `Handler` is `never`, so no name matches these four overloads.
+  submit<Handler extends HandlerReference = never>(
+    handler: Handler['name'],
+    payload: HandlerInput<Handler>,
+    options: SubmitArgument & { readonly shards: number },
+  ): Promise<ShareableTaskHandle<readonly HandlerResult<Handler>[]>>;
+  submit<Handler extends HandlerReference = never>(
+    handler: Handler['name'],
+    payload: HandlerInput<Handler>,
+    options: SubmitArgument & { readonly eachHost: true },
+  ): Promise<ShareableTaskHandle<HostResults<HandlerResult<Handler>>>>;
+  /**
+   * Enqueues a task by name, with the types of a handler whose code is not imported. As with any name, the payload is
+   * validated only by the worker, and the handler's default queue does not apply.
+   *
+   * @example
+   * const task = await reeve.submit<typeof resize>('resize', { file: 'a.png', width: 200 }, { queue: 'images' });
+   */
+  submit<Handler extends HandlerReference = never>(
+    handler: Handler['name'],
+    payload: HandlerInput<Handler>,
+    options?: SubmitArgument,
+  ): Promise<ShareableTaskHandle<HandlerResult<Handler>>>;
+  submit<Handler extends HandlerReference = never>(
+    handler: Handler['name'],
+    ...payload: OmittedPayload<HandlerInput<Handler>>
+  ): Promise<ShareableTaskHandle<HandlerResult<Handler>>>;
   submit(handler: string, payload?: unknown, options?: SubmitArgument): Promise<ShareableTaskHandle>;
   async submit(
     handler: string | NamedHandler<unknown, unknown, unknown>,

@@ -2,7 +2,16 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { TaskChangesStore } from '@reeve/task-store';
 import { eventually, startFaultProxy } from '@reeve/testkit';
 import * as z from 'zod';
-import { connect, handler, newTaskId, type Reeve, type TaskHandle, type TaskRequest } from '../src/index.ts';
+import {
+  connect,
+  durableHandler,
+  handler,
+  newTaskId,
+  type Reeve,
+  type TaskHandle,
+  type TaskRequest,
+} from '../src/index.ts';
+import type { HostResults } from '../src/options/submit-options.ts';
 import { SubmittedTask } from '../src/results/submitted-task.ts';
 import { Stage } from './stage.ts';
 
@@ -19,6 +28,15 @@ const resize = handler({
   payload: z.object({ file: z.string(), width: z.number().optional() }),
   run: ({ file }) => ({ file, bytes: 1 }),
 });
+
+type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+
+/** Compiles only if the task's result has exactly the type `Expected`. */
+function hasResult<Expected>() {
+  return <Task extends { result(): Promise<unknown> }>(
+    _task: Task & (Same<Awaited<ReturnType<Task['result']>>, Expected> extends true ? unknown : never),
+  ) => {};
+}
 
 /** Builds nested arrays of this depth. */
 function nested(levels: number): unknown {
@@ -114,6 +132,35 @@ describe('submit()', () => {
     expect(spec).toMatchObject({
       work: { kind: 'command', argv: ['ls', '-l'], cwd: '/tmp', env: { A: '1' } },
       repeat: 'once',
+    });
+  });
+
+  test('types a task by name from the type of its handler', async () => {
+    const task = await reeve.submit<typeof resize>('resize', { file: 'a.png' }, { queue: 'images' });
+    expect((await task.describe()).spec).toMatchObject({
+      queue: 'images',
+      work: { handler: 'resize', payload: { file: 'a.png' } },
+    });
+
+    const now = durableHandler({ name: 'now', run: async (_: null) => new Date() });
+    const size = handler({ name: 'size', run: (file: string) => file.length });
+    // Only the compiler checks these calls.
+    void (async () => {
+      hasResult<number>()(await reeve.submit<typeof size>('size', 'a'));
+      hasResult<readonly number[]>()(await reeve.submit<typeof size>('size', 'a', { shards: 2 }));
+      hasResult<HostResults<number>>()(await reeve.submit<typeof size>('size', 'a', { eachHost: true }));
+      hasResult<string>()(await reeve.submit<typeof now>('now'));
+      // @ts-expect-error: the payload has the wrong type.
+      await reeve.submit<typeof resize>('resize', { file: 7 });
+      // @ts-expect-error: the payload is required.
+      await reeve.submit<typeof size>('size');
+
+      hasResult<number>()(await reeve.submit(size, 'a'));
+      hasResult<unknown>()(await reeve.submit('size', 7));
+      hasResult<unknown>()(await reeve.submit('size', 7, { shards: 2 }));
+      hasResult<unknown>()(await reeve.submit('size', 7, { eachHost: true }));
+      // @ts-expect-error: a name alone gives no result type.
+      hasResult<number>()(await reeve.submit('size', 'a'));
     });
   });
 

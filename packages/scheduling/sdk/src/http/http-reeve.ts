@@ -2,9 +2,9 @@ import { ignoreCodes } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
-import type { Schema } from '../handlers/schema.ts';
+import type { HandlerInput, HandlerReference, HandlerResult } from '../handlers/handler-reference.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
-import type { HandlerDefaults, HostResults, SubmitOptions } from '../options/submit-options.ts';
+import type { HostResults, SubmitOptions } from '../options/submit-options.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
 import type { FindQuery } from '../query/find-task.ts';
 import { invalidArgument, isSubmitSignal, requireMilliseconds, requireOptions } from '../submit/argument-checks.ts';
@@ -25,23 +25,6 @@ export interface HttpConnectOptions extends HttpOptions {
   /** An API key from `reeve token create`. Never send it to a browser. */
   readonly apiKey?: string | undefined;
 }
-
-/** What a submit needs of a handler. `handler()` and `durableHandler()` return it if they get a name. */
-export interface HandlerReference<Input = unknown, Payload = unknown, Result = unknown> {
-  readonly name: string;
-  readonly payload?: Schema<Input, Payload>;
-  readonly defaults?: HandlerDefaults;
-  readonly sensitive?: readonly string[];
-  run(payload: Payload, context: never): Result | Promise<Result>;
-}
-
-/** The payload that a submit of this handler takes. */
-export type HandlerInput<Handler> =
-  Handler extends HandlerReference<infer Input, infer _Payload, infer _Result> ? Input : unknown;
-
-/** The result of a task of this handler. */
-export type HandlerResult<Handler> =
-  Handler extends HandlerReference<infer _Input, infer _Payload, infer Result> ? Result : unknown;
 
 /** A client of the HTTP API. It holds no connection, so there is nothing to close. */
 export interface HttpReeve {

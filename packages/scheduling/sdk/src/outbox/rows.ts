@@ -1,7 +1,7 @@
 import { isNestedDeeper, NESTING_MAX } from '@reeve/base';
 import { OUTBOX_ROW_VERSION, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
 import type { OmittedPayload } from '../handlers/handler.ts';
-import type { HandlerInput, HandlerReference } from '../http/http-reeve.ts';
+import type { HandlerInput, HandlerReference } from '../handlers/handler-reference.ts';
 import { toFields, toSignalFields } from '../http/submit-tasks.ts';
 import { toJson } from '../http/task-writes.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';

@@ -116,11 +116,26 @@ describe('TaskChecker', () => {
     ['charge ~wait ship', 'charge ~wait ship', 'unchanged', 'replay unchanged'],
     ['charge ~wait ship', 'charge ~wait pack ship', 'unchanged', 'replay unchanged'],
     ['+pack ?go', '+pack ?go +ship', 'unchanged', 'replay unchanged'],
-    ['charge ~wait', 'charge-v2 ~wait', 'new_call', 'run the new step "charge-v2" behind the recorded step "charge"'],
-    ['a b ~wait', 'a new b ~wait', 'new_call', 'the new step "new" behind the recorded step "b"'],
-    ['a ?approve pay', 'a pay', 'new_call', 'the new step "pay" behind the recorded signal wait "approve"'],
-    ['a ~wait', 'a ~pause', 'new_call', 'begin the new sleep "pause" behind the recorded sleep "wait"'],
-    ['a ~wait', 'a +ship ~wait', 'new_call', 'submit the new child "ship" behind the recorded sleep "wait"'],
+    [
+      'charge ~wait',
+      'charge-v2 ~wait',
+      'new_call',
+      'run the new step "charge-v2" before or instead of the recorded step "charge"',
+    ],
+    ['a b ~wait', 'a new b ~wait', 'new_call', 'the new step "new" before or instead of the recorded step "b"'],
+    [
+      'a ?approve pay',
+      'a pay',
+      'new_call',
+      'the new step "pay" before or instead of the recorded signal wait "approve"',
+    ],
+    ['a ~wait', 'a ~pause', 'new_call', 'begin the new sleep "pause" before or instead of the recorded sleep "wait"'],
+    [
+      'a ~wait',
+      'a +ship ~wait',
+      'new_call',
+      'submit the new child "ship" before or instead of the recorded sleep "wait"',
+    ],
     ['+pack ~wait', '+ship ~wait', 'new_call', 'submit the new child "ship"'],
     ['a ~wait', 'a wait', 'would_fail', '"wait" was recorded as a sleep, but the code uses it as a step'],
     ['a b ~wait', 'a a', 'would_fail', 'The step name "a" is used twice'],
@@ -129,7 +144,7 @@ describe('TaskChecker', () => {
     ['a b c ~wait', 'a c ~wait', 'step_skipped', 'would skip the recorded step "b"'],
     ['a charge ~wait', 'a ~wait charge-v2', 'step_skipped', 'would skip the recorded step "charge"'],
     ['+pack a ~wait', 'a ~wait +ship', 'step_skipped', 'would skip the recorded child "pack"'],
-    ['a b c ~wait', 'a c new ~wait', 'new_call', 'the new step "new" behind the recorded sleep "wait"'],
+    ['a b c ~wait', 'a c new ~wait', 'new_call', 'the new step "new" before or instead of the recorded sleep "wait"'],
   ])('judges "%s", changed to "%s", as %s, and runs no step', async (before, after, kind, message) => {
     const effect = jest.fn();
     const verdict = await check(program(before), program(after, effect));

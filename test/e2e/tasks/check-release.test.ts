@@ -41,7 +41,7 @@ test('check-release passes unchanged code, groups the findings on changed code, 
   await cluster.reeve.submit('removed');
   const next = await check({ NEXT_RELEASE: '1' }, '--replay-timeout', '2s');
   expect(next.stdout).toContain(
-    'checkout: 1 task would run the new step "charge\\u001b[2J" behind the recorded step "charge"',
+    'checkout: 1 task would run the new step "charge\\u001b[2J" before or instead of the recorded step "charge"',
   );
   expect(next.stdout).toContain(checkout.taskId);
   expect(next.stdout).toContain('parent: 1 task would throw before the recorded wait for the child "second"');

@@ -131,7 +131,10 @@ function findDivergence(replay: ObservedReplay, unreached: readonly RecordedCall
     const ahead = findAhead(replay, unreached, call.at);
     if (ahead === undefined) continue;
     const verb = call.kind === 'step' ? 'run' : call.kind === 'child' ? 'submit' : 'begin';
-    return toVerdict('new_call', `would ${verb} the new ${describe(call)} behind the recorded ${describe(ahead)}`);
+    return toVerdict(
+      'new_call',
+      `would ${verb} the new ${describe(call)} before or instead of the recorded ${describe(ahead)}`,
+    );
   }
   const ahead = findAhead(replay, unreached, position);
   if (ahead === undefined) return undefined;

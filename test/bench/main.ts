@@ -28,7 +28,7 @@ import { benchWaiting } from './waiting.ts';
 import { compareWorkloads } from './workloads/compare.ts';
 import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 
-const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR,DIR]
+const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,init,init-serve,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR,DIR] [--no-floor]
 npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]
 npm run bench -- durable-peers [--reps 3] [--functions 3000] [--peers DIR]
 npm run bench -- python [--reps 3] [--count 1000] [--concurrency 50] [--only steady,bulk,step] [--pool threads|prefork|gevent]
@@ -59,7 +59,9 @@ npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shar
 Every write is synced to disk before it is acknowledged.
 
 Without a name, it runs everyday workloads on Reeve and on BullMQ in turn, and prints Markdown tables. --bullmq is where BullMQ is
-installed (default: tmp/bullmq). --checkout measures other built checkouts of Reeve, in turn.
+installed (default: tmp/bullmq). --checkout measures other built checkouts of Reeve, in turn. The engines with three coordinators
+are compared with a Redis that has two replicas. init runs the configuration of "reeve init", and init-serve runs it with "reeve serve".
+The workloads of lone tasks also run on the floor: processes that only pass messages and sync them.
 
 growth measures how costs grow along one dimension at a time: ${dimensionNames.join(', ')}.
 
@@ -145,6 +147,7 @@ const {
     rows: { type: 'string', default: '5000000' },
     database: { type: 'string' },
     engines: { type: 'string' },
+    'no-floor': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });

@@ -105,7 +105,8 @@ export function readFamilyMiB(root: number): number {
   return own + Math.max(...parts.map((part) => part.sharedMb));
 }
 
-function familyOf(root: number): readonly number[] {
+/** Returns a process, then its descendants. */
+export function familyOf(root: number): readonly number[] {
   const parents = new Map<number, number>();
   for (const entry of readdirSync('/proc')) {
     const pid = Number(entry);

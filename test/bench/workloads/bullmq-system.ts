@@ -1,27 +1,41 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { accepts, freePort } from '@reeve/testkit';
 import { servePostgres } from './postgres-server.ts';
 import type { ProcessGroup } from './process-group.ts';
+import { serveRedis } from './redis-server.ts';
+import { createReplicatedProducer } from './replicated-producer.ts';
 import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
 
 /** The versions behind the published figures. */
 export const BULLMQ_PACKAGES = 'bullmq@6.7.0 ioredis@6.0.0 pg@8.23.1';
 
-export type Backend = 'redis' | 'postgres';
+/** `replicated-redis` is a primary and two replicas. */
+export type Backend = 'redis' | 'replicated-redis' | 'postgres';
 
 const QUEUE = 'bench';
 /** The default retention of a Reeve master. */
 const FINISHED_TASKS_KEPT = 100_000;
+const REPLICAS = 2;
+/** The producer's connections to a replicated Redis. */
+const CONNECTIONS = 2;
 
 /** The part of BullMQ that the benchmark uses. BullMQ is an optional install, so its own types are not available. */
 interface BullMq {
   readonly createPostgresBackend: unknown;
   setDefaultBackendFactory(factory: unknown): void;
   readonly Queue: new (name: string, options: object) => Queue;
-  readonly FlowProducer: new (options: object) => { add(flow: Flow): Promise<unknown>; close(): Promise<void> };
+  readonly FlowProducer: new (
+    options: object,
+  ) => Startable & { add(flow: Flow): Promise<unknown>; close(): Promise<void> };
   readonly Worker: new (name: string, run: (job: Job) => Promise<unknown>, options: object) => Startable;
+}
+
+/** The part of an ioredis client that the benchmark uses. */
+interface Redis {
+  set(key: string, value: string): Promise<unknown>;
+  wait(replicas: number, timeoutMs: number): Promise<number>;
+  disconnect(): void;
 }
 
 interface Startable {
@@ -65,18 +79,40 @@ export class BullMqSystem implements System {
 
   async serve(group: ProcessGroup): Promise<string> {
     if (this.#backend === 'postgres') return servePostgres(group);
-    const port = await freePort();
-    const durability = ['--dir', group.directory, '--appendonly', 'yes', '--appendfsync', 'always'];
-    group.spawn('server', ['redis-server', '--port', String(port), '--bind', '127.0.0.1', ...durability]);
-    await group.until('Redis', () => accepts(port));
+    const port = await serveRedis(group);
+    if (this.#backend === 'replicated-redis') await this.#serveReplicas(group, port);
     return String(port);
   }
 
   async connect(address: string): Promise<Producer> {
+    if (this.#backend !== 'replicated-redis') return this.#createProducer(this.#toConnection(address));
+    const connections = Array.from({ length: CONNECTIONS }, async () => {
+      const redis = this.#openRedis(address);
+      const producer = await this.#createProducer(redis);
+      const close = () => producer.close().finally(() => redis.disconnect());
+      return { producer: { ...producer, close }, wait: redis.wait.bind(redis) };
+    });
+    return createReplicatedProducer(await Promise.all(connections));
+  }
+
+  async #serveReplicas(group: ProcessGroup, primaryPort: number): Promise<void> {
+    const primary = this.#openRedis(String(primaryPort));
+    try {
+      for (let replicas = 1; replicas <= REPLICAS; replicas += 1) {
+        await serveRedis(group, primaryPort);
+        await primary.set('replicas', String(replicas));
+        await group.until('a Redis replica', async () => (await primary.wait(replicas, 100)) === replicas);
+      }
+    } finally {
+      primary.disconnect();
+    }
+  }
+
+  /** @param connection options, or a client that all submits share */
+  async #createProducer(connection: object): Promise<Producer> {
     const { Queue, FlowProducer } = this.#load();
-    const connection = this.#toConnection(address);
     const [queue, flows] = [new Queue(QUEUE, { connection }), new FlowProducer({ connection })];
-    await queue.waitUntilReady();
+    await Promise.all([queue.waitUntilReady(), flows.waitUntilReady()]);
     return {
       add: (task) => queue.add(task.handler, task.payload, toOptions(task)),
       addAll: (tasks) =>
@@ -95,15 +131,24 @@ export class BullMqSystem implements System {
       connection: this.#toConnection(address),
       concurrency,
       // On PostgreSQL, this limit scans all finished jobs after each one. No workload reaches it.
-      ...(this.#backend === 'redis' && { removeOnComplete: { count: FINISHED_TASKS_KEPT } }),
+      ...(this.#backend !== 'postgres' && { removeOnComplete: { count: FINISHED_TASKS_KEPT } }),
     };
     return () => new Worker(QUEUE, run, options).on('error', () => {}).waitUntilReady();
   }
 
   #load(): BullMq {
-    const bullmq = createRequire(join(this.#directory, 'package.json'))('bullmq') as BullMq;
+    const bullmq = this.#require('bullmq') as BullMq;
     if (this.#backend === 'postgres') bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend);
     return bullmq;
+  }
+
+  #openRedis(address: string): Redis {
+    const { Redis } = this.#require('ioredis') as { readonly Redis: new (options: object) => Redis };
+    return new Redis(this.#toConnection(address));
+  }
+
+  #require(name: string): unknown {
+    return createRequire(join(this.#directory, 'package.json'))(name);
   }
 
   #toConnection(address: string): object {

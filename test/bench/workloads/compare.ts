@@ -1,12 +1,13 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { CHECKOUT } from '../bundle.ts';
 import { invalidFlag, parseCount, parseList } from '../flags.ts';
 import { median } from '../median.ts';
-import { BULLMQ_PACKAGES, isBullMqInstalled } from './bullmq-system.ts';
+import { type Backend, BULLMQ_PACKAGES, isBullMqInstalled } from './bullmq-system.ts';
 import type { Contender } from './contender.ts';
+import { ENGINES, type EngineName } from './engines.ts';
 import { ROLES } from './process-group.ts';
-import { ENGINES, type EngineName } from './reeve-system.ts';
 import { type Measurement, measure } from './rig.ts';
 import { formatCells, formatHeader, formatRow, formatValue } from './table.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
@@ -16,11 +17,21 @@ const INSTALL_ADVICE = `Install Redis or PostgreSQL, and run: npm install --pref
 /** Other programs that use more cores than this distort a measurement. */
 const FOREIGN_CORES_MAX = 0.2;
 
-const TITLES: Readonly<Record<EngineName, string>> = {
-  one: 'One coordinator',
-  three: 'Three coordinators',
-  zookeeper: 'ZooKeeper',
+const PEER_TITLES: Readonly<Record<Backend, string>> = {
+  redis: 'BullMQ',
+  'replicated-redis': 'BullMQ, two replicas',
+  postgres: 'BullMQ on PostgreSQL',
 };
+const FLOOR: Contender = { kind: 'floor' };
+
+type ReeveContender = Extract<Contender, { kind: 'reeve' }>;
+type Results = ReadonlyMap<Contender, readonly Measurement[]>;
+
+/** Adjacent columns of a table: a peer, and the engines that are compared with it. */
+interface Match {
+  readonly peer: Contender | undefined;
+  readonly reeve: readonly Contender[];
+}
 
 /** The command-line flags, as typed. */
 export interface CompareFlags {
@@ -30,63 +41,93 @@ export interface CompareFlags {
   readonly bullmq?: string | undefined;
   readonly backend: string;
   readonly checkout?: string | undefined;
+  readonly 'no-floor': boolean;
 }
 
-/** Runs workloads on Reeve and BullMQ in turn. Prints Markdown tables with `say`, and its progress to stderr. */
+/** Runs workloads on Reeve and its peers in turn. Prints Markdown tables with `say`, and its progress to stderr. */
 export async function compareWorkloads(flags: CompareFlags, say: (line: string) => void): Promise<void> {
   const names = parseList('--only', flags.only ?? Object.keys(WORKLOADS).join(), Object.keys(WORKLOADS));
-  const engines = parseList('--engines', flags.engines ?? 'one', ENGINES);
+  const engines = parseList('--engines', flags.engines ?? 'one', Object.keys(ENGINES) as EngineName[]);
   const reps = parseCount('--reps', flags.reps);
   const checkouts = (flags.checkout?.split(',') ?? [CHECKOUT]).map(findCheckout);
-  const peer = findBullMq(flags);
-  const onEngines = (checkout: string) => engines.map((engine): Contender => ({ kind: 'reeve', checkout, engine }));
-  const contenders = [...peer, ...checkouts.flatMap(onEngines)];
-  const toTitles = (one: Contender) => [toTitle(one), ...(one.kind === 'reeve' ? peer.map(() => 'Ratio') : [])];
-  say(formatHeader(['Workload', ...contenders.flatMap(toTitles)]));
-  const cpuRows: string[] = [];
+  const reeve = checkouts.flatMap((checkout) => engines.map((engine) => toContender(checkout, engine)));
+  const matches = matchWithBullMq(reeve, flags);
+  const contenders = matches.flatMap((match) => [match.peer ?? [], match.reeve].flat());
+  const floor: Match = { peer: FLOOR, reeve: flags['no-floor'] ? [] : reeve.filter(({ engine }) => engine === 'one') };
+  say(formatMatchHeader(matches));
+  const [floorRows, cpuRows]: [string[], string[]] = [[], []];
   for (const name of names) {
-    const results = await measureInTurn(name, contenders, reps);
-    const values = [...results.values()].map((some) => some.map(({ value }) => value));
-    const { unit } = WORKLOADS[name] as Workload;
-    say(formatRow({ name, unit, bullmq: peer.length === 0 ? undefined : values[0], reeve: values.slice(peer.length) }));
-    for (const [contender, some] of results) {
-      const cpuUs = ROLES.map((role) => median(some.map((one) => one.cpuUs?.[role] ?? 0)).toFixed(0));
-      if (unit === '/s') cpuRows.push(formatCells([`\`${name}\``, toTitle(contender), ...cpuUs]));
-    }
+    const hasFloor = WORKLOADS[name]?.hasFloor === true && floor.reeve.length > 0;
+    const results = await measureInTurn(name, hasFloor ? [FLOOR, ...contenders] : contenders, reps);
+    say(formatMatchRow(name, matches, results));
+    if (hasFloor) floorRows.push(formatMatchRow(name, [floor], results));
+    if (WORKLOADS[name]?.unit === '/s') cpuRows.push(...formatCpuRows(name, results));
   }
-  if (cpuRows.length === 0) return;
-  say(
-    `\nCPU microseconds per task:\n\n${formatHeader(['Workload', 'System', 'Client', 'Servers', 'Master', 'Worker'])}`,
+  if (floorRows.length > 0) say(['\nCompared with the floor:\n', formatMatchHeader([floor]), ...floorRows].join('\n'));
+  const cpuHeader = formatHeader(['Workload', 'System', 'Client', 'Servers', 'Masters', 'History', 'Worker']);
+  if (cpuRows.length > 0) say(['\nCPU microseconds per task:\n', cpuHeader, ...cpuRows].join('\n'));
+}
+
+function formatMatchHeader(matches: readonly Match[]): string {
+  const titles = matches.flatMap(({ peer, reeve }) =>
+    peer === undefined ? reeve.map(toTitle) : [toTitle(peer), ...reeve.flatMap((one) => [toTitle(one), 'Ratio'])],
   );
-  for (const row of cpuRows) say(row);
+  return formatHeader(['Workload', ...titles]);
+}
+
+function formatMatchRow(name: string, matches: readonly Match[], results: Results): string {
+  const toValues = (contender: Contender) => results.get(contender)?.map(({ value }) => value) ?? [];
+  const comparisons = matches.map(({ peer, reeve }) => ({ peer: peer && toValues(peer), reeve: reeve.map(toValues) }));
+  return formatRow({ name, unit: (WORKLOADS[name] as Workload).unit, comparisons });
+}
+
+function formatCpuRows(name: string, results: Results): readonly string[] {
+  return [...results].map(([contender, measurements]) => {
+    const cpuUs = ROLES.map((role) => median(measurements.map((one) => one.cpuUs?.[role] ?? 0)).toFixed(0));
+    return formatCells([`\`${name}\``, toTitle(contender), ...cpuUs]);
+  });
 }
 
 /**
  * Each repetition runs all systems back to back, so that a drift in the machine's speed affects them alike. Every other
  * one reverses their order, because a system's speed depends on the one that ran before it.
  */
-async function measureInTurn(
-  name: string,
-  contenders: readonly Contender[],
-  reps: number,
-): Promise<ReadonlyMap<Contender, readonly Measurement[]>> {
+async function measureInTurn(name: string, contenders: readonly Contender[], reps: number): Promise<Results> {
   const { unit, run } = WORKLOADS[name] as Workload;
   const results = new Map(contenders.map((contender) => [contender, [] as Measurement[]]));
   for (let rep = 1; rep <= reps; rep += 1) {
     for (const [contender, measurements] of rep % 2 === 1 ? results : [...results].reverse()) {
+      const startedMs = performance.now();
       const { foreignCores, ...measurement } = await measure(contender, run);
       measurements.push(measurement);
       const noise = foreignCores > FOREIGN_CORES_MAX ? `; other programs used ${foreignCores.toFixed(1)} cores` : '';
-      report(`${name} ${rep}/${reps}, ${toTitle(contender)}: ${formatValue(measurement.value, unit)}${noise}`);
+      const took = `took ${Math.round((performance.now() - startedMs) / 1_000)} s${noise}`;
+      report(`${name} ${rep}/${reps}, ${toTitle(contender)}: ${formatValue(measurement.value, unit)} (${took})`);
     }
   }
   return results;
 }
 
 function toTitle(contender: Contender): string {
-  if (contender.kind === 'bullmq') return contender.backend === 'redis' ? 'BullMQ' : 'BullMQ on PostgreSQL';
-  const { engine, checkout } = contender;
-  return checkout === resolve(CHECKOUT) ? TITLES[engine] : `${TITLES[engine]} (${basename(checkout)})`;
+  if (contender.kind === 'floor') return 'Floor';
+  if (contender.kind === 'bullmq') return PEER_TITLES[contender.backend];
+  const { title } = ENGINES[contender.engine];
+  return contender.checkout === resolve(CHECKOUT) ? title : `${title} (${basename(contender.checkout)})`;
+}
+
+function toContender(checkout: string, engine: EngineName): ReeveContender {
+  const { requires } = ENGINES[engine];
+  if (requires === undefined || hasCommand(checkout, requires)) return { kind: 'reeve', checkout, engine };
+  throw invalidFlag(
+    '--engines',
+    engine,
+    `${checkout} has no "reeve ${requires}". Leave out the engine or the checkout.`,
+  );
+}
+
+function hasCommand(checkout: string, command: string): boolean {
+  const help = spawnSync(process.execPath, [join(checkout, 'bin/reeve.js'), command, '--help'], { encoding: 'utf8' });
+  return help.stdout.startsWith(`Usage: reeve ${command} `);
 }
 
 function findCheckout(given: string): string {
@@ -95,15 +136,27 @@ function findCheckout(given: string): string {
   throw invalidFlag('--checkout', checkout, 'It has no dist/index.js. Run "npm run build" there.');
 }
 
-/** Returns BullMQ, or nothing if it is not installed or not wanted. */
-function findBullMq({ bullmq: given, backend }: CompareFlags): readonly Contender[] {
+/** Gives each engine the peer with its durability: a replicated engine gets a replicated Redis. */
+function matchWithBullMq(reeve: readonly ReeveContender[], { bullmq, backend }: CompareFlags): readonly Match[] {
   if (backend !== 'redis' && backend !== 'postgres') throw invalidFlag('--backend', backend, 'Use redis or postgres.');
-  if (given === 'none') return [];
+  const directory = findBullMq(bullmq);
+  if (directory === undefined) return [{ peer: undefined, reeve }];
+  const toBackend = ({ engine }: ReeveContender): Backend =>
+    backend === 'redis' && ENGINES[engine].isReplicated ? 'replicated-redis' : backend;
+  return [...new Set(reeve.map(toBackend))].map((used) => ({
+    peer: { kind: 'bullmq', directory, backend: used },
+    reeve: reeve.filter((one) => toBackend(one) === used),
+  }));
+}
+
+/** Returns the directory of BullMQ, or nothing if it is not installed or not wanted. */
+function findBullMq(given: string | undefined): string | undefined {
+  if (given === 'none') return undefined;
   const directory = resolve(given ?? join(CHECKOUT, BULLMQ_DIRECTORY));
-  if (isBullMqInstalled(directory)) return [{ kind: 'bullmq', directory, backend }];
+  if (isBullMqInstalled(directory)) return directory;
   if (given !== undefined) throw invalidFlag('--bullmq', given, `It has no node_modules/bullmq. ${INSTALL_ADVICE}`);
   report(`BullMQ is not installed, so the table has no ratios. ${INSTALL_ADVICE}`);
-  return [];
+  return undefined;
 }
 
 function report(line: string): void {

@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuOf, readFamilyCpuS, readFamilyMiB } from '../processes.ts';
+import { cpuOf, familyOf, readFamilyCpuS, readFamilyMiB } from '../processes.ts';
 
 const DEADLINE_MS = 120_000;
 const POLL_MS = 2;
 
-export const ROLES = ['client', 'server', 'master', 'worker'] as const;
+export const ROLES = ['client', 'server', 'master', 'history', 'worker'] as const;
 
-/** `server` is the coordinators, or a peer's database. */
+/** `server` is the coordinators, a peer's database, or `reeve serve` with all its components. */
 export type Role = (typeof ROLES)[number];
 
 /** The processes and the data directory of one measurement. */
@@ -48,12 +48,12 @@ export class ProcessGroup {
 
   /** The CPU seconds that each role has used so far. The client is this process. */
   readCpuS(): Record<Role, number> {
-    const cpuS = { client: cpuOf(process.pid), server: 0, master: 0, worker: 0 };
+    const cpuS = { client: cpuOf(process.pid), server: 0, master: 0, history: 0, worker: 0 };
     for (const [{ pid = 0 }, role] of this.#roles) cpuS[role] += role === 'server' ? readFamilyCpuS(pid) : cpuOf(pid);
     return cpuS;
   }
 
-  /** The resident memory of the servers and masters. */
+  /** The resident memory of all processes but the workers. */
   readServerMiB(): number {
     let mib = 0;
     for (const [{ pid = 0 }, role] of this.#roles) if (role !== 'worker') mib += readFamilyMiB(pid);
@@ -75,7 +75,13 @@ export class ProcessGroup {
   }
 
   #kill(child: ChildProcess): boolean {
-    return child.kill(this.#killSignals.get(child) ?? 'SIGKILL');
+    const signal = this.#killSignals.get(child);
+    if (signal !== undefined || this.#roles.get(child) !== 'server') return child.kill(signal ?? 'SIGKILL');
+    // The children of a server would outlive it, and write to the directory while it is deleted.
+    const descendants = child.pid === undefined ? [] : familyOf(child.pid).slice(1);
+    if (!child.kill('SIGKILL')) return false;
+    for (const pid of descendants) killIfRunning(pid);
+    return true;
   }
 
   #add(role: Role, child: ChildProcess): ChildProcess {
@@ -94,4 +100,12 @@ export class ProcessGroup {
     for (const child of this.#roles.keys()) this.#kill(child);
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 });
   };
+}
+
+function killIfRunning(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
 }

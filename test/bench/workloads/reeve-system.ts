@@ -1,18 +1,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { AttemptContext, SubmitHandlerOptions } from '@reeve/library';
+import type { AttemptContext, ConnectOptions, SubmitHandlerOptions } from '@reeve/library';
 import { fourLetterWord, freePort } from '@reeve/testkit';
 import { apacheZooKeeper } from '../engine.ts';
+import type { EngineName } from './engines.ts';
+import { GeneratedCluster, readConnection } from './generated-cluster.ts';
 import type { ProcessGroup } from './process-group.ts';
 import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
 
-/** One coordinator, an ensemble of three, or one Apache ZooKeeper server. */
-export const ENGINES = ['one', 'three', 'zookeeper'] as const;
-
-export type EngineName = (typeof ENGINES)[number];
-
-/** Reeve as users install it: the bundle of a built checkout, with one master and `runWorker()`. */
+/** Reeve as users install it: the bundle of a built checkout, with `runWorker()`. */
 export class ReeveSystem implements System {
   readonly #checkout: string;
   readonly #engine: EngineName;
@@ -22,7 +19,29 @@ export class ReeveSystem implements System {
     this.#engine = engine;
   }
 
+  /** The address of a generated cluster is its directory. */
   async serve(group: ProcessGroup): Promise<string> {
+    const address = await (this.#isGenerated ? this.#serveGenerated(group) : this.#servePlain(group));
+    const reeve = await (await this.#load()).connect(this.#toConnection(address, 'submitter'));
+    try {
+      await group.until('the master', async () => (await reeve.masters().catch(() => [])).length > 0);
+    } finally {
+      await reeve.close();
+    }
+    return address;
+  }
+
+  get #isGenerated(): boolean {
+    return this.#engine === 'init' || this.#engine === 'init-serve';
+  }
+
+  async #serveGenerated(group: ProcessGroup): Promise<string> {
+    const cluster = await GeneratedCluster.generate(this.#checkout, group);
+    await (this.#engine === 'init' ? cluster.startUnits() : cluster.startServe());
+    return cluster.directory;
+  }
+
+  async #servePlain(group: ProcessGroup): Promise<string> {
     const members: Member[] = [];
     for (const id of this.#engine === 'three' ? [1, 2, 3] : [1]) {
       members.push({ id, port: await freePort(), peerPorts: `${await freePort()}:${await freePort()}` });
@@ -33,17 +52,11 @@ export class ReeveSystem implements System {
     }
     const address = members.map(({ port }) => `127.0.0.1:${port}`).join();
     group.spawn('master', this.#toCommand(['master', '--connect', address]));
-    const reeve = await (await this.#load()).connect({ connect: address });
-    try {
-      await group.until('the master', async () => (await reeve.masters().catch(() => [])).length > 0);
-    } finally {
-      await reeve.close();
-    }
     return address;
   }
 
   async connect(address: string): Promise<Producer> {
-    const reeve = await (await this.#load()).connect({ connect: address });
+    const reeve = await (await this.#load()).connect(this.#toConnection(address, 'submitter'));
     return {
       add: (task) => reeve.submit(task.handler, task.payload, toOptions(task)),
       addAll: (tasks) =>
@@ -69,7 +82,12 @@ export class ReeveSystem implements System {
         common.noop();
       },
     };
-    return () => runWorker({ connect: address, handlers, concurrency, signals: [], onError: () => {} });
+    const connection = this.#toConnection(address, 'worker');
+    return () => runWorker({ ...connection, handlers, concurrency, signals: [], onError: () => {} });
+  }
+
+  #toConnection(address: string, role: 'submitter' | 'worker'): Pick<ConnectOptions, 'connect' | 'auth' | 'tls'> {
+    return this.#isGenerated ? readConnection(address, role) : { connect: address };
   }
 
   #load(): Promise<typeof import('@reeve/library')> {

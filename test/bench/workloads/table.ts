@@ -3,13 +3,17 @@ import { median } from '../median.ts';
 /** More is better only for a rate. */
 export type Unit = '/s' | 'ms' | 'MiB';
 
-/** The values of one workload, one per repetition. */
+/** The values of a peer and of the engines that are compared with it, one per repetition. */
+export interface Comparison {
+  readonly peer: readonly number[] | undefined;
+  /** One list per engine. */
+  readonly reeve: readonly (readonly number[])[];
+}
+
 export interface Row {
   readonly name: string;
   readonly unit: Unit;
-  /** One list per engine. */
-  readonly reeve: readonly (readonly number[])[];
-  readonly bullmq: readonly number[] | undefined;
+  readonly comparisons: readonly Comparison[];
 }
 
 /** Formats a Markdown table's header. */
@@ -21,13 +25,15 @@ export function formatCells(cells: readonly string[]): string {
   return `| ${cells.join(' | ')} |`;
 }
 
-/** Formats BullMQ's median, then the median and the ratio of each engine. */
-export function formatRow({ name, unit, reeve, bullmq }: Row): string {
-  const own = reeve.flatMap((values) => [
-    formatValue(median(values), unit),
-    ...(bullmq === undefined ? [] : [formatRatio(values, bullmq, unit)]),
-  ]);
-  return formatCells([`\`${name}\``, ...(bullmq === undefined ? [] : [formatValue(median(bullmq), unit)]), ...own]);
+/** Formats each peer's median, followed by the median and the ratio of each of its engines. */
+export function formatRow({ name, unit, comparisons }: Row): string {
+  const format = (values: readonly number[]) => formatValue(median(values), unit);
+  const cells = comparisons.flatMap(({ peer, reeve }) =>
+    peer === undefined
+      ? reeve.map(format)
+      : [format(peer), ...reeve.flatMap((values) => [format(values), formatRatio(values, peer, unit)])],
+  );
+  return formatCells([`\`${name}\``, ...cells]);
 }
 
 /** Rounds to three significant digits, which is more than a second run would repeat. */

@@ -6,6 +6,8 @@ import type { Unit } from './table.ts';
 
 export interface Workload {
   readonly unit: Unit;
+  /** Whether it submits one task at a time, which the floor can do too. */
+  readonly hasFloor?: boolean;
   run(rig: Rig): Promise<Measurement>;
 }
 
@@ -55,9 +57,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   'mixed-lengths': defineMixedLengths('rate'),
   'mixed-warm': defineMixedLengths('warmRate'),
   'fan-out': defineRate(5_001, (rig, count) => rig.producer.fanOut(count - 1)),
-  'one-by-one': defineRate(4_000, (rig, count) => rig.submitEach(count, 1, NOOP)),
+  'one-by-one': { ...defineRate(4_000, (rig, count) => rig.submitEach(count, 1, NOOP)), hasFloor: true },
   chain: {
     unit: '/s',
+    hasFloor: true,
     async run(rig) {
       await rig.startWorkers(CONCURRENCY);
       const begin = () => rig.producer.chain(300);
@@ -67,6 +70,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   },
   'start-latency': {
     unit: 'ms',
+    hasFloor: true,
     async run(rig) {
       await rig.startWorkers(CONCURRENCY);
       await rig.rate(4_000, () => rig.submitEach(4_000, 1, NOOP));

@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const ENTRY_POINTS = {
   tasks: 'test/simulation/main.ts',
   coordinator: 'packages/testing/simulator/src/main.ts',
+  costs: 'test/simulation/costs/main.ts',
 } as const;
 
 /** A simulation runs much code briefly, so V8's defaults spend more CPU time on compiling and collecting than they save. */

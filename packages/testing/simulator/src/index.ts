@@ -10,6 +10,6 @@ export { endFaults, type RunResult, run, settle } from './run.ts';
 export { noSabotage, type Sabotage } from './sabotage.ts';
 export { SeededRandom } from './seeded-random.ts';
 export { perform } from './steps.ts';
-export type { Stream } from './stream.ts';
+export type { Stream, StreamEnd } from './stream.ts';
 export type { RuleName, Violation } from './violation.ts';
 export { TIMING, World, type WorldOptions } from './world.ts';

@@ -1,5 +1,5 @@
 import { type ChannelNetwork, OrderedChannel } from './ordered-channel.ts';
-import { SeededRandom } from './seeded-random.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import type { Address, Stream, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -31,9 +31,9 @@ export class Network implements ChannelNetwork {
   readonly #blocked = new Set<number>();
   readonly #lanes = new Set<OrderedChannel>();
 
-  constructor(timeline: Timeline, seed: number) {
+  constructor(timeline: Timeline, random: SeededRandom) {
     this.timeline = timeline;
-    this.random = new SeededRandom(seed, 'network');
+    this.random = random;
   }
 
   isBlocked(from: Address, to: Address): boolean {

@@ -61,6 +61,17 @@ export class SeededRandom {
   }
 }
 
+/** Draws the mean every time, which makes delays constant. */
+export class MeanRandom extends SeededRandom {
+  override fraction(): number {
+    return 0.5;
+  }
+
+  override exponential(mean: number): number {
+    return mean;
+  }
+}
+
 function hashed(seed: number, purpose: string): number {
   let hash = (0x811c9dc5 ^ seed) >>> 0;
   for (let i = 0; i < purpose.length; i += 1) hash = Math.imul(hash ^ purpose.charCodeAt(i), 0x01000193) >>> 0;

@@ -10,7 +10,7 @@ import { formatAddress, readAddress } from './member-address.ts';
 import { Network } from './network.ts';
 import type { Setup } from './plan.ts';
 import { noSabotage, type Sabotage } from './sabotage.ts';
-import { SeededRandom } from './seeded-random.ts';
+import { MeanRandom, SeededRandom } from './seeded-random.ts';
 import type { Address, Stream, StreamEnd } from './stream.ts';
 import { Timeline } from './timeline.ts';
 import type { Violation } from './violation.ts';
@@ -39,6 +39,8 @@ export interface WorldOptions {
   readonly sabotage?: Sabotage;
   /** The revision of the links between members. Default: the original one, without comparisons of the replicas. */
   readonly revision?: number;
+  /** The delays of the network, the disks and the members' turns. Default: `random`. */
+  readonly delays?: 'random' | 'constant';
   /** Receives the lines of the trace. */
   readonly trace?: (line: string) => void;
   /** Called once for each transaction, in commit order. */
@@ -63,17 +65,19 @@ export class World implements MemberWorld, ClientWorld {
   /** Set once a majority has lost data. The history may fork then, so there is no single order to check. */
   mayFork = false;
   readonly #trace: ((line: string) => void) | undefined;
+  readonly #Random: typeof SeededRandom;
   #position = 0;
 
   constructor(
     setup: Setup,
-    { sabotage = noSabotage, revision = REVISIONS.original, trace, onCommit }: WorldOptions = {},
+    { sabotage = noSabotage, revision = REVISIONS.original, delays, trace, onCommit }: WorldOptions = {},
   ) {
     this.setup = setup;
     this.sabotage = sabotage;
     this.revision = revision;
     this.#trace = trace;
-    this.network = new Network(this.timeline, setup.seed);
+    this.#Random = delays === 'constant' ? MeanRandom : SeededRandom;
+    this.network = new Network(this.timeline, new this.#Random(setup.seed, 'network'));
     const report = (rule: Violation['rule'], message: string): void => this.report(rule, message);
     this.order = new CommitOrder({
       members: () => this.members.values(),
@@ -233,8 +237,8 @@ export class World implements MemberWorld, ClientWorld {
   }
 
   #add(id: MemberId): void {
-    const random = new SeededRandom(this.setup.seed, `member ${id}`);
-    const disk = new Disk(this.timeline, new SeededRandom(this.setup.seed, `disk ${id}`), this.setup.syncMs);
+    const random = new this.#Random(this.setup.seed, `member ${id}`);
+    const disk = new Disk(this.timeline, new this.#Random(this.setup.seed, `disk ${id}`), this.setup.syncMs);
     this.members.set(id, new Member({ id, world: this, disk, random }));
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { servePostgres } from './postgres-server.ts';
 import type { ProcessGroup } from './process-group.ts';
 import { serveRedis } from './redis-server.ts';
-import { createReplicatedProducer } from './replicated-producer.ts';
+import { createReplicatedProducer, type RedisConnection } from './replicated-producer.ts';
 import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
 
 /** The versions behind the published figures. */
@@ -17,8 +17,6 @@ const QUEUE = 'bench';
 /** The default retention of a Reeve master. */
 const FINISHED_TASKS_KEPT = 100_000;
 const REPLICAS = 2;
-/** The producer's connections to a replicated Redis. */
-const CONNECTIONS = 2;
 
 /** The part of BullMQ that the benchmark uses. BullMQ is an optional install, so its own types are not available. */
 interface BullMq {
@@ -32,10 +30,8 @@ interface BullMq {
 }
 
 /** The part of an ioredis client that the benchmark uses. */
-interface Redis {
+interface Redis extends RedisConnection {
   set(key: string, value: string): Promise<unknown>;
-  wait(replicas: number, timeoutMs: number): Promise<number>;
-  disconnect(): void;
 }
 
 interface Startable {
@@ -86,13 +82,8 @@ export class BullMqSystem implements System {
 
   async connect(address: string): Promise<Producer> {
     if (this.#backend !== 'replicated-redis') return this.#createProducer(this.#toConnection(address));
-    const connections = Array.from({ length: CONNECTIONS }, async () => {
-      const redis = this.#openRedis(address);
-      const producer = await this.#createProducer(redis);
-      const close = () => producer.close().finally(() => redis.disconnect());
-      return { producer: { ...producer, close }, wait: redis.wait.bind(redis) };
-    });
-    return createReplicatedProducer(await Promise.all(connections));
+    const redis = this.#openRedis(address);
+    return createReplicatedProducer(await this.#createProducer(redis), redis);
   }
 
   async #serveReplicas(group: ProcessGroup, primaryPort: number): Promise<void> {

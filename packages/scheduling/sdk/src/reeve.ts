@@ -148,6 +148,7 @@ export class Reeve {
       archive: { history, submitter: this.#submitter },
       caller: () => currentTask(ownTask),
     };
+    this.#submitter.onLoneWrite((taskId) => this.#handles.finalStatuses.anticipate(taskId));
   }
 
   /**
@@ -323,8 +324,9 @@ export class Reeve {
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
     const submitter = this.#submitter;
     const send = async (task: TaskRequest) =>
-      this.#toHandle(
+      SubmittedTask.ofSubmit(
         await (isSubmitSignal(signal) ? submitter.submitWithSignal(task, signal) : submitter.submit(task, { signal })),
+        this.#handles,
       );
     if (this.#middleware.length === 0) return send(request);
     const handle = await submitThrough(this.#middleware, request, send);

@@ -1,4 +1,5 @@
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { Client } from '@reeve/client';
 import { eventually, fourLetterWord } from '@reeve/testkit';
 import { getSession } from '../src/connection/session-access.ts';
 import { Stage } from './stage.ts';
@@ -45,3 +46,48 @@ test.each([1, 100])(
     expect(syncs).toBeLessThan(10);
   },
 );
+
+afterEach(() => void jest.restoreAllMocks());
+
+/** A connection, and the requests that it sends from now on. */
+async function openObserved(stage: Stage) {
+  const reeve = await stage.reeve();
+  return { reeve, sync: jest.spyOn(Client.prototype, 'sync'), exists: jest.spyOn(Client.prototype, 'exists') };
+}
+
+test('a wait needs no sync if it follows its submit at once, but does in a later turn', async () => {
+  const stage = await Stage.open();
+  const { reeve, sync } = await openObserved(stage);
+  const task = await reeve.submit('sync');
+  await Promise.all([task.result(), stage.finish([task.taskId])]);
+  expect(sync).not.toHaveBeenCalled();
+  await task.result();
+  expect(sync).toHaveBeenCalledTimes(1);
+});
+
+test('a submit sets the watch for its result if the last submit was awaited', async () => {
+  const stage = await Stage.open();
+  const { reeve, exists } = await openObserved(stage);
+  const first = await reeve.submit('sync');
+  expect(exists).not.toHaveBeenCalled();
+  await Promise.all([first.result(), stage.finish([first.taskId])]);
+  exists.mockClear();
+
+  const second = await reeve.submit('sync');
+  expect(exists.mock.calls.map(([path]) => path)).toEqual([stage.layout.status(second.taskId)]);
+  const [result] = await Promise.all([second.result(), stage.finish([second.taskId], { result: 'done' })]);
+  expect(result).toBe('done');
+  expect(exists).toHaveBeenCalledTimes(1);
+
+  const unawaited = await reeve.submit('sync');
+  await reeve.submit('sync');
+  expect(exists).toHaveBeenCalledTimes(2);
+  await stage.finish([unawaited.taskId], { result: 'early' });
+  expect(await unawaited.result()).toBe('early');
+});
+
+test('closing a connection rejects a wait that follows its submit', async () => {
+  const reeve = await (await Stage.open()).reeve();
+  const result = (await reeve.submit('sync')).result();
+  await Promise.all([expect(result).rejects.toMatchObject({ code: 'closed' }), reeve.close()]);
+});

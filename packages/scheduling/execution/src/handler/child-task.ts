@@ -27,11 +27,16 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   readonly #worker: ChildCalls;
   /** Shared by all callers, so that repeated calls cause one request. */
   #finishing: Promise<unknown> | undefined;
+  #followsSubmit: boolean;
 
   constructor({ taskId, how }: ChildPlacement, worker: ChildCalls) {
     this.taskId = taskId;
     this.joined = how === 'joined';
     this.#worker = worker;
+    this.#followsSubmit = how === 'submitted';
+    process.nextTick(() => {
+      this.#followsSubmit = false;
+    });
   }
 
   async describe(options?: CallLimits): Promise<TaskReport> {
@@ -87,6 +92,7 @@ export class ChildTask<Result> implements TaskHandle<Result> {
       do: 'finished',
       taskId: this.taskId,
       how: this.joined ? 'joined' : 'submitted',
+      followsSubmit: this.#followsSubmit,
     });
     this.#finishing.then(forget, forget);
     return this.#finishing;

@@ -61,7 +61,13 @@ export type ChildRequest =
   | { readonly do: 'is_blocking'; readonly taskId: TaskId }
   /** Lists the hosts whose workers can run the task, as `BroadcastHosts`. */
   | { readonly do: 'list_hosts'; readonly task: TaskRequest }
-  | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
+  | {
+      readonly do: 'finished';
+      readonly taskId: TaskId;
+      readonly how: ChildPlacement['how'];
+      /** Whether the handler asks in the turn in which it got the child's handle. */
+      readonly followsSubmit?: boolean;
+    }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
   /** Begins the run `taskRun` of a workflow's task, and adds `entries`. Answers false if `task` needs a new task instead. */
   | {

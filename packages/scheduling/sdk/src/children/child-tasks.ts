@@ -134,6 +134,7 @@ export class ChildTasks {
       layout,
       finalStatuses: new FinalStatuses(this.#connection, layout),
     };
+    this.#submitter.onLoneWrite((taskId) => this.#handles.finalStatuses.anticipate(taskId));
   }
 
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
@@ -421,7 +422,7 @@ export class ChildTasks {
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */
-  #wait(parent: Parent, { taskId, how }: WaitRequest, signal: AbortSignal): Promise<ChildAnswer> {
+  #wait(parent: Parent, { taskId, how, followsSubmit }: WaitRequest, signal: AbortSignal): Promise<ChildAnswer> {
     if (signal.aborted) return Promise.resolve(ABORTED);
     const { finalStatuses } = this.#handles;
     return new Promise((resolve) => {
@@ -433,6 +434,7 @@ export class ChildTasks {
         taskId,
         origin: how,
         waiter: parent.taskId,
+        followsSubmit,
         resolve: (status) => {
           this.#sizes.add(signal, status.result);
           this.#sizes.noteProgress(signal);

@@ -75,6 +75,11 @@ export class ReconnectingClient {
     return this.#options.tls;
   }
 
+  /** The client, if it can send a request now. Such a request is not retried. */
+  get connected(): Coordination | undefined {
+    return this.#client?.state === 'connected' && !this.#closing.signal.aborted ? this.#client : undefined;
+  }
+
   /** Explains a timeout while the client is disconnected. */
   get outage(): Obstacle | undefined {
     if (this.#client?.state === 'connected') return undefined;

@@ -1,5 +1,5 @@
 import { deferred } from '@reeve/base';
-import type { Layout, TaskStatus } from '@reeve/tasks';
+import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { HistoryClient } from '../history/history-client.ts';
@@ -25,6 +25,8 @@ export class FinalStatuses {
   readonly #follower: StatusFollower;
   readonly #monitor: WaitMonitor;
   #watchesMax = FEW_WATCHES_MAX;
+  /** Whether a wait has followed a submit since the last call of `anticipate`. */
+  #expectsWait = false;
 
   constructor(connection: ReconnectingClient, layout: Layout, history?: HistoryClient) {
     this.#connection = connection;
@@ -41,8 +43,25 @@ export class FinalStatuses {
 
   /** Starts a wait. One of its callbacks is called once, unless the wait is removed first. */
   add(wait: Wait): void {
+    // The coordinator has applied the submit, and the caller has heard nothing about the task since.
+    if (wait.followsSubmit === true) {
+      this.#expectsWait = true;
+      return this.#begin(wait);
+    }
     this.#unsynced.add(wait);
     if (!this.#isSyncing) void this.#sync();
+  }
+
+  /**
+   * Call it right after sending a lone submit. If the last one was awaited, the watch for this one shares its round trip.
+   */
+  anticipate(taskId: TaskId): void {
+    if (this.#expectsWait && !this.#isCrowded) this.#watches.addEarly(taskId);
+    this.#expectsWait = false;
+  }
+
+  get #isCrowded(): boolean {
+    return this.#follower.awaited.size > 0 || this.#watches.size >= this.#watchesMax;
   }
 
   /**
@@ -69,8 +88,8 @@ export class FinalStatuses {
   #begin(wait: Wait): void {
     this.#waits.add(wait);
     this.#monitor.start();
-    if (this.#watches.has(wait.taskId)) return;
-    if (this.#follower.awaited.size > 0 || this.#watches.size >= this.#watchesMax) this.#follower.follow(wait.taskId);
+    if (this.#watches.reuse(wait.taskId)) return;
+    if (this.#isCrowded) this.#follower.follow(wait.taskId);
     else this.#watches.add(wait.taskId);
   }
 
@@ -80,7 +99,7 @@ export class FinalStatuses {
     this.#watchesMax = WATCHES_MAX;
     for (const taskId of awaited) {
       this.#follower.forget(taskId);
-      this.#watches.add(taskId);
+      if (!this.#watches.reuse(taskId)) this.#watches.add(taskId);
     }
   }
 
@@ -89,9 +108,15 @@ export class FinalStatuses {
   }
 
   /** Waits until the task has finished or `call` has ended. */
-  async wait({ taskId, origin, waiter, call }: WaitTarget & { readonly call: Call }): Promise<TaskStatus> {
+  async wait({
+    taskId,
+    origin,
+    waiter,
+    followsSubmit,
+    call,
+  }: WaitTarget & { readonly call: Call }): Promise<TaskStatus> {
     const { promise, resolve, reject } = deferred<TaskStatus>();
-    const wait = { taskId, origin, waiter, resolve, reject };
+    const wait = { taskId, origin, waiter, followsSubmit, resolve, reject };
     this.add(wait);
     try {
       const status = await call.until(promise);

@@ -7,6 +7,8 @@ export interface WaitTarget {
   readonly origin: 'submitted' | 'found' | 'joined' | 'by_id';
   /** The task whose attempt is waiting. */
   readonly waiter: TaskId | undefined;
+  /** Whether the wait begins in the turn in which the task's submit has returned. */
+  readonly followsSubmit?: boolean | undefined;
 }
 
 /** A wait for a final status. It has callbacks instead of a promise, because a parent may have many thousands. */

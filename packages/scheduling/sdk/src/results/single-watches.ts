@@ -1,3 +1,4 @@
+import { deferred } from '@reeve/base';
 import type { Coordination, WatchedEvent } from '@reeve/client';
 import { decodeStatusEvent, TaskStore, unwrapRecord } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
@@ -6,12 +7,24 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { PendingWaits } from './pending-waits.ts';
 
-/** Serves waits with one watch per task. A watch outlives a caller that gives up, and serves the next. */
+/** Watches that no wait has asked for yet. One that is never needed lasts until its task finishes. */
+const EARLY_WATCHES_MAX = 16;
+
+/**
+ * Serves waits with one watch per task. A watch outlives a caller that gives up, and serves the next.
+ *
+ * Usually the event brings the status. Everything else, such as an existing status or a lost session, is left to `#pursue`.
+ */
 export class SingleWatches {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #waits: PendingWaits;
-  readonly #watched = new Set<TaskId>();
+  /** The tasks whose watch on `#client` has not fired. */
+  readonly #armed = new Set<TaskId>();
+  /** Those among them that have had no wait. */
+  readonly #early = new Set<TaskId>();
+  readonly #pursued = new Set<TaskId>();
+  #client: Coordination | undefined;
 
   constructor(connection: ReconnectingClient, layout: Layout, waits: PendingWaits) {
     this.#connection = connection;
@@ -19,38 +32,85 @@ export class SingleWatches {
     this.#waits = waits;
   }
 
+  /** The number of watches that waits have asked for. */
   get size(): number {
-    return this.#watched.size;
+    return this.#armed.size - this.#early.size + this.#pursued.size;
   }
 
-  has(taskId: TaskId): boolean {
-    return this.#watched.has(taskId);
+  /** Uses the task's watch for a new wait. Returns false if it has none. */
+  reuse(taskId: TaskId): boolean {
+    this.#early.delete(taskId);
+    return this.#armed.has(taskId) || this.#pursued.has(taskId);
   }
 
   /** Watches a task that has no watch yet. */
   add(taskId: TaskId): void {
-    void this.#watch(taskId);
+    if (!this.#arm(taskId)) void this.#pursue(taskId);
   }
 
-  /** Never rejects. A failure is passed to the task's waits. */
-  async #watch(taskId: TaskId): Promise<void> {
-    this.#watched.add(taskId);
+  /** Watches a task before its wait begins, if that is possible at once. */
+  addEarly(taskId: TaskId): void {
+    if (this.#early.size === EARLY_WATCHES_MAX || this.#armed.has(taskId) || this.#pursued.has(taskId)) return;
+    if (this.#arm(taskId)) this.#early.add(taskId);
+  }
+
+  #arm(taskId: TaskId): boolean {
+    const client = this.#connection.connected;
+    if (client === undefined) return false;
+    if (client !== this.#client) void this.#follow(client);
+    this.#armed.add(taskId);
+    client.exists(this.#layout.status(taskId), { watch: this.#onEvent }).then(
+      (stat) => stat && this.#settle(taskId, undefined),
+      () => this.#settle(taskId, undefined),
+    );
+    return true;
+  }
+
+  /** Watches do not fire once their session has ended or the connection is closed. */
+  async #follow(client: Coordination): Promise<void> {
+    this.#client = client;
+    const call = this.#connection.call({});
+    const ended = deferred();
+    const stopListening = onSessionEnd(client, ended.resolve);
+    await call.until(ended.promise);
+    stopListening();
+    call.dispose();
+    for (const taskId of [...this.#armed]) this.#settle(taskId, undefined);
+  }
+
+  readonly #onEvent = ({ path, content }: WatchedEvent): void =>
+    this.#settle(path.slice(path.lastIndexOf('/') + 1) as TaskId, content);
+
+  #settle(taskId: TaskId, content: WatchedEvent['content']): void {
+    this.#early.delete(taskId);
+    if (!this.#armed.delete(taskId) || !this.#waits.has(taskId)) return;
+    const status = content && decodeStatusEvent(content);
+    if (status === undefined) void this.#pursue(taskId);
+    else this.#waits.resolveAll(taskId, status);
+  }
+
+  /** Reads and watches the status, across sessions. Never rejects: a failure is passed to the task's waits. */
+  async #pursue(taskId: TaskId): Promise<void> {
+    this.#pursued.add(taskId);
     const call = this.#connection.call({});
     try {
       while (this.#waits.has(taskId)) {
-        const status = await this.#connection.repeat(call, (client) => this.#awaitStatus(client, taskId, call));
+        const status = await this.#connection.repeat(call, (client) => this.#readOrWait(client, taskId, call));
         if (status !== undefined) this.#waits.resolveAll(taskId, status);
       }
     } catch (error) {
       this.#waits.rejectAll(taskId, error);
     } finally {
-      this.#watched.delete(taskId);
+      this.#pursued.delete(taskId);
       call.dispose();
     }
   }
 
-  /** Returns undefined if the watch was lost, or the status was deleted before it could be read. */
-  async #awaitStatus(client: Coordination, taskId: TaskId, call: Call): Promise<TaskStatus | undefined> {
+  /** Returns the status, or undefined once it is worth reading again. */
+  async #readOrWait(client: Coordination, taskId: TaskId, call: Call): Promise<TaskStatus | undefined> {
+    const [found] = await new TaskStore(client, this.#layout).readStatuses([taskId]);
+    const status = unwrapRecord(found);
+    if (status !== undefined) return status;
     let stopListening = () => {};
     const fired = new Promise<WatchedEvent | undefined>((resolve, reject) => {
       stopListening = onSessionEnd(client, () => resolve(undefined));
@@ -59,14 +119,9 @@ export class SingleWatches {
     try {
       const content = (await call.until(fired))?.content;
       call.check();
-      return (content && decodeStatusEvent(content)) ?? (await this.#read(client, taskId));
+      return content && decodeStatusEvent(content);
     } finally {
       stopListening();
     }
-  }
-
-  async #read(client: Coordination, taskId: TaskId): Promise<TaskStatus | undefined> {
-    const [status] = await new TaskStore(client, this.#layout).readStatuses([taskId]);
-    return unwrapRecord(status);
   }
 }

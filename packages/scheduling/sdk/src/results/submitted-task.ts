@@ -57,6 +57,7 @@ import type {
 } from '../streams/stream-types.ts';
 import { requireBoolean, shortText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
+import type { Placed } from '../submit/unique-submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
 import { LargeValues } from '../values/large-values.ts';
@@ -97,12 +98,23 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   readonly #origin: Wait['origin'];
   readonly #context: HandleContext;
   #submittedAt: number | undefined;
+  #followsSubmit = false;
 
   constructor(taskId: TaskId, context: HandleContext, origin: Wait['origin'] = 'by_id') {
     this.taskId = taskId;
     this.joined = origin === 'joined';
     this.#origin = origin;
     this.#context = context;
+  }
+
+  /** Creates the handle that a single submit returns. */
+  static ofSubmit({ taskId, how }: Placed, context: HandleContext): SubmittedTask {
+    const task = new SubmittedTask(taskId, context, how);
+    task.#followsSubmit = how === 'submitted';
+    process.nextTick(() => {
+      task.#followsSubmit = false;
+    });
+    return task;
   }
 
   /** Whether the submit that returned this handle created the task. For Reeve's own processes. */
@@ -160,7 +172,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       call.check();
       const { finalStatuses } = this.#context;
       const status = await finalStatuses
-        .wait({ taskId: this.taskId, call, origin: this.#origin, waiter })
+        .wait({ taskId: this.taskId, call, origin: this.#origin, waiter, followsSubmit: this.#followsSubmit })
         .catch((error: unknown) => {
           const taskId = error instanceof ReeveError ? error.facts.joinedTaskId : undefined;
           if (taskId === undefined) throw error;

@@ -112,6 +112,11 @@ export class Submitter {
     this.#parent = parent;
   }
 
+  /** See `TaskWriter.onLoneWrite`. */
+  onLoneWrite(listener: (taskId: TaskId) => void): void {
+    this.#writer.onLoneWrite = listener;
+  }
+
   async submit(request: TaskRequest, options: CallOptions): Promise<Placed> {
     const [placed] = await this.#send([newTask(request)], options);
     return placed as Placed;

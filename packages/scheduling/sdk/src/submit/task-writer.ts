@@ -31,6 +31,8 @@ export const NO_DUPLICATES: Duplicates = new Map();
  * `submit()` calls costs about as much as `submitAll()`. No submit waits for a group to fill.
  */
 export class TaskWriter {
+  /** Called right after the write of a task has begun that was the only one of its tick. */
+  onLoneWrite: ((taskId: TaskId) => void) | undefined;
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   #group: Member[] = [];
@@ -66,8 +68,9 @@ export class TaskWriter {
     if (first === undefined) return;
     this.#group = [];
     this.#groupBytes = 0;
-    if (group.length === 1) first.resolve(this.#writeAlone([first.task], { signal: first.signal }, 0));
-    else void this.#writeGroup(group);
+    if (group.length > 1) return void this.#writeGroup(group);
+    first.resolve(this.#writeAlone([first.task], { signal: first.signal }, 0));
+    this.onLoneWrite?.(first.task.taskId);
   };
 
   /**

@@ -115,3 +115,24 @@ test('a worker accepts no tasks while its connection is broken, each time', asyn
   }
   await worker.stop();
 });
+
+test('a registration withdraws a slot only if it was gone for a whole delay', async () => {
+  const published: number[] = [];
+  const update = async (record: WorkerRecord) => void published.push(record.slots);
+  const store = { update, announcedAt: async () => undefined } as unknown as WorkerStore;
+  let slots = 1;
+  const source = { buildRecord: () => ({ slots }) as WorkerRecord, countSlots: () => slots };
+  const registration = new WorkerRegistration({ ...source, store, kind: 'remote', logger: silent });
+  await registration.open();
+  jest.useFakeTimers();
+  try {
+    for (const changes of [[2], [1, 2, 1], [2, 1], []]) {
+      for (slots of changes) registration.changedSoon();
+      jest.runOnlyPendingTimers();
+    }
+    expect(published).toEqual([1, 2, 2, 2, 1]);
+    expect(jest.getTimerCount()).toBe(0);
+  } finally {
+    jest.useRealTimers();
+  }
+});

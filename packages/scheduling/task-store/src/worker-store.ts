@@ -104,6 +104,7 @@ export class WorkerStore {
   readonly #layout: Layout;
   readonly workerId: string;
   #lastUpdate: { readonly data: Buffer; readonly written: Promise<unknown> } | undefined;
+  #lastWill: Buffer | undefined;
   /** Dropped when the worker drains, because it would overwrite the record of the stop. */
   #successMark: TransactionPart | undefined;
 
@@ -194,7 +195,7 @@ export class WorkerStore {
 
   /**
    * Has the coordinator mark the worker as draining if its connection breaks, as it does when the process dies. The worker
-   * then gets no new tasks, and keeps its assignments until its session expires.
+   * then gets no new tasks, and keeps its assignments until its session expires. Repeating the last will costs no request.
    */
   async setWill(record: WorkerRecord): Promise<void> {
     const will: WorkerRecord =
@@ -211,12 +212,20 @@ export class WorkerStore {
             awaitingStore: [],
             awaitingBlob: [],
           });
-    if (data.length <= WILL_BYTES_MAX) await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
+    if (data.length > WILL_BYTES_MAX || this.#lastWill?.equals(data)) return;
+    this.#lastWill = data;
+    try {
+      await this.#client.setWill?.(this.#layout.worker(this.workerId), data);
+    } catch (error) {
+      this.#lastWill = undefined;
+      throw error;
+    }
   }
 
-  /** Makes the next `update` write, because the will may have replaced the record. */
+  /** Makes the next `update` and `setWill` write, because the will may have been executed. */
   forgetLastUpdate(): void {
     this.#lastUpdate = undefined;
+    this.#lastWill = undefined;
   }
 
   /** Lists the ids of this worker's single assignments. */

@@ -17,6 +17,8 @@ export interface WorkerRegistrationOptions {
   /** An HTTP worker is already registered. It shares the console's connection, so it leaves no will. */
   readonly kind: 'local' | 'remote';
   readonly buildRecord: () => WorkerRecord;
+  /** The `slots` of that record. */
+  readonly countSlots?: () => number;
   readonly findSensitive?: () => Declarations | undefined;
   readonly logger: Logger;
 }
@@ -32,6 +34,9 @@ export class WorkerRegistration {
   #isStale = false;
   #declared: Declarations | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #publishedSlots = 0;
+  /** The most slots since the timer was set. */
+  #peakSlots = 0;
 
   constructor(options: WorkerRegistrationOptions) {
     this.#options = options;
@@ -66,11 +71,20 @@ export class WorkerRegistration {
     this.publishIfStale();
   }
 
-  /** Like `changed`, after a short delay that coalesces changes. */
+  /**
+   * Like `changed`, after a short delay that coalesces changes. A slot is withdrawn only if it was gone for the whole delay,
+   * because a parent frees and retakes its slot for each of its children.
+   */
   changedSoon(): void {
+    const { countSlots = () => 0 } = this.#options;
+    this.#peakSlots = Math.max(this.#peakSlots, countSlots());
     this.#timer ??= setTimeout(() => {
+      const slotsMin = Math.min(this.#peakSlots, this.#publishedSlots);
       this.#timer = undefined;
-      this.changed();
+      this.#peakSlots = 0;
+      this.#isStale = true;
+      if (this.#phase === 'open') this.publish(slotsMin);
+      if (countSlots() < slotsMin) this.changedSoon();
     }, PUBLISH_DELAY_MS);
   }
 
@@ -86,10 +100,12 @@ export class WorkerRegistration {
   }
 
   /** Updates the worker's record. After a failure it is stale. */
-  publish(): void {
+  publish(slotsMin = 0): void {
     const { store, logger, buildRecord } = this.#options;
     this.#isStale = false;
-    const record = buildRecord();
+    const current = buildRecord();
+    const record = current.slots < slotsMin ? { ...current, slots: slotsMin } : current;
+    this.#publishedSlots = record.slots;
     Promise.all([store.update(record), this.#setWill(record), this.#declare()]).catch((error: unknown) => {
       this.#isStale = true;
       const facts = { workerId: store.workerId, code: codeOf(error), reason: messageOf(error) };

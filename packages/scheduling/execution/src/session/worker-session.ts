@@ -155,6 +155,7 @@ export class WorkerSession {
       kind,
       logger,
       buildRecord: () => this.#record(),
+      countSlots: () => this.slots,
       findSensitive: () => options.pool.handlers?.sensitive,
     });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });

@@ -1,6 +1,6 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { JournalStore, TaskChangesStore } from '@reeve/task-store';
+import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
 import type { DurableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -184,4 +184,21 @@ describe('a suspended task', () => {
     const { data } = await stage.client.getData(stage.layout.cancel(task.taskId));
     expect(JSON.parse(String(data))).toEqual({ v: 1, reason: 'first', force: true });
   });
+});
+
+test('JournalStore.open() of a first attempt creates the journal without a read, or finds an existing one', async () => {
+  const { taskId, spec } = await (await reeve.submit('flow')).describe();
+  await stage.assign('w', taskId);
+  await addBucket(stage.client, stage.layout.steps, taskId);
+  const owner = { taskId, workerId: 'w', submittedAt: spec.submittedAt, run: 0, isFirst: true };
+  const createStore = () =>
+    new JournalStore(stage.client, stage.layout, { ...owner, batch: () => undefined, isActive: () => true });
+  const [first, second] = [createStore(), createStore()];
+  const read = jest.spyOn(stage.client, 'multiRead');
+  expect(await first.open()).toMatchObject({ entries: [] });
+  expect(read).not.toHaveBeenCalled();
+  read.mockRestore();
+  await first.record(step('charge', 'succeeded'));
+  expect(await second.open()).toMatchObject({ entries: [{ name: 'charge' }] });
+  expect([first.isCreator, second.isCreator]).toEqual([true, false]);
 });

@@ -37,6 +37,8 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
   readonly workerId: string;
   /** The number of the task's restarts. Default: 0. */
   readonly restarts?: number | undefined;
+  /** Whether no attempt is known to have run before. The journal is then created without a read. */
+  readonly isFirst?: boolean | undefined;
   /** The batch that delivered the task, until the task gets an assignment of its own. */
   batch(): string | undefined;
   /** Must be false once the worker has begun to complete the attempt: its path may then name a later assignment. */
@@ -63,6 +65,7 @@ export class JournalStore {
   readonly #layout: Layout;
   readonly #owner: JournalOwner;
   readonly #signals: SignalStore;
+  #hasTriedCreate = false;
   /** The names whose znodes are known to exist. */
   readonly #recorded = new Set<string>();
   readonly #pastTries = new PastTries();
@@ -82,8 +85,13 @@ export class JournalStore {
 
   /** Reads the journal, after creating it or preparing it for this run. @throws RecordError */
   async open(handler: Author = {}): Promise<StoredJournal | Taken> {
-    const { taskId } = this.#owner;
+    const { taskId, isFirst, run } = this.#owner;
+    const mayBeNew = isFirst === true && run === 0;
+    const created = mayBeNew && !this.#hasTriedCreate ? await this.#tryCreate(handler) : undefined;
+    if (created !== undefined) return created;
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
+    // The refusal of that create may have been lost.
+    if (mayBeNew && stored !== undefined && stored.entries.length > 0) this.isCreator = false;
     const inherited = await (stored === undefined ? this.#readLeftovers() : this.#rewind(stored));
     if (inherited === 'taken') return inherited;
     const { journal, parts } = this.#planOpen(stored, handler, inherited);
@@ -98,6 +106,16 @@ export class JournalStore {
     for (const { name } of journal.entries.filter(isOpenWait)) this.#open.add(name);
     for (const { name } of journal.entries.filter(isPendingWait)) this.#pending.add(name);
     return journal;
+  }
+
+  /** Returns undefined if the journal exists, or its bucket does not. */
+  async #tryCreate(handler: Author): Promise<StoredJournal | Taken | undefined> {
+    this.#hasTriedCreate = true;
+    const { journal, parts } = this.#planOpen(undefined, handler, []);
+    const refusal = await this.#write(parts);
+    if (refusal === undefined) return journal;
+    this.isCreator = false;
+    return refusal === 'taken' ? refusal : undefined;
   }
 
   /** Returns the entries with which a new journal begins. */

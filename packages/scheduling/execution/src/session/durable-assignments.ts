@@ -282,6 +282,7 @@ export class DurableAssignments {
       submittedAt,
       run: attemptSpec?.redriven ?? 0,
       restarts: attemptSpec?.restarts,
+      isFirst: !active.hasBegun,
       batch: () => active.batch,
       isActive: () => task.server === server && !task.isReleased,
     });

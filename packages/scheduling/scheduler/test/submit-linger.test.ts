@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { LINGER_MS, LINGER_TASKS_MAX, SubmitLinger } from '../src/backlog/submit-linger.ts';
+import { LINGER_MS, LINGER_TASKS_MAX, STREAM_LINGER_MS, SubmitLinger } from '../src/backlog/submit-linger.ts';
 
 const NOW = 1_000;
 const END = NOW + LINGER_MS;
@@ -44,4 +44,37 @@ test.each([
   expect(linger.findEnd(NOW)).toBeUndefined();
   Object.assign(counts, before);
   expect(linger.findEnd(NOW)).toBeUndefined();
+});
+
+/** Runs lingers in which tasks arrive at these times, and the assigned ones finish after 2 ms. Returns their lengths. */
+function measureLingers(arrivals: readonly number[], rounds: number): readonly number[] {
+  const counts = { unread: 0, served: 0, finished: 0 };
+  const linger = new SubmitLinger({ counts });
+  return Array.from({ length: rounds }, (_, round) => {
+    const start = 100 * round;
+    counts.unread = 0;
+    linger.assigned(start);
+    for (let ms = 1; ; ms += 1) {
+      if (arrivals.includes(ms)) counts.unread += 1;
+      if (ms === 2) counts.finished += 1;
+      const end = linger.findEnd(start + ms);
+      if (end === undefined && (ms >= 2 || counts.unread > 0)) return ms;
+    }
+  });
+}
+
+test('SubmitLinger groups submits for longer if they keep arriving regardless of results', () => {
+  expect(measureLingers([1, 2, 3, 4, 5, 6], 4)).toEqual([2, STREAM_LINGER_MS, STREAM_LINGER_MS, STREAM_LINGER_MS]);
+});
+
+test.each([
+  ['are too few', [1, 5]],
+  ['dry up', [1, 2, 3]],
+])('SubmitLinger tries a long linger ever more rarely if the submits %s', (_, arrivals) => {
+  const long = measureLingers(arrivals, 20).flatMap((ms, round) => (ms === STREAM_LINGER_MS ? [round] : []));
+  expect(long).toEqual([1, 4, 9, 18]);
+});
+
+test('SubmitLinger never holds a task that is submitted after a result', () => {
+  expect(new Set(measureLingers([2], 20))).toEqual(new Set([2]));
 });

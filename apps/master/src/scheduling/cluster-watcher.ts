@@ -2,7 +2,15 @@ import { chunk, eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, Watch } from '@reeve/client';
 import type { ClusterState, Folder, JournalFolder } from '@reeve/scheduler';
 import type { SpecCache } from '@reeve/task-store';
-import { BUCKET_FOLDERS, buckets, JOURNAL_FOLDERS, type Layout, namespacesFolder, type PathKind } from '@reeve/tasks';
+import {
+  BUCKET_FOLDERS,
+  buckets,
+  JOURNAL_FOLDERS,
+  type Layout,
+  namespaceAt,
+  namespacesFolder,
+  type PathKind,
+} from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
 import type { ServerKind } from './retention-limits.ts';
@@ -14,6 +22,8 @@ const STATS_PER_READ = 256;
 const READS_IN_FLIGHT = 8;
 /** About 1 MiB of task ids. The other namespaces of the session wait behind the listings in flight. */
 const NAMES_IN_FLIGHT = 26_000;
+/** A step is `steps/<bucket>/<id>/<hash>`. */
+const STEP_DEPTH = 3;
 
 export interface ClusterWatcherOptions {
   readonly client: Coordination;
@@ -84,7 +94,7 @@ export class ClusterWatcher {
     if (this.#isStopped) return this.stop();
     while (!this.isSynced) {
       const losses = this.#losses;
-      await this.#list();
+      await Promise.all([this.#muteSteps(), this.#list()]);
       this.#synced = losses;
     }
   }
@@ -93,6 +103,15 @@ export class ClusterWatcher {
     this.#isStopped = true;
     this.#stopListening();
     await this.#watch?.close();
+  }
+
+  /**
+   * Each step of a durable task would wake every master, which needs to know only that the task has a journal. The bounds of a
+   * namespace count the steps too.
+   */
+  async #muteSteps(): Promise<void> {
+    const { client, layout } = this.#options;
+    if (namespaceAt(layout.root) === undefined) await client.muteEvents?.(layout.steps, STEP_DEPTH);
   }
 
   async #list(): Promise<void> {

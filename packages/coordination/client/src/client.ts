@@ -126,6 +126,13 @@ export class Client implements Coordination {
     await this.#request({ op: 'exists', body, path, finish: pickStat, undefinedAt: 'no_node' }, options);
   }
 
+  muteEvents(path: string, depth: number, options: RequestOptions = {}): Promise<void> {
+    if (depth !== (depth | 0) || depth < 0)
+      return rejectInvalid('muteEvents', path, `depth must be a non-negative integer; got ${depth}`);
+    const body = { path: this.#chroot.toServer(path) };
+    return this.#validateAndRequest({ op: 'sync', body, trailer: [depth], path, finish: noop }, options);
+  }
+
   getChildren(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
     return this.#read({ op: 'getChildren', path, finish: pickChildren }, options);
   }

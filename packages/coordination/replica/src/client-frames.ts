@@ -148,6 +148,7 @@ export class ClientFrames {
       case 'write':
         return this.service?.write(connection, asked, frame);
       case 'sync':
+        acceptMute(connection, request as RequestOf<'sync'>);
         return this.service?.sync(connection, xid, request as RequestOf<'sync'>);
       case 'close':
         return this.service?.close(connection, xid);
@@ -176,6 +177,11 @@ function acceptWill(connection: Connection, { path, will }: RequestOf<'exists'>)
   // Copied, because a slice would retain the whole buffer that it arrived in.
   connection.will = { path, data: Buffer.from(will) };
   return true;
+}
+
+function acceptMute(connection: Connection, { path, mutedDepth: depth }: RequestOf<'sync'>): void {
+  if (depth !== undefined)
+    connection.muted = depth > 0 ? { prefix: path === '/' ? path : `${path}/`, depth } : undefined;
 }
 
 function tryDecode<T>(codec: Codec<T>, reader: Reader): T | undefined {

@@ -223,6 +223,7 @@ export class ReplyWriter {
   readonly #notify = (watcher: ConnectionId, type: ChangeType, path: string): void => {
     const connection = this.#parts.connections.get(watcher);
     if (connection === undefined || !permits(this.#changedAcl, PERMISSIONS.read, connection.identities)) return;
+    if (isMuted(connection, path)) return;
     const content = connection.events === 'bare' ? undefined : this.#contentFor(connection, type, path);
     const notification = content === undefined ? this.#notification : this.#fullNotification;
     if (notification.length === 0) {
@@ -247,6 +248,13 @@ export class ReplyWriter {
     const znode = this.#parts.tree.get(path);
     return znode !== undefined && znode.dataLength <= EVENT_CONTENT_BYTES_MAX ? znode : undefined;
   }
+}
+
+function isMuted({ muted }: Connection, path: string): boolean {
+  if (muted === undefined || !path.startsWith(muted.prefix)) return false;
+  let depth = 0;
+  for (let slash = muted.prefix.length - 1; slash >= 0; slash = path.indexOf('/', slash + 1)) depth += 1;
+  return depth >= muted.depth;
 }
 
 /** Whether the request says that the client accepts events with content. */

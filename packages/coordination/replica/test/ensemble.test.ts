@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { OPEN_ACL } from '@reeve/wire';
+import { ADD_WATCH_MODES, OPEN_ACL } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
 import { TestEnsemble, type TestMember } from './test-ensemble.ts';
 
@@ -231,3 +231,20 @@ describe.each(['leader', 'follower'] as const)('a will at a %s', (mode) => {
     expect(breakAndRead()).toMatchObject(unchanged);
   });
 });
+
+test.each(['leader', 'follower'] as const)(
+  'a %s sends no events for muted znodes until the rule is removed',
+  (mode) => {
+    const ensemble = new TestEnsemble(3);
+    const client = ensemble.connect(mode === 'leader' ? ensemble.leader : (ensemble.followers[0] as TestMember));
+    const listEvents = (paths: readonly string[]) =>
+      paths.filter((path) => ensemble.ask(client, 'create', persistent(path)).length > 1);
+    ensemble.ask(client, 'addWatch', { path: '/', mode: ADD_WATCH_MODES.persistent_recursive });
+    ensemble.ask(client, 'sync', { path: '/a', mutedDepth: 2 });
+    ensemble.ask(client, 'sync', { path: '/a' });
+    const heard = ['/a', '/a/b', '/ab', '/ab/c', '/ab/c/d'];
+    expect(listEvents([...heard, '/a/b/c', '/a/b/c/d'])).toEqual(heard);
+    ensemble.ask(client, 'sync', { path: '/a', mutedDepth: 0 });
+    expect(listEvents(['/a/b/e'])).toEqual(['/a/b/e']);
+  },
+);

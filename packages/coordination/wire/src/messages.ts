@@ -31,7 +31,12 @@ export const existsRequest = withLast(
 );
 /** getData, getChildren, getChildren2. `watch` sets a one-shot watch. */
 export const pathAndWatch = record({ path: recurring, watch: bool });
-/** getACL, sync, deleteContainer, getAllChildrenNumber. */
+/**
+ * sync. `mutedDepth` is a Reeve extension that ZooKeeper ignores: from now on, the connection gets no events for znodes
+ * that are at least this many levels below the path.
+ */
+export const syncRequest = withLast(record({ path: ustring }), 'mutedDepth', int);
+/** getACL, deleteContainer, getAllChildrenNumber. */
 export const pathOnly = record({ path: ustring });
 export const setDataRequest = record({ path: recurring, data, version: int });
 export const setAclRequest = record({ path: ustring, acl: aclList, version: int });

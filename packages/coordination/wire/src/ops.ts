@@ -30,7 +30,7 @@ export const ops = {
   getACL: op(6, 'read', m.pathOnly, m.aclReply),
   setACL: op(7, 'write', m.setAclRequest, m.statReply),
   getChildren: op(8, 'read', m.pathAndWatch, m.childrenReply),
-  sync: op(9, 'write', m.pathOnly, m.pathReply),
+  sync: op(9, 'write', m.syncRequest, m.pathReply),
   ping: op(11, 'session', empty, empty),
   getChildren2: op(12, 'read', m.pathAndWatch, m.childrenAndStatReply),
   check: op(13, 'write', m.pathAndVersion, m.statReply),

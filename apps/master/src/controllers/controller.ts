@@ -7,8 +7,10 @@ export type EventType = WatchedEvent['type'];
 export interface Controller {
   /** When work is next due, or undefined if none is scheduled. */
   readonly dueAt: number | undefined;
-  /** Whether `changed` also reports the znodes of `isTaskState`. */
+  /** Whether `changed` also reports the znodes of `isTaskState`, journals and streams. */
   readonly followsTasks?: boolean;
+  /** Whether such a change has left work that should begin at once. Other work may be delayed by a few milliseconds. */
+  readonly hasUrgentWork?: boolean;
   /** Called for each change below the root. */
   changed?(path: string, type: EventType, kind?: PathKind['kind']): void;
   /** Called when the term ends. Work may still be in flight. */

@@ -47,6 +47,10 @@ export class ForwardController implements Controller {
     for (const { taskId, hasSignals } of options.cluster.tasks()) if (hasSignals) this.#addIfOver(taskId);
   }
 
+  get hasUrgentWork(): boolean {
+    return this.#due.size > 0;
+  }
+
   changed(path: string, type: EventType, kind?: PathKind['kind']): void {
     if (type !== 'created') return;
     if (kind === 'status') this.#addIfOver(path.slice(path.lastIndexOf('/') + 1) as TaskId);

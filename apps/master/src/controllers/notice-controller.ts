@@ -50,6 +50,10 @@ export class NoticeController implements Controller {
     this.#folder = `${options.layout.notices}/`;
   }
 
+  get hasUrgentWork(): boolean {
+    return this.#due.size > 0;
+  }
+
   changed(path: string, type: EventType): void {
     const isMark = path.startsWith(this.#folder);
     if (!isMark && this.#awaited.size === 0) return;

@@ -383,6 +383,7 @@ export class MasterSession {
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: new BatchStore(parts) });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
     const term: Scheduler = new Scheduler({
+      layout: this.#layout,
       state,
       store,
       assigner,

@@ -15,6 +15,7 @@ import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import {
   countSlots,
   findFailingHandlers,
+  type Layout,
   type PathKind,
   type RecordResult,
   type UniqueRecord,
@@ -39,6 +40,8 @@ const READS_IN_FLIGHT = 4;
 const TASKS_PER_READ = 500;
 /** Interval of the full sweep, which does not depend on events. */
 const SWEEP_MS = 1_000;
+/** While no task waits, the progress of running tasks leaves only clean-up and statistics, which share a pass this much later. */
+const DEFERRED_PASS_MS = 20;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -73,6 +76,7 @@ export interface TermSurvey {
 }
 
 export interface SchedulerOptions {
+  readonly layout: Layout;
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
@@ -101,6 +105,8 @@ export class Scheduler {
   readonly #limitsFollower: LimitsFollower;
   readonly #controllers: readonly Controller[];
   readonly #taskFollowers: readonly Controller[];
+  /** The folders in which running tasks write their steps and streams. */
+  readonly #outputFolders: readonly string[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lookahead: number;
@@ -115,6 +121,7 @@ export class Scheduler {
   #isLoadingKeys = false;
   #isLoadingWorkers = false;
   #nextPass: NodeJS.Immediate | undefined;
+  #deferredPass: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #timerDueAt = NEVER;
   #isStopped = false;
@@ -132,6 +139,7 @@ export class Scheduler {
     this.#limitsFollower = options.limitsFollower;
     this.#controllers = controllers;
     this.#taskFollowers = controllers.filter(({ followsTasks }) => followsTasks);
+    this.#outputFolders = [`${options.layout.steps}/`, `${options.layout.streams}/`];
     this.#clock = clock;
     this.#logger = logger;
     this.#lookahead = lookahead;
@@ -189,9 +197,23 @@ export class Scheduler {
 
   /** Handles a change below the root. */
   changed(path: string, type: EventType, kind?: PathKind['kind']): void {
-    const controllers = isTaskState(kind) ? this.#taskFollowers : this.#controllers;
-    for (const controller of controllers) controller.changed?.(path, type, kind);
-    this.wake();
+    const isProgress = isTaskState(kind) || this.#outputFolders.some((folder) => path.startsWith(folder));
+    for (const controller of isProgress ? this.#taskFollowers : this.#controllers)
+      controller.changed?.(path, type, kind);
+    if (isProgress && kind !== 'retry') this.#wakeForProgress();
+    else this.wake();
+  }
+
+  /** Like `wake`, but defers the pass if it could start nothing. */
+  #wakeForProgress(): void {
+    if (this.#isStopped || this.#nextPass !== undefined) return;
+    const { unread, ready, parked } = this.#state.counts;
+    const mayStart = unread + ready + parked > 0 || !this.#state.steps.isEmpty;
+    if (mayStart || this.#taskFollowers.some(({ hasUrgentWork }) => hasUrgentWork)) return this.wake();
+    this.#deferredPass ??= setTimeout(() => {
+      this.#deferredPass = undefined;
+      this.wake();
+    }, DEFERRED_PASS_MS);
   }
 
   /** Schedules a pass. All changes until then share that pass. */
@@ -217,6 +239,7 @@ export class Scheduler {
     for (const controller of this.#controllers) controller.stop?.();
     clearInterval(this.#sweeping);
     clearTimeout(this.#timer);
+    clearTimeout(this.#deferredPass);
     clearImmediate(this.#nextPass);
   }
 
@@ -271,11 +294,15 @@ export class Scheduler {
       const { decisions } = this.#state.plan(this.#limits, now);
       if (decisions.length === 0) return;
       this.#linger.assigned(now);
+      if (this.#isStopped) return;
       this.#assigns += 1;
-      this.#run(async () => {
-        await this.#assigner.assign(decisions);
-        this.#assigns -= 1;
-      });
+      this.#assigner.assign(decisions).then(
+        () => {
+          this.#assigns -= 1;
+          this.#wakeForProgress();
+        },
+        (error: unknown) => this.#fail(error),
+      );
     }
   }
 

@@ -61,6 +61,7 @@ export interface TaskRecords {
 export interface SchedulerCounts {
   readonly unread: number;
   readonly ready: number;
+  readonly parked: number;
   /** Ready tasks that some worker is eligible for. */
   readonly served: number;
   readonly finished: number;
@@ -145,15 +146,15 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   get counts(): SchedulerCounts {
-    const { ready, served } = this.#readyQueues.totals;
-    return { unread: this.#backlog.unread + this.#preloaded.count, ready, served, finished: this.finishedTasks.count };
+    const { ready, parked, served } = this.#readyQueues.totals;
+    const unread = this.#backlog.unread + this.#preloaded.count;
+    return { unread, ready, parked, served, finished: this.finishedTasks.count };
   }
 
   /** Number of waiting and running tasks. */
   get unfinished(): number {
-    let count = this.#backlog.unread + this.#preloaded.count + this.#suspended.count;
-    const { ready, delayed, parked } = this.#readyQueues.totals;
-    count += ready + delayed + parked;
+    const { unread, ready, parked } = this.counts;
+    let count = unread + ready + parked + this.#readyQueues.totals.delayed + this.#suspended.count;
     for (const { worker } of this.#workerLoads.all()) count += worker.tasks.size;
     return count;
   }

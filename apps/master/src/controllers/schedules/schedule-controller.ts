@@ -105,6 +105,11 @@ export class ScheduleController implements Controller {
     return dueAt === NEVER ? undefined : dueAt;
   }
 
+  get hasUrgentWork(): boolean {
+    const { dueAt } = this;
+    return dueAt !== undefined && dueAt <= this.#options.clock.now();
+  }
+
   changed(path: string): void {
     const name = this.#paths.nameAt(path);
     if (name !== undefined) this.#changed.add(name);

@@ -63,6 +63,11 @@ export class LimitedSteps {
     this.#stalls = new Stalls(options.findReadyQueue);
   }
 
+  /** Whether no task has a step that waits for its limits or uses them. */
+  get isEmpty(): boolean {
+    return this.#owners.size === 0;
+  }
+
   /** When the next plan is needed. */
   get dueAt(): number | undefined {
     return this.#woken.size > 0 || this.#stalls.hasEnded ? this.#now : this.#lapses.dueAt;

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -91,6 +91,8 @@ export class GeneratedCluster {
         writeFileSync(join(etc, name), text);
       }
       if (!existsSync(join(etc, 'myid'))) continue;
+      // All workers have the same address here.
+      appendFileSync(join(etc, 'zoo.cfg'), 'maxClientCnxns=0\n');
       mkdirSync(join(variable, 'lib/reeve'), { recursive: true });
       writeFileSync(join(variable, 'lib/reeve/myid'), readFileSync(join(etc, 'myid')));
     }

@@ -30,7 +30,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     calls: 1,
     run: repeat(async (reeve) => (await reeve.submit('noop', PAYLOAD)).result()),
   },
-  'child of a chain': { count: 10, calls: 1, hasParent: true, run: (reeve, count) => reeve.submit('chain', count) },
+  'child of a chain': { count: 50, calls: 1, hasParent: true, run: (reeve, count) => reeve.submit('chain', count) },
   'durable step': { count: 10, calls: 1, hasParent: true, run: (reeve, count) => reeve.submit('steps', count) },
   batch: { count: 1_000, calls: 1, run: submitBatch({ payload: PAYLOAD }) },
   'batch of 10 KB': { count: 200, calls: 1, run: submitBatch({ payload: LARGE_PAYLOAD }) },

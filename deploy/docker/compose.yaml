@@ -60,6 +60,7 @@ configs:
     content: |
       dataDir=/data
       initLimit=10
+      maxClientCnxns=0
       admin.enableServer=false
       4lw.commands.whitelist=srvr,mntr
       server.1=coordinator-a:2888:3888;coordinator-a:2181

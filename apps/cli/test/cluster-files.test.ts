@@ -26,6 +26,10 @@ test('the generated roles let workers submit child tasks', () => {
   expect(JSON.parse(files.get('roles.json') ?? '').submitter).toContain('sasl:worker');
 });
 
+test('a generated coordinator accepts a connection for each HTTP worker of a console', () => {
+  expect(files.get('a/zoo.cfg')).toContain('\nmaxClientCnxns=0\n');
+});
+
 describe('updateCluster()', () => {
   test('replaces a host, and keeps the ids, secrets and edits of the others', async () => {
     const edited = editFiles(files, /zoo\.cfg$/, (text) => `${text}snapCount=5\n`);

@@ -91,7 +91,7 @@ export class GeneratedCluster {
         writeFileSync(join(etc, name), text);
       }
       if (!existsSync(join(etc, 'myid'))) continue;
-      // All workers have the same address here.
+      // All workers have the same address here, and the files of version 1.2 limit its connections.
       appendFileSync(join(etc, 'zoo.cfg'), 'maxClientCnxns=0\n');
       mkdirSync(join(variable, 'lib/reeve'), { recursive: true });
       writeFileSync(join(variable, 'lib/reeve/myid'), readFileSync(join(etc, 'myid')));

@@ -108,6 +108,7 @@ authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 java.security.auth.login.config=/etc/reeve/jaas.conf
 sessionRequireClientSASLAuth=true
 ${MEMBERSHIP_SETTINGS.join('\n')}
+maxClientCnxns=0
 admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 `;

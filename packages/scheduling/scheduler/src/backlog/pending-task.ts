@@ -17,6 +17,7 @@ import {
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
+import { toOffsetMs } from './time-offset.ts';
 
 /** A waiting task's stage on its way to a worker. */
 export type Stage =
@@ -136,7 +137,7 @@ export class PendingTask {
   /** Its sequence number among the tasks submitted in this term; 0 for an inherited task. */
   arrivedAs = 0;
   priority = 0;
-  /** Relative to `time`, because V8 stores a 32-bit integer in the field itself and allocates any larger number. */
+  /** Relative to `time`, which saves memory. */
   #dueAfterMs: number | undefined = undefined;
   /** Relative to `time` too, in whole seconds. */
   #submittedAfterS = 0;
@@ -212,13 +213,7 @@ export class PendingTask {
   }
 
   set notBefore(time: number) {
-    if (time === 0) {
-      this.#dueAfterMs = undefined;
-      return;
-    }
-    const afterMs = time - this.time;
-    const asInt32 = afterMs | 0;
-    this.#dueAfterMs = asInt32 === afterMs ? asInt32 : afterMs;
+    this.#dueAfterMs = time === 0 ? undefined : toOffsetMs(time, this.time);
   }
 
   /** Its concurrency keys. */

@@ -41,6 +41,8 @@ export class TaskView {
   pending: PendingTask | undefined = undefined;
   /** Where it is counted. Maintained by the primary's census. */
   counter: Counter | undefined = undefined;
+  /** While it is counted as delayed or sleeping: when that ends, relative to the time in its id. Maintained by the census. */
+  countedForMs: number | undefined = undefined;
   /** How often it has finished. Maintained by retention. */
   finishes = 0;
 

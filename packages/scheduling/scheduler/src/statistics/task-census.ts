@@ -10,8 +10,10 @@ import {
   type RetryRecord,
   type TaskSpec,
   type TaskStatus,
+  taskIdTime,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
+import { toOffsetMs } from '../backlog/time-offset.ts';
 import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { Counter, Phase, TaskView } from '../cluster/task-view.ts';
 import { HandedBackTasks } from './handed-back-tasks.ts';
@@ -56,8 +58,7 @@ export class TaskCensus {
   readonly #unread = new Set<TaskView>();
   /** The tasks of the current round that have not changed since it began. */
   readonly #reading = new Set<TaskView>();
-  readonly #dueTimes = new Map<TaskView, number>();
-  readonly #timers = new TimerHeap<TaskView>((view, at) => this.#dueTimes.get(view) === at);
+  readonly #timers = new TimerHeap<TaskView>((view, at) => view.countedForMs === toCountedForMs(view, at));
   readonly #pinned = new PinnedTasks();
   readonly #handedBack = new HandedBackTasks();
   /** When the last complete round began. */
@@ -191,7 +192,7 @@ export class TaskCensus {
   #count(view: TaskView, queue: string, { state, until }: CountedAs): void {
     this.#move(view, this.#findCounter(queue, state));
     if (until === undefined) return;
-    this.#dueTimes.set(view, until);
+    view.countedForMs = toCountedForMs(view, until);
     this.#timers.push(view, until);
   }
 
@@ -204,7 +205,7 @@ export class TaskCensus {
   #move(view: TaskView, counter: Counter | undefined): void {
     const state = view.counter?.state ?? 'unread';
     if (state === 'unread' && !this.#unread.delete(view)) this.#reading.delete(view);
-    if (state === 'delayed' || state === 'sleeping') this.#dueTimes.delete(view);
+    view.countedForMs = undefined;
     if (view.counter !== undefined) view.counter.tasks -= 1;
     if (counter !== undefined) counter.tasks += 1;
     view.counter = counter;
@@ -218,6 +219,10 @@ export class TaskCensus {
     this.#counters.set(queue, (this.#counters.get(queue) ?? new Map()).set(state, counter));
     return counter;
   }
+}
+
+function toCountedForMs({ taskId }: TaskView, until: number): number {
+  return toOffsetMs(until, taskIdTime(taskId));
 }
 
 function toUncounted(view: TaskView): UncountedTask {

@@ -389,6 +389,7 @@ describe('connect()', () => {
 describe.each<[string, object]>([
   ['an invalid option', { priority: 5_000 }],
   ['a payload that is no JSON', { payload: 1n }],
+  ['a long payload that is no JSON', { payload: ['x'.repeat(2_000), { n: 1n }] }],
 ])('a bulk submit with %s', (_, wrong) => {
   const build = (queue: string) =>
     Array.from({ length: 9 }, (_, at) => ({ handler: 'mail', queue, ...(at === 7 && wrong) }));

@@ -6,7 +6,6 @@ import {
   findPayloadBlob,
   INLINE_BYTES_MIN,
   isSerialKey,
-  JSON_EXPANSION_MAX,
   type Layout,
   type NewTask,
   RECORD_BYTES_MAX,
@@ -123,16 +122,23 @@ function listOrderedKeys({ spec: { keys = [], unique } }: Task): readonly string
   return [...keys.filter(isSerialKey), ...(unique === undefined ? [] : [unique.hash])];
 }
 
-/** Validates a payload that may need the blob store, and returns the spec without it. @throws ReeveError `invalid_task` */
+/** Validates a payload, which may need the blob store, and returns the spec without it. @throws ReeveError `invalid_task` */
 export function checkLargePayload(spec: TaskSpec): TaskSpec {
   const input = readInput(spec.work);
   try {
-    if (estimateJsonSize(input) * JSON_EXPANSION_MAX <= OPTIONS_BYTES_MAX) return spec;
-    encodeBlob(input, 'payload');
+    const size = estimateJsonSize(input);
+    if (size <= INLINE_BYTES_MIN) return spec;
+    // A lower estimate shows that the value is shallow and has no `toJSON`, so only the submit has to serialize it.
+    if (size >= RECORD_BYTES_MAX || hasBigInt(input)) encodeBlob(input, 'payload');
   } catch (error) {
     throw invalid(messageOf(error));
   }
   return { ...spec, work: withInput(spec.work, null) };
+}
+
+function hasBigInt(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'bigint';
+  return Object.values(value).some(hasBigInt);
 }
 
 /** Whether one of the payloads is in a blob, and both have the same value. */

@@ -25,8 +25,7 @@ export function toRecordLines(record: object, path: ValuePath): Buffer {
   const value = path.reduce<unknown>((outer, key) => (isRecord(outer) ? outer[key] : undefined), record);
   const text: string | undefined = JSON.stringify(value);
   if (text === undefined || text.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(JSON.stringify(record));
-  const head = JSON.stringify(withNullLast(record as Members, path)).slice(0, -toEnding('null', path).length);
-  const data = Buffer.from(`${head}\n${toEnding(text, path)}`);
+  const data = Buffer.from(`${toFirstLine(record as Members, path)}\n${toEnding(text, path)}`);
   // The line break must not count against the size limit.
   return data.length <= RECORD_BYTES_MAX ? data : Buffer.from(JSON.stringify(record));
 }
@@ -42,7 +41,9 @@ function toEnding(value: string, path: ValuePath): string {
   return value + '}'.repeat(path.length);
 }
 
-function withNullLast(record: Members, [key = '', ...inner]: ValuePath): Members {
-  const { [key]: value, ...others } = record;
-  return { ...others, [key]: inner.length === 0 ? null : withNullLast(value as Members, inner) };
+/** Encodes the other members, and then the keys that lead to the value. */
+function toFirstLine(record: Members, [key = '', ...inner]: ValuePath): string {
+  const others = JSON.stringify({ ...record, [key]: undefined }).slice(0, -1);
+  const rest = inner.length === 0 ? '' : toFirstLine(record[key] as Members, inner);
+  return `${others}${others === '{' ? '' : ','}"${key}":${rest}`;
 }

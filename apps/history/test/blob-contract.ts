@@ -27,7 +27,12 @@ export async function checkBlobTables(options: DatabaseOptions): Promise<void> {
   const state = { namespace: 'shop', bytes: BYTES, uploadedAt: 1, checkAt: 5, releasedAt: null, erased: 0 };
   const entries = runs.map(({ taskId, status }) => ({ ...state, taskId, id: status.resultBlob.id }));
   const taskIds = runs.map(({ taskId }) => taskId);
-  await Promise.all([catalog.add(entries), catalog.add(entries), writer.claim()]);
+  // A listing can find a blob that is still being written, and its entry can come before or after that of the upload.
+  const listed = entries.map((entry) => ({ ...entry, bytes: 7 }));
+  await catalog.add(listed.slice(0, 2));
+  await Promise.all([catalog.add(listed.slice(2, 3)), catalog.add(entries), catalog.add(entries), writer.claim()]);
+  await catalog.add(listed);
+  expect(await catalog.readTotals()).toEqual([{ namespace: 'shop', count: 4, bytes: 4 * BYTES, liveBytes: 4 * BYTES }]);
   await writer.insert('shop', runs);
   expect(await measureDatabase(driver)).toBeGreaterThan(4 * BYTES);
   await writer.eraseTasks('shop', taskIds.slice(1, 2));

@@ -23,7 +23,7 @@ type AdoptedEntry = Pick<BlobEntry, 'namespace' | 'uploadedAt' | 'checkAt'>;
 
 /** The collector's list of blobs. Downloads do not need it, and a listing of the store repairs it. */
 export interface BlobCatalog {
-  /** Skips the entries that exist. */
+  /** An entry that exists only takes a larger size, because a listing can find a blob during its upload. */
   add(entries: readonly BlobEntry[]): Promise<void>;
   /** Marks the entries of these tasks that have this `uploadedAt` as erased, and sets their `checkAt`. */
   markErased(taskIds: readonly TaskId[], entry: AdoptedEntry): Promise<void>;
@@ -87,7 +87,7 @@ export class SqlBlobCatalog implements BlobCatalog {
               fate.releasedAt,
               ...key,
             ]));
-        if (row !== undefined) removed.push(entry);
+        if (row !== undefined) removed.push({ ...entry, bytes: row.bytes });
         if (row !== undefined && fate !== 'delete') added.push(row);
       }
       await addToTotals(sql, removed, -1);
@@ -149,7 +149,29 @@ async function insertEntries(sql: Sql, entries: readonly BlobEntry[]): Promise<v
     const rows = some.map((one) => [one.namespace, one.taskId, one.id, one.bytes, one.uploadedAt, one.checkAt]);
     const text = `INSERT INTO reeve_blobs (namespace, task_id, id, bytes, uploaded_at, check_at) VALUES ${rows.map(toList)}
       ON CONFLICT DO NOTHING RETURNING ${COLUMNS}`;
-    await addToTotals(sql, await sql.query<BlobEntry>(text, rows.flat()), 1);
+    const inserted = await sql.query<BlobEntry>(text, rows.flat());
+    await addToTotals(sql, inserted, 1);
+    if (inserted.length < some.length) await raiseSizes(sql, some);
+  }
+}
+
+async function raiseSizes(sql: Sql, entries: readonly BlobEntry[]): Promise<void> {
+  const toKey = ({ namespace, id }: BlobEntry) => `${namespace}/${id}`;
+  const taskIds = entries.map(({ taskId }) => taskId);
+  const rows = await sql.query<BlobEntry>(
+    `SELECT ${COLUMNS} FROM reeve_blobs WHERE task_id IN ${toList(taskIds)}`,
+    taskIds,
+  );
+  const sizes = new Map(rows.map((row) => [toKey(row), row.bytes]));
+  const text = `UPDATE reeve_blobs SET bytes = ? WHERE task_id = ? AND namespace = ? AND id = ? AND bytes = ? RETURNING ${COLUMNS}`;
+  for (const entry of entries) {
+    const known = sizes.get(toKey(entry));
+    if (known === undefined || known >= entry.bytes) continue;
+    const [raised] = await sql.query<BlobEntry>(text, [entry.bytes, entry.taskId, entry.namespace, entry.id, known]);
+    if (raised === undefined) continue;
+    await addToTotals(sql, [{ ...raised, bytes: known }], -1);
+    await addToTotals(sql, [raised], 1);
+    sizes.set(toKey(entry), entry.bytes);
   }
 }
 

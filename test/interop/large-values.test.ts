@@ -270,6 +270,10 @@ test('an outage of the store delays only large values, and repeats no at-most-on
   const thrifty = await connect({ connect: address });
   atTestEnd(() => thrifty.close());
   const medium = 'x'.repeat(2_000);
+  const payloads = ['a', 'b', 'é'].map((text) => text.repeat(2_000));
+  const bulk = await thrifty.submitAll(payloads.map((payload) => ({ handler: 'echo', payload })));
+  expect(await Promise.all(bulk.map((task) => task.result()))).toEqual(payloads);
+  for (const task of bulk) expect(existsSync(await findFile(task))).toBe(true);
   const reader = await thrifty.submit('echo', medium, { delay: '1h', repeat: 'once' });
   await history.stop();
   await reader.start();

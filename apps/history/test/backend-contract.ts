@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { expect } from '@jest/globals';
 import { eachLimited } from '@reeve/base';
-import { hashMd5 } from '@reeve/task-store';
+import { hashBlob, hashMd5 } from '@reeve/task-store';
 import { type BlobBackend, readBlob, writeBlob } from '../src/blobs/blob-backend.ts';
 import { toUpload } from '../src/blobs/blob-content.ts';
 
@@ -21,6 +21,12 @@ export async function checkBackend(backend: BlobBackend, count: number): Promise
   expect(Math.max(...received.map(({ length }) => length))).toBeLessThanOrEqual(512 * 1024);
   await expect(backend.put('shop/a/cut', { ...upload, chunks: slice(1_500_000) })).rejects.toThrow('the source failed');
   await backend.delete('shop/a/cut');
+  const batch = [1, 300_000, 2].map((length, at) => ({ key: `shop/batch/${at}`, data: randomBytes(length) }));
+  await backend.putAll(batch.map((blob) => ({ ...blob, sha256: hashBlob(blob.data) })));
+  for (const blob of batch) {
+    expect((await readBlob(backend, blob.key))?.equals(blob.data)).toBe(true);
+    await backend.delete(blob.key);
+  }
   const keys = Array.from({ length: count }, (_, at) => `shop/a/${at}`).toSorted();
   await eachLimited(keys, 8, (key) => writeBlob(backend, key, Buffer.from('12')));
   const listed = [];

@@ -1,11 +1,12 @@
 import { EventEmitter, once } from 'node:events';
 import { type IncomingMessage, type RequestListener, request as requestHttp } from 'node:http';
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { deferred } from '@reeve/base';
+import { deferred, ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { HistoryStore, hashBlob, hashMd5 } from '@reeve/task-store';
-import { Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
+import { encodeHistoryRecord, HistoryLayout, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
 import { eventually, eventuallyPasses } from '@reeve/testkit';
+import { encodeBatch } from '../../../packages/scheduling/task-store/src/blobs/blob-batch.ts';
 import { BlobEndpoint } from '../../../packages/scheduling/task-store/src/blobs/blob-endpoint.ts';
 import { BlobApi } from '../src/api/blob-api.ts';
 import { createBlobId } from '../src/blobs/blob-backend.ts';
@@ -34,7 +35,9 @@ afterEach(() => {
 async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}) {
   const [s3, entries] = [await FakeS3.start(), new Set<unknown>()];
   const catalog: Partial<BlobCatalog> = {
-    add: async ([entry]) => void entries.add(entry),
+    add: async (added) => {
+      for (const entry of added) entries.add(entry);
+    },
     settle: async (fates) => void entries.delete([...fates.keys()][0]),
   };
   const store = { backend: s3.open(), catalog: catalog as BlobCatalog, times: BLOB_TIMES };
@@ -47,7 +50,7 @@ async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}
 }
 
 function createClient(...addresses: string[]) {
-  const servers = addresses.map((address) => ({ address, blobs: 's3' }));
+  const servers = addresses.map((address) => ({ address, blobs: 's3', takesBlobBatches: true }));
   jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
   const events = new EventEmitter();
   const client = { sessionId: 1n, create: async () => {} } as unknown as Coordination;
@@ -161,6 +164,29 @@ test('history accepts an upload without an MD5, as a client of version 1.2 sends
   const { s3, address } = await startHistory();
   const [response] = await once(startUpload(address, `sha256=${UPLOAD.sha256}`).end(DATA), 'response');
   expect(s3.objects.get(`reeve/default/${await response.toArray()}`)?.equals(DATA)).toBe(true);
+});
+
+const VALUES = [1, 2, 3].map((at) => ({ taskId: idOf(at), sha256: hashBlob(`${at}`), data: Buffer.from(`${at}`) }));
+const BATCH = { do: 'putAll', data: encodeBatch(VALUES) } as const;
+
+test('a batch stores each value under an id of its own, except that of a task that is being erased', async () => {
+  const { s3, entries, address } = await startHistory();
+  const { folder, erasures } = new HistoryLayout('/reeve');
+  for (const path of ['/reeve', folder, erasures])
+    await coordinator.client.create(path, null).catch(ignoreCodes('node_exists'));
+  await coordinator.client.create(`${erasures}/1`, encodeHistoryRecord({ taskIds: [idOf(2)] }));
+  const ids = `${(await createClient(address).endpoint.send(BATCH, undefined)).body}`.split('\n');
+  await coordinator.client.delete(`${erasures}/1`);
+  expect(ids.map((id) => id && `${s3.objects.get(`reeve/default/${id}`)}`)).toEqual(['1', '', '3']);
+  expect([...entries]).toMatchObject([0, 2].map((at) => ({ id: ids[at], taskId: idOf(at + 1), bytes: 1 })));
+});
+
+test('a batch of which the store refuses one value leaves nothing behind', async () => {
+  const { s3, entries, address } = await startHistory();
+  s3.script.push((_, response) => response.writeHead(400).end('<Error><Code>InvalidRequest</Code></Error>'));
+  await expect(createClient(address).endpoint.send(BATCH, undefined)).rejects.toThrow('InvalidRequest');
+  await eventuallyPasses(() => expect([s3.objects.size, entries.size]).toEqual([0, 0]));
+  expect(s3.requests.filter(({ method }) => method === 'PUT')).toHaveLength(VALUES.length);
 });
 
 test.each<[string, typeof UPLOAD | typeof DOWNLOAD, RequestListener]>([

@@ -7,6 +7,9 @@ export function createBackend(blobs: Map<string, Buffer>, onDelete: (key: string
   return {
     kind: 'files',
     put: async (key, { chunks }) => void blobs.set(key, await collect(chunks)),
+    async putAll(added) {
+      for (const { key, data } of added) blobs.set(key, data);
+    },
     async get(key) {
       const data = blobs.get(key);
       return data && { bytes: data.length, chunks: [data] };

@@ -1,15 +1,24 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setInterval, setTimeout } from '@reeve/base/timers';
-import { BLOB_STATUS, type BlobResponse, ByteBudget, TransferDeadline, toUnavailableError } from '@reeve/task-store';
+import {
+  BATCH_BODY_BYTES_MAX,
+  BLOB_STATUS,
+  type BlobResponse,
+  ByteBudget,
+  TransferDeadline,
+  toUnavailableError,
+} from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { type BlobContent, TransferError, toDeliveryMs } from '../blobs/blob-content.ts';
 import { type BlobService, toResponse } from '../blobs/blob-service.ts';
 import { describeFailure } from '../database/open-database.ts';
 
-const PATH = /^\/v1\/namespaces\/([^/]+)\/blobs\?(.*)$/;
+const PATH = /^\/v1\/namespaces\/([^/]+)\/blobs(?:\?(.*)|\/batch)$/;
 const CONTENT_TYPE = 'application/octet-stream';
 /** Limits memory: each transfer holds a few chunks. Further requests wait, up to the server's connection limit. */
 const TRANSFERS_MAX = 64;
+/** A batch is held in memory, so it counts as this many transfers. */
+const BATCH_TRANSFERS = 4;
 
 const TIMES = {
   /** Between the interim responses that tell a waiting client that this process is not frozen. */
@@ -37,14 +46,16 @@ export class BlobApi {
   accept(request: IncomingMessage, response: ServerResponse): boolean {
     const [, namespace, search] = PATH.exec(request.url ?? '') ?? [];
     if (namespace === undefined || (request.method !== 'GET' && request.method !== 'POST')) return false;
+    if (search === undefined && request.method !== 'POST') return false;
+    const query = search === undefined ? 'batch' : new URLSearchParams(search);
     const transfer = new Transfer(request, response, this.#times);
     transfer.deadline
-      .race(this.#serve(transfer, namespace, new URLSearchParams(search)))
+      .race(this.#serve(transfer, namespace, query))
       .catch((error: unknown) => transfer.reply(toResponse('unavailable', describeFailure(error))));
     return true;
   }
 
-  async #serve(transfer: Transfer, namespace: string, query: URLSearchParams): Promise<void> {
+  async #serve(transfer: Transfer, namespace: string, query: URLSearchParams | 'batch'): Promise<void> {
     const { headers, method } = transfer.request;
     const isUpload = method === 'POST';
     const caller = { namespace, token: headers.authorization?.replace(/^Bearer /, '') ?? '' };
@@ -52,21 +63,28 @@ export class BlobApi {
     const tree = await service?.authorize(isUpload ? { ...caller, permit: `${headers['reeve-permit']}` } : caller);
     if (service === undefined || tree === undefined)
       return transfer.reply(toResponse('unauthorized', 'Invalid token or permit.'));
-    const bytes = Number(isUpload ? headers['content-length'] : query.get('bytes'));
-    if (!(Number.isInteger(bytes) && bytes > 0 && bytes <= VALUE_BYTES_MAX))
-      return transfer.reply(toResponse('invalid', `A blob has 1 to ${VALUE_BYTES_MAX} bytes.`));
+    const isBatch = query === 'batch';
+    const bytes = Number(isBatch || isUpload ? headers['content-length'] : query.get('bytes'));
+    const bytesMax = isBatch ? BATCH_BODY_BYTES_MAX : VALUE_BYTES_MAX;
+    if (!(Number.isInteger(bytes) && bytes > 0 && bytes <= bytesMax))
+      return transfer.reply(toResponse('invalid', `A ${isBatch ? 'batch' : 'blob'} has 1 to ${bytesMax} bytes.`));
     const { deadline } = transfer;
     const { signal } = deadline;
-    const digests = { sha256: `${query.get('sha256')}`, md5: query.get('md5') || undefined };
-    await this.#slots.run(1, async () => {
+    await this.#slots.run(isBatch ? BATCH_TRANSFERS : 1, async () => {
       signal.throwIfAborted();
-      const call = isUpload
-        ? ({ do: 'put', taskId: `${query.get('task')}`, bytes, ...digests, chunks: transfer.receive() } as const)
-        : ({ do: 'get', id: `${query.get('id')}`, bytes, sha256: query.get('sha256') ?? undefined } as const);
+      const call = toCall(transfer, query, bytes);
       const answer = await deadline.race(service.answer({ ...call, namespace, signal }, tree));
       return 'status' in answer ? transfer.reply(answer) : deadline.race(transfer.send(answer));
     });
   }
+}
+
+function toCall(transfer: Transfer, query: URLSearchParams | 'batch', bytes: number) {
+  if (query === 'batch') return { do: 'putAll', bytes, chunks: transfer.receive() } as const;
+  if (transfer.request.method === 'GET')
+    return { do: 'get', id: `${query.get('id')}`, bytes, sha256: query.get('sha256') ?? undefined } as const;
+  const digests = { sha256: `${query.get('sha256')}`, md5: query.get('md5') || undefined };
+  return { do: 'put', taskId: `${query.get('task')}`, bytes, ...digests, chunks: transfer.receive() } as const;
 }
 
 /** One request. It waits for the client and for the store in turn, and each has its own limit on silence. */

@@ -7,17 +7,32 @@ export interface ListedBlob {
   readonly bytes: number;
 }
 
+/** A blob of a batch, which is small enough to hold in memory. */
+export interface HeldBlob {
+  readonly key: string;
+  readonly sha256: string;
+  readonly data: Buffer;
+}
+
 /** Keeps the bytes of blobs. A key is `<namespace>/<blob id>`, and is written once. */
 export interface BlobBackend {
   readonly kind: 'files' | 'postgres' | 's3';
   /** Resolves when the data is durable. After a failure, the caller deletes the key. */
   put(key: string, upload: BlobUpload): Promise<void>;
+  /** Like `put`, for one or more blobs of one folder. It settles when no write is left in flight. */
+  putAll(blobs: readonly HeldBlob[]): Promise<void>;
   /** Returns undefined only if the store works and lacks the key. `signal` releases content that is not read to its end. */
   get(key: string, signal?: AbortSignal): Promise<BlobContent | undefined>;
   /** Idempotent. */
   delete(key: string): Promise<void>;
   /** Lists the blobs in `<namespace>/<tree>`, in pages. */
   list(folder: string): AsyncIterable<readonly ListedBlob[]>;
+}
+
+/** Like `Promise.all`, but rejects only when all writes have ended, so that none follows the deletion of its key. */
+export async function finishWrites(writes: readonly Promise<unknown>[]): Promise<void> {
+  await Promise.allSettled(writes);
+  await Promise.all(writes);
 }
 
 /** Does not read the content. */

@@ -1,9 +1,10 @@
-import type { Clock } from '@reeve/base';
+import { type Clock, eachLimited } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
 import {
   BLOB_STATUS,
   type BlobRequest,
   type BlobResponse,
+  decodeBatch,
   hashBlob,
   LOST_BLOBS_ADVICE,
   listFolders,
@@ -26,14 +27,16 @@ import {
   type BlobUpload,
   type BlobVerdict,
   checkDownload,
+  collect,
   TransferError,
   verifyUpload,
 } from './blob-content.ts';
-import type { BlobTimes } from './blob-fate.ts';
+import type { BlobEntry, BlobTimes } from './blob-fate.ts';
 import { isAwaited } from './missing-blob.ts';
 import type { StoreGuard } from './store-guard.ts';
 
 const READ = { timeoutMs: 2_000 };
+const DELETES_IN_FLIGHT = 8;
 
 export interface BlobStore {
   readonly backend: BlobBackend;
@@ -51,7 +54,7 @@ export interface BlobContext extends BlobStore {
 
 interface ServiceContext extends BlobContext {
   /** Called with the store's error, or without one after a success. */
-  readonly onTransfer?: (kind: BlobRequest['do'], error?: unknown) => void;
+  readonly onTransfer?: (kind: 'get' | 'put', error?: unknown) => void;
   /** Called when a download has been compared with the hash that its client expects. */
   readonly onChecked?: (id: string, verdict: BlobVerdict) => void;
   /** Called when a task waits for a blob that the store lacks. */
@@ -62,7 +65,10 @@ interface ServiceContext extends BlobContext {
 type BlobCall = { readonly namespace: string; readonly signal?: AbortSignal | undefined } & (
   | { readonly do: 'get'; readonly id: string; readonly bytes: number; readonly sha256?: string | undefined }
   | ({ readonly do: 'put'; readonly taskId: string } & BlobUpload)
+  | ({ readonly do: 'putAll' } & BlobContent)
 );
+
+type NewBlob = Pick<BlobEntry, 'taskId' | 'id' | 'bytes'>;
 
 /** Serves the uploads and downloads of one session. Calls reject if the coordinator or the store fails. */
 export class BlobService {
@@ -97,7 +103,8 @@ export class BlobService {
     const { refusal } = this.#context.guard;
     if (refusal !== undefined)
       return toResponse('unavailable', `History has the wrong blob store. ${refusal.message}.`);
-    return call.do === 'put' ? this.#upload(call, tree) : this.#download(call);
+    if (call.do === 'get') return this.#download(call);
+    return call.do === 'put' ? this.#upload(call, tree) : this.#uploadBatch(call, tree);
   }
 
   async #download(call: BlobCall & { readonly do: 'get' }): Promise<BlobResponse | BlobContent> {
@@ -120,49 +127,74 @@ export class BlobService {
   /** Reports how the store's part of a transfer has ended, unless the client has ended it. */
   async #observe<T>(call: BlobCall, work: Promise<T>): Promise<T> {
     const { onTransfer } = this.#context;
+    const kind = call.do === 'get' ? 'get' : 'put';
     const result = await work.catch((error: unknown) => {
-      if (!(error instanceof TransferError) && call.signal?.aborted !== true) onTransfer?.(call.do, error);
+      if (!(error instanceof TransferError) && call.signal?.aborted !== true) onTransfer?.(kind, error);
       throw error;
     });
-    onTransfer?.(call.do);
+    onTransfer?.(kind);
     return result;
   }
 
   async #upload(call: BlobCall & { readonly do: 'put' }, tree: string): Promise<BlobResponse> {
-    const { backend, catalog, guard, clock, times } = this.#context;
-    const { namespace, taskId, bytes, sha256, md5, signal } = call;
+    const { namespace, taskId, bytes, sha256, md5 } = call;
     if (!isTaskId(taskId) || !/^[\da-f]{64}$/.test(sha256) || !/^([\da-f]{32})?$/.test(md5 ?? ''))
       return toResponse('invalid', 'Invalid task id or hash.');
-    if (await this.#isBeingErased(namespace, taskId))
-      return toResponse('unavailable', 'An earlier task with this id is being erased.');
-    await guard.admitUpload();
+    const isBeingErased = await this.#readErasures(namespace);
+    if (isBeingErased(taskId)) return toResponse('unavailable', 'An earlier task with this id is being erased.');
     const id = createBlobId(tree, taskId);
+    const upload = { bytes, sha256, md5, chunks: verifyUpload(call) };
     try {
-      await this.#observe(call, backend.put(`${namespace}/${id}`, { bytes, sha256, md5, chunks: verifyUpload(call) }));
-      await guard.confirmUpload();
-      signal?.throwIfAborted();
-      const now = clock.now();
-      const state = { uploadedAt: now, checkAt: now + times.checkMsMin, releasedAt: null, erased: 0 };
-      const entry = { namespace, taskId, id, bytes, ...state };
-      await catalog.add([entry]);
-      if (signal?.aborted !== true) return toResponse('ok', id);
-      await catalog.settle(new Map([[entry, 'delete']]));
-      throw signal.reason;
+      await this.#store(call, [{ taskId, id, bytes }], () => this.#context.backend.put(`${namespace}/${id}`, upload));
+      return toResponse('ok', id);
     } catch (error) {
-      // Delete the failed upload: no client knows its id, and each retry would leave another copy. If that fails, the
-      // collector's next listing finds it.
-      backend.delete(`${namespace}/${id}`).catch(() => undefined);
       if (error instanceof TransferError && error.code === 'transfer_invalid')
         return toResponse('invalid', error.message);
       throw error;
     }
   }
 
-  /**
-   * Whether an erasure of this task id is pending. It would also delete a blob that is uploaded now for a new task with
-   * that id.
-   */
-  async #isBeingErased(namespace: string, taskId: TaskId): Promise<boolean> {
+  /** Declines the values of tasks that are being erased, and stores all of the others or none. */
+  async #uploadBatch(call: BlobCall & { readonly do: 'putAll' }, tree: string): Promise<BlobResponse> {
+    const values = decodeBatch(await collect(call.chunks));
+    if (values === undefined || !values.every(({ taskId }) => isTaskId(taskId)))
+      return toResponse('invalid', 'The batch has an invalid task id, or not the announced sizes and hashes.');
+    const isBeingErased = await this.#readErasures(call.namespace);
+    const blobs = values.map(({ sha256, data, ...value }) => {
+      const taskId = value.taskId as TaskId;
+      const id = isBeingErased(taskId) ? '' : createBlobId(tree, taskId);
+      return { taskId, id, bytes: data.length, key: `${call.namespace}/${id}`, sha256, data };
+    });
+    const accepted = blobs.filter(({ id }) => id !== '');
+    if (accepted.length > 0) await this.#store(call, accepted, () => this.#context.backend.putAll(accepted));
+    return toResponse('ok', blobs.map(({ id }) => id).join('\n'));
+  }
+
+  /** Resolves when `write` has put the blobs into the right store, and the catalog has them. */
+  async #store(call: BlobCall, blobs: readonly NewBlob[], write: () => Promise<void>): Promise<void> {
+    const { backend, catalog, guard, clock, times } = this.#context;
+    const { namespace, signal } = call;
+    await guard.admitUpload();
+    try {
+      await this.#observe(call, write());
+      await guard.confirmUpload();
+      signal?.throwIfAborted();
+      const now = clock.now();
+      const state = { uploadedAt: now, checkAt: now + times.checkMsMin, releasedAt: null, erased: 0 };
+      const entries = blobs.map(({ taskId, id, bytes }) => ({ namespace, taskId, id, bytes, ...state }));
+      await catalog.add(entries);
+      if (signal?.aborted !== true) return;
+      await catalog.settle(new Map(entries.map((entry) => [entry, 'delete'])));
+      throw signal.reason;
+    } catch (error) {
+      // No client has learned the ids, and each retry would leave more copies. If this fails, the next listing finds them.
+      eachLimited(blobs, DELETES_IN_FLIGHT, ({ id }) => backend.delete(`${namespace}/${id}`)).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Returns a test for the tasks with a pending erasure, which would take a new blob for one of the deleted task. */
+  async #readErasures(namespace: string): Promise<(taskId: TaskId) => boolean> {
     const { client, root } = this.#context;
     const folders = [...new Set([root, namespaceRoot({ root, namespace })])].map(
       (one) => new HistoryLayout(one).erasures,
@@ -170,9 +202,13 @@ export class BlobService {
     const paths = (await listFolders(client, folders, READ)).flatMap((names = [], at) =>
       names.map((name) => `${folders[at]}/${name}`),
     );
-    return (await readAll(client, paths, READ))
-      .flatMap((result) => decodeHistoryRecord('erasure', toData(result)) ?? [])
-      .some((erasure) => ('taskIds' in erasure ? erasure.taskIds.includes(taskId) : erasure.namespace === namespace));
+    const erasures = (await readAll(client, paths, READ)).flatMap(
+      (result) => decodeHistoryRecord('erasure', toData(result)) ?? [],
+    );
+    return (taskId) =>
+      erasures.some((erasure) =>
+        'taskIds' in erasure ? erasure.taskIds.includes(taskId) : erasure.namespace === namespace,
+      );
   }
 }
 

@@ -1,13 +1,25 @@
-import { createReadStream } from 'node:fs';
+import fs from 'node:fs';
 import { mkdir, opendir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
 import { nodeDisk } from '@reeve/storage';
-import type { BlobBackend, ListedBlob } from './blob-backend.ts';
+import { ByteBudget } from '@reeve/task-store';
+import { type BlobBackend, finishWrites, type HeldBlob, type ListedBlob } from './blob-backend.ts';
 import type { BlobContent } from './blob-content.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const PAGE_MAX = 500;
+/** Bounds the open files, and the work in the thread pool that a download waits behind. */
+const BATCHES_MAX = 2;
+
+/** For small files, a `FileHandle` costs several times the CPU of a descriptor. */
+const descriptors = {
+  open: promisify(fs.open),
+  write: promisify(fs.writeFile),
+  sync: promisify(fs.fsync),
+  close: promisify(fs.close),
+};
 
 /** Keeps each blob in a file. A crash can leave a partial file, but no record refers to that. */
 export class FileBackend implements BlobBackend {
@@ -15,15 +27,27 @@ export class FileBackend implements BlobBackend {
   readonly #directory: string;
   readonly #requireSpace: () => Promise<void>;
   readonly #durableFolders = new Set<string>();
+  readonly #batches = new ByteBudget({ bytesMax: BATCHES_MAX, transfersMax: BATCHES_MAX });
 
   constructor(directory: string, requireSpace: () => Promise<void>) {
     this.#directory = directory;
     this.#requireSpace = requireSpace;
   }
 
-  async put(key: string, { chunks }: BlobContent): Promise<void> {
+  put(key: string, { chunks }: BlobContent): Promise<void> {
     const file = join(this.#directory, key);
-    const folder = dirname(file);
+    return this.#addFiles(dirname(file), () => writeFile(file, chunks, { mode: 0o600, flush: true }));
+  }
+
+  /** The thread pool works in order, so all files are written before the first is synced, and one commit covers many. */
+  putAll(blobs: readonly HeldBlob[]): Promise<void> {
+    const toFile = ({ key }: HeldBlob) => join(this.#directory, key);
+    const write = () => finishWrites(blobs.map((blob) => writeDurably(toFile(blob), blob.data)));
+    return this.#addFiles(dirname(toFile(blobs[0] as HeldBlob)), () => this.#batches.run(1, write));
+  }
+
+  /** Makes the folder durable, and then the names of the files that `write` has created in it. */
+  async #addFiles(folder: string, write: () => Promise<void>): Promise<void> {
     await this.#requireSpace();
     const created = await mkdir(folder, { recursive: true, mode: 0o700 });
     if (created !== undefined || !this.#durableFolders.has(folder)) {
@@ -31,7 +55,7 @@ export class FileBackend implements BlobBackend {
         await nodeDisk.syncDirectory(parent);
       this.#durableFolders.add(folder);
     }
-    await writeFile(file, chunks, { mode: 0o600, flush: true });
+    await write();
     await nodeDisk.syncDirectory(folder);
   }
 
@@ -56,7 +80,17 @@ export class FileBackend implements BlobBackend {
   }
 }
 
+async function writeDurably(file: string, data: Buffer): Promise<void> {
+  const descriptor = await descriptors.open(file, 'w', 0o600);
+  try {
+    await descriptors.write(descriptor, data);
+    await descriptors.sync(descriptor);
+  } finally {
+    await descriptors.close(descriptor);
+  }
+}
+
 /** Opens the file only if it is read. */
 async function* readChunks(file: string): AsyncIterable<Buffer> {
-  yield* createReadStream(file, { highWaterMark: CHUNK_BYTES });
+  yield* fs.createReadStream(file, { highWaterMark: CHUNK_BYTES });
 }

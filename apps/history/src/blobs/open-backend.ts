@@ -32,6 +32,7 @@ export async function openBackend(
   return {
     kind: main.kind,
     put: (key, upload) => main.put(key, upload),
+    putAll: (blobs) => main.putAll(blobs),
     async get(key, signal) {
       for (const backend of all) {
         const content = await backend.get(key, signal);

@@ -1,7 +1,7 @@
 import { ByteBudget, toUnavailableError } from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
-import type { Sql, SqlValue } from '../database/driver.ts';
-import type { BlobBackend, ListedBlob } from './blob-backend.ts';
+import { type Sql, type SqlValue, toList } from '../database/driver.ts';
+import type { BlobBackend, HeldBlob, ListedBlob } from './blob-backend.ts';
 import type { BlobContent } from './blob-content.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -29,6 +29,11 @@ export class PostgresBackend implements BlobBackend {
     let at = 0;
     for await (const data of regroup(chunks))
       await this.#query('INSERT INTO reeve_blob_chunks (key, chunk, data) VALUES (?,?,?)', [key, at++, data]);
+  }
+
+  async putAll(blobs: readonly HeldBlob[]): Promise<void> {
+    const rows = blobs.map(({ key, data }) => [key, 0, data]);
+    await this.#query(`INSERT INTO reeve_blob_chunks (key, chunk, data) VALUES ${rows.map(toList)}`, rows.flat());
   }
 
   async get(key: string): Promise<BlobContent | undefined> {

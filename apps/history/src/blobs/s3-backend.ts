@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import { ByteBudget, hashMd5 } from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
-import { type BlobBackend, type ListedBlob, parseBlobId } from './blob-backend.ts';
+import { type BlobBackend, finishWrites, type HeldBlob, type ListedBlob, parseBlobId } from './blob-backend.ts';
 import { type BlobContent, type BlobUpload, collect } from './blob-content.ts';
 import { S3Client } from './s3-client.ts';
 import { readElement, S3Error } from './s3-error.ts';
@@ -9,6 +9,8 @@ import type { S3Location, S3Place } from './s3-location.ts';
 
 /** A value up to this size is received first, so that history can repeat its request. The client repeats a larger one. */
 const HELD_BYTES_MAX = 1024 * 1024;
+/** For the objects of all batches together. */
+const BATCH_PUTS_MAX = 64;
 
 /** Only `NoSuchKey` means that the blob is missing. Another 404, such as `NoSuchBucket`, is a failure of the store. */
 const ignoreMissingKey = ignoreCodes('NoSuchKey');
@@ -20,6 +22,7 @@ export class S3Backend implements BlobBackend {
   readonly #client: S3Client;
   /** For the large values of clients that send no MD5, as those of version 1.2. */
   readonly #budget = new ByteBudget({ bytesMax: 2 * VALUE_BYTES_MAX, transfersMax: 64 });
+  readonly #batchPuts = new ByteBudget({ bytesMax: BATCH_PUTS_MAX, transfersMax: BATCH_PUTS_MAX });
   #place: Promise<S3Place> | undefined;
 
   constructor(location: S3Location, { silenceMsMax }: { readonly silenceMsMax?: number } = {}) {
@@ -39,6 +42,19 @@ export class S3Backend implements BlobBackend {
     };
     if (upload.bytes <= HELD_BYTES_MAX) return sendWhole();
     return upload.md5 === undefined ? this.#budget.run(upload.bytes, sendWhole) : send(upload);
+  }
+
+  /** S3 takes one object per request. */
+  putAll(blobs: readonly HeldBlob[]): Promise<void> {
+    let hasFailed = false;
+    const put = async ({ key, sha256, data }: HeldBlob) => {
+      if (hasFailed) return;
+      await this.put(key, { bytes: data.length, sha256, chunks: [data] }).catch((error: unknown) => {
+        hasFailed = true;
+        throw error;
+      });
+    };
+    return finishWrites(blobs.map((blob) => this.#batchPuts.run(1, () => put(blob))));
   }
 
   async get(key: string, signal?: AbortSignal): Promise<BlobContent | undefined> {

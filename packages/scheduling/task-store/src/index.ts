@@ -1,6 +1,7 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export * from './backup-record.ts';
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
+export { BATCH_BODY_BYTES_MAX, BATCH_VALUES_MAX, type BlobValue, decodeBatch } from './blobs/blob-batch.ts';
 export * from './blobs/blob-client.ts';
 export * from './blobs/blob-problems.ts';
 export * from './blobs/blob-protocol.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { deferred, eachLimited, measureJson, messageOf } from '@reeve/base';
-import { encodeBlob, hashBlob, TaskStore } from '@reeve/task-store';
+import { BATCH_VALUES_MAX, encodeBlob, hashBlob, TaskStore } from '@reeve/task-store';
 import {
   estimateJsonSize,
   findPayloadBlob,
@@ -22,7 +22,8 @@ import { encodeTask } from '../submit/task-writer.ts';
 import { LargeValues } from './large-values.ts';
 import { withUploads } from './with-uploads.ts';
 
-const UPLOADS_IN_FLIGHT = 16;
+/** Enough to fill a batch of uploads. The blob client bounds the bytes and the requests. */
+const UPLOADS_IN_FLIGHT = BATCH_VALUES_MAX;
 /** No options of a handler's task take more than this. */
 const OPTIONS_BYTES_MAX = 64 * 1024;
 /** Room for the fields that the write of a spec adds. */

@@ -9,14 +9,20 @@ import {
   type TaskId,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
+import { BATCH_BYTES_MAX, BATCH_VALUES_MAX } from './blob-batch.ts';
 import { BlobEndpoint, type BlobEndpointOptions } from './blob-endpoint.ts';
 import { BlobPolicy } from './blob-policy.ts';
 import { BLOB_STATUS, BlobError } from './blob-protocol.ts';
 import type { BlobWaits } from './blob-waits.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { hashInSlices, yieldIfLarge } from './slices.ts';
+import { UploadBatcher, uploadAlone } from './upload-batcher.ts';
 
 const TRANSFERS = { bytesMax: VALUE_BYTES_MAX, transfersMax: 16 };
+/** A value up to this estimated size can share a request. Its JSON always fits into a batch. */
+const SMALL_BYTES_MAX = 128 * 1024;
+/** The small values that are serialized and not yet stored: enough for four full batches. */
+const SMALL_VALUES = { bytesMax: 4 * BATCH_BYTES_MAX, transfersMax: 4 * BATCH_VALUES_MAX };
 const CACHE_BYTES_MAX = 64 * 1024 * 1024;
 const PREVIEW_BYTES = 120;
 
@@ -73,6 +79,8 @@ export class BlobClient {
   readonly #endpoint: BlobEndpoint;
   readonly #policy: BlobPolicy;
   readonly #budget: ByteBudget;
+  readonly #smallBudget = new ByteBudget(SMALL_VALUES);
+  readonly #batcher: UploadBatcher;
   readonly #waits: BlobWaits | undefined;
   /** By blob id, least recently used first. */
   readonly #cache = new Map<string, Buffer>();
@@ -83,6 +91,7 @@ export class BlobClient {
     this.#waits = options.waits;
     this.#budget = new ByteBudget(transfers);
     this.#endpoint = new BlobEndpoint(options);
+    this.#batcher = new UploadBatcher(this.#endpoint, this.#budget);
     this.#policy = new BlobPolicy(options);
   }
 
@@ -116,7 +125,8 @@ export class BlobClient {
     const known = this.#policy.peek();
     const settings = known?.hasStore === true ? known : await this.#policy.read();
     const size = estimateJsonSize(value);
-    return this.#budget.run(size, async () => {
+    const isSmall = size <= SMALL_BYTES_MAX;
+    return (isSmall ? this.#smallBudget : this.#budget).run(size, async () => {
       await yieldIfLarge(size);
       signal?.throwIfAborted();
       const data = encodeBlob(value, what);
@@ -134,7 +144,8 @@ export class BlobClient {
             { code: 'value_refused' },
             `${excess} while worker ${old} runs an earlier release. Upgrade it.`,
           );
-        const id = (await this.#endpoint.send({ do: 'put', taskId, sha256, data }, signal)).body.toString();
+        const blob = { taskId, sha256, data };
+        const id = await (isSmall ? this.#batcher.upload(blob, signal) : uploadAlone(this.#endpoint, blob, signal));
         if (options.isCached === true) this.#keep(id, data);
         return { id, bytes, sha256, preview: data.toString('utf8', 0, PREVIEW_BYTES).replace(/\uFFFD$/, '') };
       } catch (error) {

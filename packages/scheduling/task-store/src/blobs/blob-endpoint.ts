@@ -1,7 +1,8 @@
 import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt, type TaskId } from '@reeve/tasks';
+import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { type HistoryState, HistoryStore } from '../history-store.ts';
+import type { BlobValue } from './blob-batch.ts';
 import {
   BLOB_STATUS,
   BlobError,
@@ -38,14 +39,17 @@ export interface BlobEndpointOptions {
 
 type Call =
   | ({ readonly do: 'get' } & BlobReference)
-  | { readonly do: 'put'; readonly taskId: TaskId; readonly sha256: string; readonly data: Buffer };
+  | ({ readonly do: 'put' } & BlobValue)
+  | { readonly do: 'putAll'; readonly data: Buffer };
+
+type Direction = 'download' | 'upload';
 
 /** Finds a history process that answers, and authenticates requests to it. */
 export class BlobEndpoint {
   readonly #options: BlobEndpointOptions;
   readonly #transport: BlobTransport;
   /** Separate, because a full store still serves downloads. */
-  readonly #outages = new Map<Call['do'], { readonly error: BlobError; until: number }>();
+  readonly #outages = new Map<Direction, { readonly error: BlobError; until: number }>();
   #state: HistoryState | undefined;
   #stateFreshUntil = 0;
   #permit: Promise<string> | undefined;
@@ -59,21 +63,22 @@ export class BlobEndpoint {
     this.#transport = new BlobTransport(options.tls);
   }
 
-  /** Returns a response with the status `ok`, `missing` or `lost`. @throws BlobError */
+  /** Returns a response with the status `ok`, `missing` or `lost`, or `unsupported` for a batch. @throws BlobError */
   async send(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
-    const outage = this.#outages.get(call.do);
+    const direction = toDirection(call);
+    const outage = this.#outages.get(direction);
     if (outage !== undefined && performance.now() < outage.until) throw outage.error;
     if (outage !== undefined) outage.until = Number.POSITIVE_INFINITY;
     try {
       const response = await this.#tryServers(call, signal);
-      this.#outages.delete(call.do);
+      this.#outages.delete(direction);
       return response;
     } catch (cause) {
       if (outage !== undefined) outage.until = 0;
       this.#forget();
       if (codeOf(cause) === 'value_refused') throw cause;
       const error = toUnavailableError(`The blob store is unavailable: ${messageOf(cause)}`);
-      if (signal?.aborted !== true) this.#outages.set(call.do, { error, until: performance.now() + REST_MS });
+      if (signal?.aborted !== true) this.#outages.set(direction, { error, until: performance.now() + REST_MS });
       throw error;
     }
   }
@@ -92,13 +97,16 @@ export class BlobEndpoint {
     }
     const { servers = [], token = '' } = this.#state ?? {};
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
+    // During a rolling upgrade, any process may be the only one that works.
+    if (call.do === 'putAll' && candidates.some(({ takesBlobBatches }) => takesBlobBatches !== true))
+      return { status: BLOB_STATUS.unsupported, body: Buffer.alloc(0) };
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let lost: BlobResponse | undefined;
     const areTooOld = servers.length > 0 && candidates.length === 0;
     let reason = areTooOld ? 'the history processes are older than version 1.2' : 'no history process is connected';
     const onProgress = () => {
       // Other calls need not fail until a slow transfer has finished.
-      this.#outages.delete(call.do);
+      this.#outages.delete(toDirection(call));
       this.#options.onProgress?.();
     };
     for (const [at, { address, blobs }] of candidates.entries()) {
@@ -164,4 +172,8 @@ export class BlobEndpoint {
     });
     return this.#permit;
   }
+}
+
+function toDirection(call: Call): Direction {
+  return call.do === 'get' ? 'download' : 'upload';
 }

@@ -13,9 +13,14 @@ export type BlobRequest = { readonly namespace: string; readonly token: string }
       readonly md5?: string | undefined;
       readonly data: Buffer;
     }
+  /** `data` is the result of `encodeBatch`. */
+  | { readonly do: 'putAll'; readonly permit: string; readonly data: Buffer }
 );
 
-/** The body is the blob, the id of a new blob, or the reason of a failure. */
+/**
+ * The body is the blob, the id of a new blob, or the reason of a failure. For a batch it has a line for each value: its id,
+ * or nothing if history has declined it.
+ */
 export interface BlobResponse {
   readonly status: number;
   readonly body: Buffer;
@@ -31,6 +36,7 @@ export const BLOB_STATUS = {
   unauthorized: 401,
   lost: 409,
   missing: 410,
+  unsupported: 501,
   unavailable: 503,
 } as const;
 

@@ -56,7 +56,7 @@ export class BlobTransport {
     });
     try {
       expectMore();
-      writeBody(sent, request.do === 'put' ? request.data : Buffer.alloc(0), expectMore);
+      writeBody(sent, request.do === 'get' ? Buffer.alloc(0) : request.data, expectMore);
       const response = await deadline.race(answered);
       const status = response.statusCode ?? 0;
       expectMore();
@@ -78,12 +78,7 @@ export class BlobTransport {
     const http = address.startsWith('https:') ? await import('node:https') : await import('node:http');
     const agent = this.#agents.get(http.Agent) ?? new http.Agent({ keepAlive: true, timeout: IDLE_MS_MAX });
     this.#agents.set(http.Agent, agent);
-    const isUpload = request.do === 'put';
-    const query = new URLSearchParams(
-      isUpload
-        ? { task: request.taskId, sha256: request.sha256, ...(request.md5 && { md5: request.md5 }) }
-        : { id: request.id, bytes: `${request.bytes}`, ...(request.sha256 && { sha256: request.sha256 }) },
-    );
+    const isUpload = request.do !== 'get';
     const options: RequestOptions = {
       method: isUpload ? 'POST' : 'GET',
       headers: {
@@ -93,8 +88,18 @@ export class BlobTransport {
       agent,
       ...(this.#tls && (await toHistoryTlsOptions(this.#tls))),
     };
-    return http.request(`${address}/v1/namespaces/${request.namespace}/blobs?${query}`, options);
+    return http.request(`${address}/v1/namespaces/${request.namespace}/${toResource(request)}`, options);
   }
+}
+
+function toResource(request: BlobRequest): string {
+  if (request.do === 'putAll') return 'blobs/batch';
+  const query = new URLSearchParams(
+    request.do === 'put'
+      ? { task: request.taskId, sha256: request.sha256, ...(request.md5 && { md5: request.md5 }) }
+      : { id: request.id, bytes: `${request.bytes}`, ...(request.sha256 && { sha256: request.sha256 }) },
+  );
+  return `blobs?${query}`;
 }
 
 /** Writes in slices, because a history process of version 1.2 shows its progress only by accepting them. */

@@ -51,6 +51,8 @@ export interface HistoryServerRecord {
   readonly databaseId?: string | undefined;
   /** Where it keeps blobs: `files`, `postgres` or `s3`. Processes of earlier releases serve none. */
   readonly blobs?: string | undefined;
+  /** Whether it stores several blobs in one request. */
+  readonly takesBlobBatches?: boolean | undefined;
   readonly blobProblem?: BlobStoreProblem | undefined;
   /** The number of history processes that its configuration calls for. */
   readonly expectedProcesses?: number | undefined;
@@ -196,6 +198,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
       blobs: text.optional(),
+      takesBlobBatches: z.boolean().optional(),
       expectedProcesses: number.optional(),
       certificate: z.object({ source: text, subject: text, expiresAt: number, warnAt: number }).optional(),
       blobProblem: z

@@ -3,6 +3,7 @@ import {
   CREATE_FLAGS,
   ERRORS,
   errorName,
+  findEncodedAcl,
   type MultiPart,
   type MultiReadPart,
   type MultiResult,
@@ -132,9 +133,11 @@ export function encodedBytes(part: MultiPart): number {
   let bytes = PART_HEADER_BYTES + stringBytes(part.path) + INT_BYTES;
   if ('data' in part) bytes += INT_BYTES + (part.data?.length ?? 0);
   if ('ttl' in part) bytes += LONG_BYTES;
-  if (!('acl' in part)) return bytes;
-  for (const { id } of part.acl ?? []) bytes += INT_BYTES + stringBytes(id.scheme) + stringBytes(id.id);
-  return bytes + INT_BYTES;
+  return 'acl' in part ? bytes + (findEncodedAcl(part.acl)?.length ?? aclBytes(part.acl)) : bytes;
+}
+
+function aclBytes(acl: readonly Acl[]): number {
+  return acl.reduce((bytes, { id }) => bytes + INT_BYTES + stringBytes(id.scheme) + stringBytes(id.id), INT_BYTES);
 }
 
 function stringBytes(text: string | null): number {

@@ -1,8 +1,10 @@
-import { type Acl, aclList, type Codec, OPEN_ACL, PERMISSIONS, Writer } from '@reeve/wire';
+import { type Acl, aclList, type Codec, OPEN_ACL, PERMISSIONS, recurringAcl, Writer } from '@reeve/wire';
 import { Grants } from './grants.ts';
 
 /** Size of the intern table. When it is full it is cleared, which only costs some sharing. */
 const SHARED_LISTS_MAX = 4096;
+/** Size of the caches that recognize a decoded list by its array. */
+export const RECURRING_LISTS_MAX = 256;
 
 /** An access control list, shared by all znodes that have an equal one. */
 export class AccessList {
@@ -27,11 +29,19 @@ export class AccessList {
 }
 
 const shared = new Map<string, AccessList>();
+/** Finds the list of a recurring array without encoding it. */
+const byEntries = new Map<readonly Acl[], AccessList>();
 const scratch = new Writer();
 
-/** Returns the interned list with these entries. */
+/** Returns the interned list with these entries, which must not change afterwards. */
 export function sharedList(entries: readonly Acl[]): AccessList {
-  return isOpen(entries) ? openList : interned(entries);
+  if (isOpen(entries)) return openList;
+  const known = byEntries.get(entries);
+  if (known !== undefined) return known;
+  const list = interned(entries);
+  if (byEntries.size >= RECURRING_LISTS_MAX) byEntries.clear();
+  byEntries.set(entries, list);
+  return list;
 }
 
 /** ZooDefs.Ids.OPEN_ACL_UNSAFE: all permissions for everyone. */
@@ -43,7 +53,7 @@ export const readOnlyList: AccessList = interned([{ perms: PERMISSIONS.read, id:
 export const accessList: Codec<AccessList> = {
   bytesMin: aclList.bytesMin,
   encode: (writer, value) => writer.raw(value.encoded),
-  decode: (reader) => sharedList(aclList.decode(reader)),
+  decode: (reader) => sharedList(recurringAcl.decode(reader)),
 };
 
 export function isWorld(entry: Acl): boolean {

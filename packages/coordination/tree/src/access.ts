@@ -1,5 +1,5 @@
 import { type Acl, type ErrorName, type Identity, OPEN_ACL, PERMISSIONS } from '@reeve/wire';
-import { type AccessList, isWorld, openList, sharedList } from './access-list.ts';
+import { type AccessList, isWorld, openList, RECURRING_LISTS_MAX, sharedList } from './access-list.ts';
 import { parseNetwork } from './networks.ts';
 import { isDistinguishedName, isSaslName } from './principals.ts';
 
@@ -27,6 +27,8 @@ const CACHED_ACLS_MAX = 4096;
 /** Caches the permissions that recently checked ACLs grant to `cachedIdentities`. */
 const permissionCache = new Map<AccessList, number>();
 let cachedIdentities: readonly Identity[] | undefined;
+/** The requested ACLs that were found valid. One with `auth` is not among them, because its meaning depends on the client. */
+const validated = new Map<readonly Acl[], { readonly rules: AccessRules; readonly list: AccessList }>();
 
 /**
  * Whether `acl` grants `identities` any of `perms`, a bit mask. Results are cached by array identity, so the array must
@@ -61,9 +63,16 @@ export function resolveAcl(
   rules: AccessRules,
 ): AccessList | ErrorName {
   if (requested === OPEN_ACL) return openList;
+  const known = validated.get(requested);
+  if (known?.rules === rules) return known.list;
   if (requested.length === 0 || requested.length > ENTRIES_MAX) return 'invalid_acl';
   if (!requested.every((entry) => isAuth(entry) || isLegal(entry, rules))) return 'invalid_acl';
-  if (!requested.some(isAuth)) return sharedList(distinct(requested));
+  if (!requested.some(isAuth)) {
+    const list = sharedList(distinct(requested));
+    if (validated.size >= RECURRING_LISTS_MAX) validated.clear();
+    validated.set(requested, { rules, list });
+    return list;
+  }
   const resolved = replaceAuth(requested, identities.filter(isAuthenticated));
   return resolved === undefined ? 'invalid_acl' : sharedList(resolved);
 }

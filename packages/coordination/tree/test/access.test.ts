@@ -39,6 +39,15 @@ describe('ACL validation', () => {
     expect(typeof resolved === 'string' ? resolved : 'legal').toBe(verdict);
   });
 
+  test('resolves a recurring list again for other rules, and `auth` for each client', () => {
+    const certified = only('x509', 'CN=worker');
+    expect(resolveAcl(certified, [], RULES)).toBe(sharedList(certified));
+    expect(resolveAcl(certified, [], { ...RULES, x509: 'refused' })).toBe('invalid_acl');
+    const own = only('auth', '');
+    const ada: Identity = { scheme: 'digest', id: 'ada:hash' };
+    for (const id of [bob, ada]) expect(resolveAcl(own, [id], RULES)).toMatchObject({ entries: [{ id }] });
+  });
+
   // Expected results are those of Apache ZooKeeper 3.8.
   test.each<[name: string, verdict: 'legal' | 'invalid_acl']>([
     ['CN=alice,O=Acme', 'legal'],

@@ -20,6 +20,7 @@ export * from './ops.ts';
 export * from './path.ts';
 export * from './reader.ts';
 export * from './records.ts';
+export * from './recurring-acl.ts';
 export * from './session-id.ts';
 export { type Octets, Span } from './span.ts';
 export { span } from './span-codec.ts';

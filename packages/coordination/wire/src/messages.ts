@@ -12,12 +12,13 @@ import {
   withLast,
 } from './jute.ts';
 import { aclList, clientInfo, dataAndStat, stat } from './records.ts';
+import { recurringAcl } from './recurring-acl.ts';
 import { data } from './span-codec.ts';
 
 /** create, create2, createContainer. */
-export const createRequest = record({ path: ustring, data, acl: aclList, flags: int });
+export const createRequest = record({ path: ustring, data, acl: recurringAcl, flags: int });
 /** createTTL; `ttl` in milliseconds. */
-export const createTtlRequest = record({ path: ustring, data, acl: aclList, flags: int, ttl: long });
+export const createTtlRequest = record({ path: ustring, data, acl: recurringAcl, flags: int, ttl: long });
 /** delete, check. Version -1 matches any version. */
 export const pathAndVersion = record({ path: ustring, version: int });
 /**

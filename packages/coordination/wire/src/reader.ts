@@ -87,6 +87,11 @@ export class Reader {
     return this.#bytes.latin1Slice(at, at + length);
   }
 
+  /** Returns a copy of the bytes that were read since `offset`, as a Latin-1 string. */
+  octetsFrom(offset: number): Octets {
+    return this.#bytes.latin1Slice(offset, this.offset);
+  }
+
   /** Reads a string. jute's null string (length -1) becomes an empty one. */
   string(): string {
     const length = this.int();

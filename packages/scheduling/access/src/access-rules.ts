@@ -97,8 +97,13 @@ class Rules {
     const kind = classifyPath(path);
     const known = this.#lists.get(kind);
     if (known !== undefined) return known;
-    const acl = buildAcl(this.#holders, kind);
+    const acl = freeze(buildAcl(this.#holders, kind));
     this.#lists.set(kind, acl);
     return acl;
   }
+}
+
+/** The client encodes a deeply frozen ACL only once. */
+function freeze(acl: readonly Acl[]): readonly Acl[] {
+  return Object.freeze(acl.map(({ perms, id }) => Object.freeze({ perms, id: Object.freeze(id) })));
 }

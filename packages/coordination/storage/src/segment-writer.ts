@@ -20,6 +20,7 @@ interface OpenSegment {
   readonly isPreallocated: boolean;
   /** The end of the valid data. */
   position: number;
+  batches: number;
 }
 
 type Spare =
@@ -34,6 +35,8 @@ const SPARE_ROOM_FILES = 4;
 const SPARE_RETRY_MS = 60_000;
 /** Preallocate once this much of a segment, or half of it, is written. A mostly idle log needs no spare. */
 const SPARE_DUE_BYTES = 1024 * 1024;
+/** Or once this many batches are written, because small writes one after another gain most from it. */
+const SPARE_DUE_BATCHES = 256;
 /** How often to check that the segment still exists. Writes to a deleted file succeed silently. */
 const EXISTS_CHECK_MS = 1_000;
 
@@ -61,6 +64,7 @@ export class SegmentWriter {
     await segment.file.write(batch.seal(previousZxid, segment.nonce), segment.position);
     if (performance.now() - this.#checkedMs > EXISTS_CHECK_MS) await this.#checkExists(segment);
     segment.position += batch.length;
+    segment.batches += 1;
     if (this.#needsSpare(segment)) this.#prepareSpare();
   }
 
@@ -108,15 +112,16 @@ export class SegmentWriter {
     return segment.position + batch.length > this.#settings.segmentBytesMax ? undefined : segment;
   }
 
-  #needsSpare({ position }: OpenSegment): boolean {
+  #needsSpare({ position, batches, isPreallocated }: OpenSegment): boolean {
     const dueBytes = Math.min(SPARE_DUE_BYTES, this.#settings.segmentBytesMax / 2);
-    return this.#spare.kind === 'none' && position > dueBytes && performance.now() >= this.#spareNotBeforeMs;
+    const isDue = position > dueBytes || (!isPreallocated && batches >= SPARE_DUE_BATCHES);
+    return this.#spare.kind === 'none' && isDue && performance.now() >= this.#spareNotBeforeMs;
   }
 
   async #begin(firstZxid: number): Promise<OpenSegment> {
     const { directory, disk } = this.#settings;
     const path = join(directory, segmentName(firstZxid));
-    const segment = { path, ...(await this.#newFile(path)), nonce: newNonce(), position: 0 };
+    const segment = { path, ...(await this.#newFile(path)), nonce: newNonce(), position: 0, batches: 0 };
     this.#closePrevious();
     this.#current = segment;
     const header = segmentHeader(segment.nonce);

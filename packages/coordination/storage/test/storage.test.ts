@@ -114,6 +114,19 @@ describe('the storage', () => {
     expect((await opened(settingsOf(disk.afterPowerCut()))).entries).toHaveLength(80);
   });
 
+  test('preallocates after many small batches, long before they fill a megabyte', async () => {
+    const disk = new MemoryDisk();
+    const settings = { segmentBytesMax: 1024 * 1024 };
+    const first = await written(disk, 200, settings);
+    expect(names(disk)).toEqual(['log.1']);
+    for (let zxid = 201; zxid <= 300; zxid += 1) {
+      first.storage.append([entry(zxid)]);
+      await first.log.settled(zxid);
+    }
+    expect(bytesOf(disk, names(disk)[1] ?? '')).toHaveLength(settings.segmentBytesMax);
+    expect((await opened(settingsOf(disk.afterPowerCut(), settings))).entries).toHaveLength(300);
+  });
+
   test('survives the deletion of its spare segment', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 35);

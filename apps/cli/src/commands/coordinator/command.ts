@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -17,6 +18,13 @@ import { addCoordinatorCompare } from './compare-command.ts';
 import { addInspect } from './inspect-command.ts';
 import { addCoordinatorMembers } from './members-command.ts';
 import { addCoordinatorStatus } from './status-command.ts';
+
+/**
+ * The znodes are outside the V8 heap, which therefore stays near 12 MiB. V8 counts buffers towards that heap's growth, and
+ * would collect all of it several times a second in a busy member, which copies each write for the others. This is the
+ * most growth that V8 itself chooses.
+ */
+const MEMBER_HEAP_GROWTH = '--heap-growing-percent=300';
 
 interface RawCoordinator {
   readonly config?: string;
@@ -88,6 +96,7 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
   optimizeEarly();
+  if (coordinator.config.ensemble !== undefined) setFlagsFromString(MEMBER_HEAP_GROWTH);
   const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
   return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }

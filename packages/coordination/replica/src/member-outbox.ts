@@ -42,15 +42,15 @@ export class MemberOutbox implements ZabOutbox {
     this.epochs = undefined;
     this.truncate = undefined;
     this.install = undefined;
-    clearArray(this.entries);
+    this.entries.length = 0;
     // Clearing a Map allocates even when it is empty.
     if (this.messages.size > 0) this.messages.clear();
     if (this.snapshots.size > 0) this.snapshots.clear();
     if (this.notifications.size > 0) this.notifications.clear();
-    clearArray(this.closing);
+    this.closing.length = 0;
     this.dial = undefined;
     this.restart = undefined;
-    clearArray(this.notes);
+    this.notes.length = 0;
   }
 
   #keep(writer: Writer): void {
@@ -58,9 +58,4 @@ export class MemberOutbox implements ZabOutbox {
     writer.clear();
     this.#spare.push(writer);
   }
-}
-
-/** Setting `length` calls into V8's runtime even for an empty array, and frees the storage that the next turn needs. */
-export function clearArray(items: unknown[]): void {
-  while (items.length > 0) items.pop();
 }

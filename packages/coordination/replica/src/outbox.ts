@@ -4,7 +4,7 @@ import type { Entry, Membership } from '@reeve/zab';
 import type { AuditNote } from './audit.ts';
 import type { ComparisonResult } from './comparison/verdict.ts';
 import type { ConnectionId } from './event.ts';
-import { clearArray, MemberOutbox } from './member-outbox.ts';
+import { MemberOutbox } from './member-outbox.ts';
 
 /** A session event for the log. */
 export interface SessionNote {
@@ -96,17 +96,17 @@ export class Outbox {
     this.secret = undefined;
     this.membership = undefined;
     this.standing = undefined;
-    clearArray(this.differences);
+    this.differences.length = 0;
     this.zab.clear();
     for (const writer of this.replies.values()) this.#keep(writer);
-    if (this.replies.size > 0) this.replies.clear();
-    clearArray(this.stalled);
+    this.replies.clear();
+    this.stalled.length = 0;
     this.forcedBytes = 0;
     this.notificationBytes = 0;
     this.proposedBytes = 0;
-    clearArray(this.closing);
-    clearArray(this.notes);
-    clearArray(this.audit);
+    this.closing.length = 0;
+    this.notes.length = 0;
+    this.audit.length = 0;
   }
 
   #keep(writer: Writer): void {

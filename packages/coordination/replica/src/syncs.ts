@@ -6,10 +6,7 @@ import type { ProposalQueue } from './proposal-queue.ts';
 /** The source of a sync: a local connection, or a learner on behalf of its client. */
 type Requester = { readonly barrier: Barrier } | { readonly learner: MemberId; readonly request: number };
 
-interface PendingSync {
-  readonly requester: Requester;
-  readonly zxid: number;
-}
+type PendingSync = Requester & { readonly zxid: number };
 
 export interface SyncsOptions {
   readonly zab: Zab;
@@ -39,7 +36,7 @@ export class Syncs {
     const { zab, proposals } = this.#parts;
     const token = this.#token + 1;
     this.#token = token;
-    this.#pending.set(token, { requester, zxid: proposals.lastProposed });
+    this.#pending.set(token, { ...requester, zxid: proposals.lastProposed });
     zab.confirm(token);
   }
 
@@ -48,14 +45,12 @@ export class Syncs {
     this.#pending.delete(token);
     if (pending === undefined) return;
     const { proposals, answer, connections, pass } = this.#parts;
-    const { requester, zxid } = pending;
-    if ('learner' in requester) return answer(requester.learner, { request: requester.request, zxid });
-    const { barrier } = requester;
-    barrier.zxid = zxid;
-    if (proposals.outstanding === 0) pass(barrier);
+    if ('learner' in pending) return answer(pending.learner, pending);
+    pending.barrier.zxid = pending.zxid;
+    if (proposals.outstanding === 0) pass(pending.barrier);
     // There was room when the sync arrived, but writes may have used it since.
-    else if (proposals.hasRoom) proposals.wait(barrier);
-    else connections.close(barrier.connection);
+    else if (proposals.hasRoom) proposals.wait(pending.barrier);
+    else connections.close(pending.barrier.connection);
   }
 
   /** Drops the waiting syncs when this member stops leading. */

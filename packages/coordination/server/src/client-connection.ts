@@ -115,10 +115,10 @@ export class ClientConnection {
   }
 
   /** Writes the responses of one turn. */
-  send(bytes: Buffer, nowMs: number): void {
+  send(bytes: Buffer): void {
     if (this.#closing) return;
     const socket = this.#socket;
-    this.stats.recordResponses(bytes, nowMs);
+    this.stats.recordResponses(bytes);
     this.#host.totals.bytesSent += bytes.length;
     if (socket.writableLength > UNREAD_BYTES_MAX) return this.evict('it reads responses too slowly');
     socket.write(bytes);

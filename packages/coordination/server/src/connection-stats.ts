@@ -55,7 +55,7 @@ export class ConnectionStats {
   }
 
   /** Records outgoing frames. Each answers the oldest pending request, unless it is a watch event. */
-  recordResponses(bytes: Buffer, nowMs: number): void {
+  recordResponses(bytes: Buffer): void {
     let last = 0;
     let frames = 0;
     for (let at = 0; at < bytes.length; ) {
@@ -68,12 +68,12 @@ export class ConnectionStats {
     }
     this.traffic.sent += frames;
     this.#totals.sent += frames;
-    this.lastReplyMs = nowMs;
     this.#recordLastResponse(bytes, last);
     if (this.#timedResponse > 0 && this.#responses >= this.#timedResponse) this.#finishSample();
   }
 
   #recordLastResponse(bytes: Buffer, last: number): void {
+    this.lastReplyMs = Date.now();
     const handshake = this.#responses <= 1;
     if (handshake || bytes.length - last < FRAME_HEAD_BYTES + REPLY_HEAD_BYTES) return;
     const at = last + FRAME_HEAD_BYTES + 4;

@@ -208,6 +208,7 @@ export class Member implements LogListener, ConnectionHost {
 
   persisted(zxid: number): void {
     this.#step({ kind: 'persisted', zxid });
+    this.#pressure.measure();
   }
 
   failed(fault: LogFault): void {
@@ -303,10 +304,9 @@ export class Member implements LogListener, ConnectionHost {
       this.#persistFailed = true;
       return;
     }
-    const hasEntries = outbox.entries.length > 0;
-    if (hasEntries) storage.append(outbox.entries);
+    if (outbox.entries.length > 0) storage.append(outbox.entries);
     ensembleIo?.send(outbox.zab);
-    for (const [id, writer] of outbox.replies) this.#connections.get(id)?.send(writer.take(), this.#stepMs);
+    for (const [id, writer] of outbox.replies) this.#connections.get(id)?.send(writer.take());
     for (const id of outbox.closing) this.#connections.get(id)?.end();
     for (const id of outbox.stalled) this.#deferred.add(id);
     for (const note of outbox.notes) this.#note(note);
@@ -319,8 +319,6 @@ export class Member implements LogListener, ConnectionHost {
     if (storage.isSnapshotDue(snapshotBytes) && this.#replica.isSettled) {
       void storage.snapshot(this.#replica.snapshot(), snapshotBytes);
     }
-    // Measured while the disk is busy, so that no response waits for it.
-    if (hasEntries) this.#pressure.measure();
     if (this.#deferred.size > 0) this.#wake();
   }
 

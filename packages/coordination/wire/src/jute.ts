@@ -96,7 +96,7 @@ export function tagged<F extends Fields>({ fields }: RecordCodec<F>, tag: string
   return compile(fields, `${tag}: ${JSON.stringify(value)}, `);
 }
 
-/** Appends an optional trailing field to a record. Older peers omit it when sending and ignore it when receiving. */
+/** Appends an optional trailing field. Older peers omit it when sending and ignore it when receiving. */
 export function withLast<T extends object, K extends string, V>(
   fields: Codec<T>,
   name: K,
@@ -110,8 +110,7 @@ export function withLast<T extends object, K extends string, V>(
     },
     decode(reader) {
       const value = fields.decode(reader);
-      if (reader.remaining > 0) (value as Record<K, V>)[name] = last.decode(reader);
-      return value;
+      return reader.remaining === 0 ? value : { ...value, [name]: last.decode(reader) };
     },
   };
 }

@@ -466,7 +466,7 @@ export class LeaderRole implements Role {
     member.host.agreed(zxid);
     for (const membership of changes) member.reconfigure(membership);
     if (changes.length > 0) this.#quorum = member.jointQuorum();
-    for (const learner of this.#learners.promised) this.#syncLearner(learner);
+    for (const learner of this.#learners.all) this.#syncLearner(learner);
     if (changes.length > 0) this.#resignUnlessParticipant();
   }
 

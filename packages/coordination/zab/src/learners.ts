@@ -18,13 +18,6 @@ export class Learners {
     return [...this.#byLink.values()];
   }
 
-  /** The learners that wait for the history. Usually none. */
-  get promised(): LearnerLink[] {
-    const found: LearnerLink[] = [];
-    for (const learner of this.#byLink.values()) if (learner.phase.kind === 'promised') found.push(learner);
-    return found;
-  }
-
   at(link: LinkId): LearnerLink | undefined {
     return this.#byLink.get(link);
   }

@@ -47,18 +47,10 @@ export class Quorum {
   /** Returns the highest value that a quorum has reached, given each member's progress. */
   least(reachedBy: (member: MemberId) => number): number {
     let least = Number.POSITIVE_INFINITY;
-    for (const members of this.#electorates) least = Math.min(least, findMajorityValue(members.map(reachedBy)));
+    for (const members of this.#electorates) {
+      const values = members.map(reachedBy).sort((a, b) => b - a);
+      least = Math.min(least, values[Math.floor(members.length / 2)] ?? 0);
+    }
     return least;
   }
-}
-
-/** Returns the highest value that a majority has reached, or 0. For so few values, counting is cheaper than sorting. */
-function findMajorityValue(values: readonly number[]): number {
-  let highest = 0;
-  for (const value of values) {
-    let count = 0;
-    for (const other of values) if (other >= value) count += 1;
-    if (count * 2 > values.length) highest = Math.max(highest, value);
-  }
-  return highest;
 }

@@ -185,7 +185,6 @@ export class RecentLog {
 
   /** Returns the memberships of the reconfigurations after `zxid`. */
   membershipsAfter(zxid: number): Membership[] {
-    if (this.#memberships.size === 0) return [];
     return [...this.#memberships].filter(([changed]) => changed > zxid).map(([, membership]) => membership);
   }
 

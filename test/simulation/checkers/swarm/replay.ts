@@ -102,13 +102,15 @@ function* comparePasses(
   const final = before.at(-1);
   if (final?.kind === 'result' && final.error?.code === 'task_deadlock' && earlier.error?.code === 'task_deadlock')
     before.pop();
-  // A timeout that a retry has kept after an undo begins again if the handler still throws an error of its own.
+  // A retry keeps a caught step failure, or after an undo a timeout. It runs again if the handler still throws its own error.
   const isInherited = ({ name, end }: ContextCall) =>
     !subject.journal.some(
       ({ entry, commit }) => entry.name === name && commit.atMs >= subject.from && commit.position < positionOf(end),
     );
-  const doubted = before.findIndex((call) => isTimeout(call) && isInherited(call));
-  if (doubted !== -1 && earlier.error?.code === 'own' && runs.some(hasBegunUndo)) before.length = doubted;
+  const isKept = (call: ContextCall) =>
+    isTimeout(call) ? runs.some(hasBegunUndo) : subject.run.isRetry && call.error?.code === 'step_failed';
+  const doubted = before.findIndex((call) => isKept(call) && isInherited(call));
+  if (doubted !== -1 && earlier.error?.code === 'own') before.length = doubted;
   // An error outside steps is not recorded. A pass that gets past it may be cancelled at a call that the earlier one never made.
   const reaction = before.findIndex(({ handles }) => handles?.code === 'own');
   const isNewAbort = ({ name, error }: ContextCall) =>

@@ -29,7 +29,7 @@ class Primary {
       runs: ['handlers'],
       phase: 'accepting',
     } as const;
-    if (view !== undefined) this.state.learnWorker(view, { ...identity, ...usual, ...offer });
+    if (view !== undefined) this.state.workers.learn(view, { ...identity, ...usual, ...offer });
   }
 
   submit(count: number, toSpec: (at: number) => Partial<TaskSpec> = () => ({})): void {
@@ -45,10 +45,10 @@ class Primary {
   pass(): readonly Decision[] {
     const { state } = this;
     this.#now += 1;
-    while (state.counts.unread > 0) {
-      for (const task of state.takeUnread(500, Infinity)) {
+    while (state.statistics.counts.unread > 0) {
+      for (const task of state.reads.takeUnread(500, Infinity)) {
         const value = this.#unread.get(task.taskId) as TaskSpec;
-        state.learnTask(task, { spec: { kind: 'found', value, czxid: task.time, ctime: 0, version: 0 } });
+        state.reads.learnTask(task, { spec: { kind: 'found', value, czxid: task.time, ctime: 0, version: 0 } });
         this.#unread.delete(task.taskId);
       }
     }

@@ -467,7 +467,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
         find: "for (const spec of this.#running.keys()) this.abort(spec, 'draining'); return [];",
         replace: 'return [...this.#running.keys()].filter((spec) => this.#remove(spec));',
       },
-      remove('if (this.#durable.hasRun(active)) return this.#finish(active, toSuspension({ until: 0 }));'),
+      remove('if (this.#durable.hasRun(active)) return this.finish(active, toSuspension({ until: 0 }));'),
     ],
     profile: 'restarts',
     rules: ['workflow'],

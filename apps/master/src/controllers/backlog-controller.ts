@@ -13,7 +13,7 @@ export interface BacklogControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
-  readonly state: Pick<SchedulerState, 'countWaiting' | 'counts'>;
+  readonly state: Pick<SchedulerState, 'statistics'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly getMaxBacklogs: () => Backlogs;
@@ -69,7 +69,10 @@ export class BacklogController implements Controller {
     const isFull = ([queue, max]: readonly [string, number]) => {
       const wasReached = this.#published?.get(queue) === max;
       // A new primary has yet to learn the queues of most tasks.
-      return isLimitReached(state.countWaiting(queue) + (wasReached ? state.counts.unread : 0), { max, wasReached });
+      return isLimitReached(state.statistics.countWaiting(queue) + (wasReached ? state.statistics.counts.unread : 0), {
+        max,
+        wasReached,
+      });
     };
     return new Map([...maxima].filter(isFull));
   }

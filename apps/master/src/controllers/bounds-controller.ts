@@ -73,7 +73,8 @@ export class BoundsController implements Controller {
   async #fullness(): Promise<Fullness | undefined> {
     const { client, layout, state } = this.#options;
     const { tasks, bytes } = this.#bounds;
-    if (tasks !== undefined && this.#isReached('tasks', state.unfinished, tasks)) return { bound: 'tasks', max: tasks };
+    if (tasks !== undefined && this.#isReached('tasks', state.statistics.unfinished, tasks))
+      return { bound: 'tasks', max: tasks };
     if (bytes === undefined) return undefined;
     const used = (await countedBytes(client, layout.root)) ?? 0;
     return this.#isReached('bytes', used, bytes) ? { bound: 'bytes', max: bytes } : undefined;

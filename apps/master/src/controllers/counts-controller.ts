@@ -72,7 +72,7 @@ export class CountsController implements Controller {
     if (this.#beginAt === undefined || now < this.#beginAt) return undefined;
     const isBurst = state.census.uncounted > TASKS_PER_READ && this.#postponedMs < BURST_DELAY_MS;
     const unreadMax = Math.min(UNREAD_MAX, UNREAD_BYTES_MAX / estimateTaskBytes(client, layout.tasks));
-    this.#isBusy = !isBurst && state.counts.unread <= unreadMax;
+    this.#isBusy = !isBurst && state.statistics.counts.unread <= unreadMax;
     this.#postponedMs = this.#isBusy ? 0 : this.#postponedMs + this.#delayMs;
     this.#beginAt = this.#isBusy ? undefined : now + this.#delayMs;
     return this.#isBusy ? () => this.#runRound() : undefined;

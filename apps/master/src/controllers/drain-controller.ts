@@ -65,7 +65,7 @@ export class DrainController implements Controller {
     this.#drained = drained;
     const hosts = Object.fromEntries([...drained].map(([host, { drain }]) => [host, drain]));
     logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
-    state.holdBack(({ workerId }, record) => {
+    state.workers.holdBack(({ workerId }, record) => {
       const { host } = record;
       return !isNotificationWorker(record) && findDrain(drained, { workerId, host }, now) !== undefined;
     });

@@ -46,7 +46,7 @@ export class Janitor {
   async run(): Promise<void> {
     this.#isBusy = true;
     const { state, store, keys } = this.#options;
-    const folders = state.emptyFolders();
+    const folders = state.workers.emptyFolders();
     if (folders.length > 0) await store.removeFolders(folders);
     do {
       await this.#measure();
@@ -190,7 +190,7 @@ export class Janitor {
   /** Waiting tasks take priority, unless retention is far exceeded. */
   #mayContinue(): boolean {
     const { state, retention } = this.#options;
-    const { ready, unread } = state.counts;
+    const { ready, unread } = state.statistics.counts;
     return ready + unread === 0 || state.finishedTasks.share(retention) > SURPLUS_FACTOR;
   }
 

@@ -401,7 +401,7 @@ export class MasterSession {
     this.#fleets = fleets;
     this.#stableTimer = setTimeout(() => this.#termIsStable(), STABLE_TERM_MS);
     const tookMs = this.#settings.clock.now() - startedAt;
-    const facts = { epoch: store.epoch, ...state.counts, ...retention, tookMs };
+    const facts = { epoch: store.epoch, ...state.statistics.counts, ...retention, tookMs };
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
     this.#become('primary');
     this.#rebalancer.check();

@@ -109,7 +109,7 @@ export class RepairRunner {
       retried && pending && !pending.requirements ? [pending] : [],
     );
     const records = await store.readTasks(unread);
-    for (const [at, task] of unread.entries()) state.learnCancelled(task, records[at] as TaskRecords);
+    for (const [at, task] of unread.entries()) state.reads.learnCancelled(task, records[at] as TaskRecords);
     return repairs.filter(({ view }) => view.phase === 'waiting' && isCancelled(view));
   }
 
@@ -197,7 +197,7 @@ export class RepairRunner {
     return repairs.flatMap(({ view }, i) => {
       const found = specs[i];
       if (found?.kind !== 'found' || view.finished) return [];
-      state.learnDeadlines(view, found.value);
+      state.reads.learnDeadlines(view, found.value);
       const isLate = toDeadlineTimes(found.value)[deadline] <= now;
       return isLate ? [{ taskId: view.taskId, spec: found.value, version: found.version }] : [];
     });

@@ -149,7 +149,7 @@ export class Scheduler {
     };
     this.#onFailure = onFailure;
     this.#onCount = onCount;
-    this.#linger = new SubmitLinger(state);
+    this.#linger = new SubmitLinger(state.statistics);
     this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
     this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, beforeDelete });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
@@ -163,13 +163,13 @@ export class Scheduler {
 
   report(): TermReport {
     const loads = [...this.#state.workerLoads];
-    const { unread, finished } = this.#state.counts;
+    const { unread, finished } = this.#state.statistics.counts;
     return {
       epoch: this.epoch,
       workers: loads.length,
       slots: countSlots(loads),
       assigned: loads.reduce((sum, { worker }) => sum + worker.tasks.size, 0),
-      queues: this.#state.queues,
+      queues: this.#state.statistics.queues,
       unread,
       finished,
     };
@@ -184,7 +184,7 @@ export class Scheduler {
     const failures = outcomes.list(now);
     const failing = findFailingHandlers(failures, this.#limitsFollower.failureRates, now);
     return {
-      queues: this.#state.survey(),
+      queues: this.#state.statistics.survey(),
       tenants: surveyTenants(shares),
       fleets,
       releases,
@@ -207,7 +207,7 @@ export class Scheduler {
   /** Like `wake`, but defers the pass if it could start nothing. */
   #wakeForProgress(): void {
     if (this.#isStopped || this.#nextPass !== undefined) return;
-    const { unread, ready, parked } = this.#state.counts;
+    const { unread, ready, parked } = this.#state.statistics.counts;
     const mayStart = unread + ready + parked > 0 || !this.#state.steps.isEmpty;
     if (mayStart || this.#taskFollowers.some(({ hasUrgentWork }) => hasUrgentWork)) return this.wake();
     this.#deferredPass ??= setTimeout(() => {
@@ -246,7 +246,7 @@ export class Scheduler {
   #runPass(): void {
     const lingersUntil = this.#linger.findEnd(this.#clock.now());
     if (lingersUntil !== undefined) return this.#wakeAt(lingersUntil);
-    if (this.#state.adoptPreloaded()) this.wake();
+    if (this.#state.reads.adoptPreloaded()) this.wake();
     // Before the tasks, whose payloads can take long to arrive.
     this.#loadWorkers();
     this.#loadUncounted();
@@ -264,12 +264,12 @@ export class Scheduler {
   /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
   #loadUncounted(): void {
     while (this.#uncountedReads < READS_IN_FLIGHT) {
-      const tasks = this.#state.takeUncounted(this.#reader.batchSize);
+      const tasks = this.#state.reads.takeUncounted(this.#reader.batchSize);
       if (tasks.length === 0) return;
       this.#uncountedReads += 1;
       this.#run(async () => {
         const found = await this.#store.readTasks(tasks);
-        for (const [at, task] of tasks.entries()) this.#state.learnQueue(task, found[at] as TaskRecords);
+        for (const [at, task] of tasks.entries()) this.#state.reads.learnQueue(task, found[at] as TaskRecords);
         this.#uncountedReads -= 1;
       });
     }
@@ -278,12 +278,13 @@ export class Scheduler {
   /** Reads the debounce keys that the last plans have asked for, so that their tasks need not wait for all uncounted ones. */
   #loadKeys(): void {
     if (this.#isLoadingKeys) return;
-    const hashes = this.#state.takeUnreadKeys(TASKS_PER_READ);
+    const hashes = this.#state.reads.takeUnreadKeys(TASKS_PER_READ);
     if (hashes.length === 0) return;
     this.#isLoadingKeys = true;
     this.#run(async () => {
       const records = await this.#store.readKeys(hashes);
-      for (const [at, hash] of hashes.entries()) this.#state.learnKey(hash, records[at] as RecordResult<UniqueRecord>);
+      for (const [at, hash] of hashes.entries())
+        this.#state.reads.learnKey(hash, records[at] as RecordResult<UniqueRecord>);
       this.#isLoadingKeys = false;
     });
   }
@@ -310,11 +311,11 @@ export class Scheduler {
   #read(): boolean {
     let hasCacheHits = false;
     const { batchSize, taskBytes } = this.#reader;
-    this.#state.expectTaskBytes(taskBytes);
+    this.#state.reads.expectTaskBytes(taskBytes);
     while (this.#reads < READS_IN_FLIGHT) {
       // One read always proceeds, so that the whole backlog is read eventually.
       const lookahead = this.#reads === 0 ? Number.POSITIVE_INFINITY : this.#lookahead;
-      const tasks = this.#state.takeUnread(Math.min(TASKS_PER_READ, batchSize), lookahead);
+      const tasks = this.#state.reads.takeUnread(Math.min(TASKS_PER_READ, batchSize), lookahead);
       if (tasks.length === 0) break;
       const catchingUp = this.#limitsFollower.catchUp();
       const known = catchingUp === undefined ? this.#specs.getRecords(tasks) : undefined;
@@ -340,7 +341,7 @@ export class Scheduler {
     const setAside: UnreadableTask[] = [];
     for (const [i, task] of tasks.entries()) {
       const reading = found[i] as TaskRecords;
-      if (this.#state.learnTask(task, reading) === 'set aside') {
+      if (this.#state.reads.learnTask(task, reading) === 'set aside') {
         setAside.push({ taskId: task.taskId, reading });
       }
     }
@@ -350,7 +351,7 @@ export class Scheduler {
   /** Reads the records of new or changed workers. Loads do not overlap, or an older record could be applied last. */
   #loadWorkers(): void {
     if (this.#isLoadingWorkers) return;
-    const newcomers = this.#state.takeNewcomers();
+    const newcomers = this.#state.workers.takeNewcomers();
     if (newcomers.length === 0) return;
     this.#isLoadingWorkers = true;
     this.#run(async () => {
@@ -369,7 +370,7 @@ export class Scheduler {
         "cannot read a worker's registration; ignoring the worker",
       );
     }
-    if (found?.kind !== 'found' || this.#state.learnWorker(worker, found.value) === 'known') return;
+    if (found?.kind !== 'found' || this.#state.workers.learn(worker, found.value) === 'known') return;
     const { slots, queues, handlers } = found.value;
     const facts = { workerId, slots, queues, handlers: handlers.length, epoch: this.#store.epoch };
     this.#logger.info({ event: 'worker_joined', ...facts }, 'worker joined');
@@ -414,7 +415,7 @@ export class Scheduler {
   }
 
   #countSubmitted(): void {
-    for (const [queue, count] of this.#state.submitted.take()) this.#onCount({ kind: 'submitted', queue, count });
+    for (const [queue, count] of this.#state.specs.submitted.take()) this.#onCount({ kind: 'submitted', queue, count });
   }
 
   /** Runs asynchronous work. Any failure ends the term. */

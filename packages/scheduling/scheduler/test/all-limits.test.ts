@@ -217,7 +217,7 @@ class Stage {
       assert(this.#model.now - idleSince < 20_000, 'tasks wait although nothing runs');
       while (this.#model.running.length > 0) this.finish(0);
     }
-    assert.equal(this.#tree.state.unfinished, 0);
+    assert.equal(this.#tree.state.statistics.unfinished, 0);
   }
 
   /** Makes all decisions before it writes any, because several writes can be in flight. */
@@ -271,9 +271,9 @@ class Stage {
     const ready = this.#model.waiting.filter(({ taskId }) => cluster.task(taskId)?.pending?.stage === 'ready');
     const records = [...this.#model.workers.values()];
     const served = ready.filter(({ spec }) => records.some((record) => offers(record, toRequirements(spec))));
-    assert.equal(state.unfinished, this.#model.tasks.size);
-    assert.equal(state.counts.ready, ready.length);
-    assert.equal(state.counts.served, served.length);
+    assert.equal(state.statistics.unfinished, this.#model.tasks.size);
+    assert.equal(state.statistics.counts.ready, ready.length);
+    assert.equal(state.statistics.counts.served, served.length);
   }
 
   #applyLimits(kind: string): void {

@@ -53,7 +53,7 @@ test('a parent with a record goes to a worker of version 1.2 only while no later
 
 describe('a task that is handed back for a changed() call', () => {
   const countBlocked = (tree: FakeTree) =>
-    tree.state
+    tree.state.statistics
       .survey()
       .find(({ queue }) => queue === 'default')
       ?.blocked.get('change_not_deployed') ?? 0;
@@ -101,9 +101,12 @@ describe('a suspended task', () => {
     const tree = startParent();
     suspend(tree, { until: 500 });
     expect(tree.plan(499)).toEqual({});
-    expect(tree.state.queues.find(({ queue }) => queue === 'default')).toMatchObject({ ready: 0, delayed: 0 });
-    expect(tree.state.readyWhere(({ queue }) => queue === 'default')).toBe(0);
-    expect([tree.state.unfinished, tree.state.dueAt]).toEqual([3, 500]);
+    expect(tree.state.statistics.queues.find(({ queue }) => queue === 'default')).toMatchObject({
+      ready: 0,
+      delayed: 0,
+    });
+    expect(tree.state.statistics.readyWhere(({ queue }) => queue === 'default')).toBe(0);
+    expect([tree.state.statistics.unfinished, tree.state.dueAt]).toEqual([3, 500]);
     expect(tree.plan(500)).toEqual(WOKEN);
   });
 
@@ -138,12 +141,12 @@ describe('a suspended task', () => {
   test('is read again if a signal arrives during the read', () => {
     const tree = startParent();
     suspend(tree, { signals: ['approve'] });
-    const read = () => tree.state.takeUnread(1, Number.POSITIVE_INFINITY)[0] as PendingTask;
+    const read = () => tree.state.reads.takeUnread(1, Number.POSITIVE_INFINITY)[0] as PendingTask;
     const task = read();
     const stale = { ...tree.recordsOf(task), signals: [] };
     signal(tree, 'approve');
-    tree.state.learnTask(task, stale);
-    tree.state.learnTask(read(), { ...tree.recordsOf(task), signals: ['approve'] });
+    tree.state.reads.learnTask(task, stale);
+    tree.state.reads.learnTask(read(), { ...tree.recordsOf(task), signals: ['approve'] });
     expect(tree.plan(1)).toEqual(WOKEN);
   });
 
@@ -399,9 +402,9 @@ describe('the keys that a waiting task keeps', () => {
     const state = tree.takeOver();
     tree.worker('w', { slots: 9, workflows: 'run' });
     state.limitKeys(LIMITS);
-    const unread = state.takeUnread(10, Number.POSITIVE_INFINITY);
+    const unread = state.reads.takeUnread(10, Number.POSITIVE_INFINITY);
     for (const task of unread.toSorted((a, b) => b.time - a.time)) {
-      state.learnTask(task, tree.recordsOf(task));
+      state.reads.learnTask(task, tree.recordsOf(task));
       expect(state.plan(limits, 0).decisions).toEqual([]);
     }
     expect(tree.plan(500)).toEqual(WOKEN);

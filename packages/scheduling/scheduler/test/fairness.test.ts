@@ -61,7 +61,7 @@ class Cluster {
   failOver(): void {
     const loads = [...this.tree.state.workerLoads];
     const state = this.tree.takeOver(this.now);
-    for (const { worker, record } of loads) state.learnWorker(worker, record);
+    for (const { worker, record } of loads) state.workers.learn(worker, record);
     this.tree.count();
     this.tree.read();
   }

@@ -37,7 +37,7 @@ export class FakeTree {
     this.created(this.layout.worker(workerId));
     this.created(this.layout.assignmentsOf(workerId));
     const view = this.cluster.workers.get(workerId);
-    if (view !== undefined) this.state.learnWorker(view, workerOf(different));
+    if (view !== undefined) this.state.workers.learn(view, workerOf(different));
   }
 
   submit(taskId: TaskId, different: Partial<TaskSpec> = {}, zxid = this.#zxids.size + 1): void {
@@ -64,15 +64,15 @@ export class FakeTree {
   /** Reads all unread tasks. */
   read(): void {
     const { state } = this;
-    const take = () => state.takeUnread(10_000, Number.POSITIVE_INFINITY);
+    const take = () => state.reads.takeUnread(10_000, Number.POSITIVE_INFINITY);
     for (let tasks = take(); tasks.length > 0; tasks = take()) {
-      for (const task of tasks) state.learnTask(task, this.recordsOf(task));
+      for (const task of tasks) state.reads.learnTask(task, this.recordsOf(task));
     }
   }
 
   /** Reads the tasks assigned in an earlier term, to count them towards limits. */
   count(): void {
-    for (const task of this.state.takeUncounted(10_000)) this.state.learnQueue(task, this.recordsOf(task));
+    for (const task of this.state.reads.takeUncounted(10_000)) this.state.reads.learnQueue(task, this.recordsOf(task));
   }
 
   /** Reads, plans, and returns the assigned tasks by worker. */

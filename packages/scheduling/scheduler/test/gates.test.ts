@@ -9,7 +9,7 @@ const work = (handler: string) => ({ kind: 'handler', handler, payload: null }) 
 function demandOf(tree: FakeTree, groups: readonly (readonly [number, Partial<TaskSpec>])[]): number {
   for (const [count, spec] of groups) for (let i = 0; i < count; i += 1) tree.submit(idOf(tree.specs.size), spec);
   tree.read();
-  return tree.state.readyWhere(() => true);
+  return tree.state.statistics.readyWhere(() => true);
 }
 
 test('readyWhere() counts only as many tasks as the limit of their queue allows, across handlers', () => {

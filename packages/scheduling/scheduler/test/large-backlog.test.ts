@@ -21,10 +21,10 @@ function inherit(extra: Readonly<Record<number, Partial<TaskSpec>>> = {}): FakeT
 function readSome(tree: FakeTree, batches: number, key?: UniqueRecord): readonly TaskId[] {
   const started: TaskId[] = [];
   for (let batch = 0; batch < batches; batch += 1) {
-    for (const task of tree.state.takeUnread(10, Number.POSITIVE_INFINITY))
-      tree.state.learnTask(task, tree.recordsOf(task));
-    for (const hash of tree.state.takeUnreadKeys(10))
-      tree.state.learnKey(
+    for (const task of tree.state.reads.takeUnread(10, Number.POSITIVE_INFINITY))
+      tree.state.reads.learnTask(task, tree.recordsOf(task));
+    for (const hash of tree.state.reads.takeUnreadKeys(10))
+      tree.state.reads.learnKey(
         hash,
         key ? { kind: 'found', value: key, czxid: 1, ctime: 1, version: 0 } : { kind: 'missing' },
       );
@@ -55,15 +55,15 @@ describe('a new primary with an unread backlog', () => {
   ])('with tasks of %d bytes, starts the newest ones %j early', (bytes, expected) => {
     const tree = inherit({ [BACKLOG]: {} });
     tree.worker('w');
-    tree.state.expectTaskBytes(bytes);
+    tree.state.reads.expectTaskBytes(bytes);
     expect(readSome(tree, 20)).toEqual(expected.map(idOf));
   });
 
   test('reads a task again that got no records', () => {
     const tree = inherit({ 1: {} });
     tree.worker('w');
-    for (const task of tree.state.takeUnread(10, Number.POSITIVE_INFINITY)) tree.state.learnTask(task, {});
-    expect(tree.state.counts.unread).toBe(BACKLOG);
+    for (const task of tree.state.reads.takeUnread(10, Number.POSITIVE_INFINITY)) tree.state.reads.learnTask(task, {});
+    expect(tree.state.statistics.counts.unread).toBe(BACKLOG);
     expect(readSome(tree, 1)).toEqual([idOf(1)]);
   });
 
@@ -71,11 +71,11 @@ describe('a new primary with an unread backlog', () => {
     const tree = inherit();
     tree.created(tree.layout.worker('w'));
     readSome(tree, 1);
-    const listReasons = () => tree.state.survey().flatMap(({ blocked }) => [...blocked.keys()]);
+    const listReasons = () => tree.state.statistics.survey().flatMap(({ blocked }) => [...blocked.keys()]);
     expect(listReasons()).toEqual([]);
-    expect(tree.state.takeNewcomers()).toHaveLength(1);
+    expect(tree.state.workers.takeNewcomers()).toHaveLength(1);
     expect(listReasons()).toEqual([]);
-    tree.state.takeNewcomers();
+    tree.state.workers.takeNewcomers();
     expect(listReasons()).toEqual(['no_worker']);
   });
 });
@@ -112,8 +112,8 @@ describe('a new primary that has not read the running and retried tasks of other
     [
       'was handed back',
       (tree) => {
-        for (const task of tree.state.takeUnread(10, 0)) tree.state.learnTask(task, tree.recordsOf(task));
-        for (const task of tree.state.takeUnread(10, 0)) tree.state.learnTask(task, tree.recordsOf(task));
+        for (const task of tree.state.reads.takeUnread(10, 0)) tree.state.reads.learnTask(task, tree.recordsOf(task));
+        for (const task of tree.state.reads.takeUnread(10, 0)) tree.state.reads.learnTask(task, tree.recordsOf(task));
         tree.assign(DEBOUNCED, 'w');
         tree.deleted(tree.layout.assignment('w', DEBOUNCED));
       },
@@ -141,9 +141,9 @@ describe('a new primary that has not read the running and retried tasks of other
     ])('starts it once the running %s of its key has finished (%#)', (_, key, spec) => {
       const tree = submit(RIVAL);
       expect(readSome(tree, 3, key)).toEqual([]);
-      const uncounted = tree.state.takeUncounted(1);
+      const uncounted = tree.state.reads.takeUncounted(1);
       expect(uncounted.map(({ taskId }) => taskId)).toEqual([RIVAL]);
-      if (spec === 'read') for (const task of uncounted) tree.state.learnQueue(task, tree.recordsOf(task));
+      if (spec === 'read') for (const task of uncounted) tree.state.reads.learnQueue(task, tree.recordsOf(task));
       expect(readSome(tree, 1)).toEqual([]);
       tree.finish(RIVAL, 'busy');
       expect(readSome(tree, 1)).toEqual([DEBOUNCED]);

@@ -23,12 +23,12 @@ describe('a paused handler', () => {
     tree.submit(idOf(3));
     tree.submit(idOf(4), { work: { kind: 'command', argv: ['resize'] } });
     expect(tree.plan(NOW)).toEqual({ w: [idOf(3), idOf(4)] });
-    expect(tree.state.survey()).toMatchObject([{ ready: 2, blocked: new Map([['handler_paused', 2]]) }]);
-    expect(tree.state.survey()[0]).not.toHaveProperty('readySince');
+    expect(tree.state.statistics.survey()).toMatchObject([{ ready: 2, blocked: new Map([['handler_paused', 2]]) }]);
+    expect(tree.state.statistics.survey()[0]).not.toHaveProperty('readySince');
     // More workers would not start them.
-    expect(tree.state.readyWhere(() => true)).toBe(0);
+    expect(tree.state.statistics.readyWhere(() => true)).toBe(0);
     tree.state.pauseHandlers(new Set());
-    expect(tree.state.readyWhere(() => true)).toBe(2);
+    expect(tree.state.statistics.readyWhere(() => true)).toBe(2);
     expect(tree.plan(NOW)).toEqual({ w: [idOf(2), idOf(1)] });
   });
 

@@ -20,7 +20,7 @@ test('a pinned task goes to its release, and a worker with pinnedOnly gets no ot
     ['labels_not_offered', 1],
     ['release_not_served', 1],
   ]);
-  expect(tree.state.survey()).toMatchObject([{ blocked }]);
+  expect(tree.state.statistics.survey()).toMatchObject([{ blocked }]);
 });
 
 test('a decision pins only an unpinned task of a pinned handler', () => {

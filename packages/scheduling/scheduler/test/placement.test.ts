@@ -229,9 +229,9 @@ describe('prefetch', () => {
   ])('queues at most 16 MiB of tasks of %i bytes', (bytes, assigned) => {
     const tree = busyTable(5_000);
     for (let n = 10_001; n <= 10_600; n += 1) tree.submit(idOf(n));
-    for (const task of tree.state.takeUnread(600, Number.POSITIVE_INFINITY)) {
+    for (const task of tree.state.reads.takeUnread(600, Number.POSITIVE_INFINITY)) {
       const { spec } = tree.recordsOf(task);
-      tree.state.learnTask(task, spec === undefined ? {} : { spec: { ...spec, bytes } });
+      tree.state.reads.learnTask(task, spec === undefined ? {} : { spec: { ...spec, bytes } });
     }
     expect(tree.plan(1_000).w).toHaveLength(assigned);
   });

@@ -87,11 +87,11 @@ describe('a primary with preloaded specs', () => {
     tree.submit(idOf(last), { keys: ['serial:a'] });
     for (let n = 1; n < last; n += 1) tree.submit(idOf(n), { queue: n === 1 ? 'default' : 'night' });
     failOver(tree);
-    expect(tree.state.adoptPreloaded()).toBe(true);
+    expect(tree.state.reads.adoptPreloaded()).toBe(true);
     expect(tree.state.plan(limits, 10).decisions.map(({ taskId }) => taskId)).toEqual([1, last].map(idOf));
-    expect(tree.state.counts.unread).toBe(5);
-    expect(tree.state.adoptPreloaded()).toBe(false);
-    expect(tree.state.counts).toMatchObject({ unread: 0, ready: last - 2 });
+    expect(tree.state.statistics.counts.unread).toBe(5);
+    expect(tree.state.reads.adoptPreloaded()).toBe(false);
+    expect(tree.state.statistics.counts).toMatchObject({ unread: 0, ready: last - 2 });
   });
 
   test('starts a serial task that it has not adopted before a new one with the same key', () => {
@@ -122,11 +122,11 @@ describe('a primary with preloaded specs', () => {
     tree.submit(idOf(1), { queue: 'night' });
     for (const n of [2, 3]) tree.submit(idOf(n));
     failOver(tree);
-    expect([tree.state.unfinished, tree.state.counts.unread]).toEqual([3, 3]);
+    expect([tree.state.statistics.unfinished, tree.state.statistics.counts.unread]).toEqual([3, 3]);
     move(tree, 1, {});
     move(tree, 2, { queue: 'night' });
     tree.deleted(tree.layout.task(idOf(3)));
-    tree.state.adoptPreloaded();
+    tree.state.reads.adoptPreloaded();
     expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
   });
 });
@@ -134,7 +134,7 @@ describe('a primary with preloaded specs', () => {
 test('a primary without preloaded specs reads the newest task early', () => {
   const tree = new FakeTree();
   for (let n = 1; n <= 16_000; n += 1) tree.submit(idOf(n));
-  const read = Array.from({ length: 16 }, () => tree.state.takeUnread(500, Number.POSITIVE_INFINITY)).flat();
+  const read = Array.from({ length: 16 }, () => tree.state.reads.takeUnread(500, Number.POSITIVE_INFINITY)).flat();
   expect(read[0]?.taskId).toBe(idOf(1));
   expect(read.some(({ taskId }) => taskId === idOf(16_000))).toBe(true);
 });

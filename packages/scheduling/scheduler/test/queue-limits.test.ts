@@ -135,16 +135,16 @@ describe('a queue concurrency limit', () => {
     state.limitQueues(only(2));
     for (const n of [3, 4]) tree.submit(idOf(n));
     expect(tree.plan(NOW)).toEqual({});
-    const uncounted = state.takeUncounted(10);
+    const uncounted = state.reads.takeUncounted(10);
     // A change of the limits has the queue checked again, while the reads are in flight.
     state.limitQueues(only(1));
     state.limitQueues(only(2));
     expect(uncounted.map(({ taskId }) => taskId)).toEqual([idOf(1), idOf(2)]);
-    expect(state.takeUncounted(10)).toEqual([]);
+    expect(state.reads.takeUncounted(10)).toEqual([]);
     expect(tree.plan(NOW)).toEqual({});
     for (const task of uncounted) {
       const value = tree.specs.get(task.taskId) ?? specOf({});
-      state.learnQueue(task, { spec: { kind: 'found', value, czxid: 1, ctime: 1, version: 0 } });
+      state.reads.learnQueue(task, { spec: { kind: 'found', value, czxid: 1, ctime: 1, version: 0 } });
     }
     expect(tree.plan(NOW)).toEqual({ w: [idOf(3)] });
     tree.finish(idOf(1), 'w');

@@ -5,7 +5,7 @@ import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
 function surveyOf(tree: FakeTree, name: string): QueueSurvey | undefined {
-  return tree.state.survey().find(({ queue }) => queue === name);
+  return tree.state.statistics.survey().find(({ queue }) => queue === name);
 }
 
 test("survey() reports each queue's waiting and running tasks, and the oldest ready time", () => {
@@ -79,9 +79,9 @@ test('tasks submitted during the term are counted once', () => {
   tree.submit(idOf(2));
   tree.submit(idOf(3), { queue: 'images' });
   tree.read();
-  expect([...tree.state.submitted.take()]).toEqual([
+  expect([...tree.state.specs.submitted.take()]).toEqual([
     ['default', 1],
     ['images', 1],
   ]);
-  expect(tree.state.submitted.take().size).toBe(0);
+  expect(tree.state.specs.submitted.take().size).toBe(0);
 });

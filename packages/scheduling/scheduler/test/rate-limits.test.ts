@@ -271,10 +271,10 @@ test('blocked tasks are counted by gate, and are not demand for a fleet', () => 
     .add(4, { keys: ['api:a'] })
     .add(2, { keys: ['user:a'] });
   stage.state.rates.wake(START);
-  expect(stage.state.readyWhere(() => true)).toBe(2);
+  expect(stage.state.statistics.readyWhere(() => true)).toBe(2);
   stage.run(10);
-  expect(stage.state.readyWhere(() => true)).toBe(0);
-  expect(Object.fromEntries(stage.state.survey().flatMap(({ blocked }) => [...blocked]))).toEqual({
+  expect(stage.state.statistics.readyWhere(() => true)).toBe(0);
+  expect(Object.fromEntries(stage.state.statistics.survey().flatMap(({ blocked }) => [...blocked]))).toEqual({
     queue_rate_limited: 4,
     key_rate_limited: 3,
     key_held: 2,

@@ -146,7 +146,7 @@ describe('a reservation', () => {
     const later = [cluster.submit({ cpu: 8 }), cluster.submit({ cpu: 1 }), cluster.submit()];
     cluster.plan(30_000);
     expect(later.map((taskId) => cluster.running.has(taskId))).toEqual([true, false, true]);
-    expect(cluster.tree.state.survey()).toMatchObject([{ blocked: new Map([['resources_busy', 2]]) }]);
+    expect(cluster.tree.state.statistics.survey()).toMatchObject([{ blocked: new Map([['resources_busy', 2]]) }]);
   });
 
   test('is not made for a task that its key blocks', () => {

@@ -23,7 +23,7 @@ test('counts ready and delayed tasks by queue, including empty served queues', (
   tree.submit(c, { queue: 'other' });
   tree.read();
   const queues = () =>
-    Object.fromEntries(tree.state.queues.map(({ queue, ready, delayed }) => [queue, [ready, delayed]]));
+    Object.fromEntries(tree.state.statistics.queues.map(({ queue, ready, delayed }) => [queue, [ready, delayed]]));
   expect(queues()).toEqual({ default: [1, 1], idle: [0, 0], other: [1, 0] });
   tree.plan(10);
   tree.assign(a, 'w');
@@ -41,7 +41,7 @@ test('counts tasks blocked by a key separately, until they start or are cancelle
   const tree = new FakeTree();
   tree.worker('w', { slots: 9 });
   for (const taskId of [a, b, c]) tree.submit(taskId, { keys: ['serial:x'] });
-  const waits = () => tree.state.queues.map(({ ready, parked }) => [ready, parked]);
+  const waits = () => tree.state.statistics.queues.map(({ ready, parked }) => [ready, parked]);
   tree.plan(10);
   expect(waits()).toEqual([[0, 2]]);
   tree.deleted(tree.layout.task(c));
@@ -192,9 +192,9 @@ describe('repairs', () => {
     tree.submit(a);
     tree.assign(a, 'w');
     tree.deleted(tree.layout.worker('w'));
-    expect(tree.state.emptyFolders()).toEqual([]);
+    expect(tree.state.workers.emptyFolders()).toEqual([]);
     tree.deleted(tree.layout.assignment('w', a));
-    expect(tree.state.emptyFolders()).toEqual(['w']);
+    expect(tree.state.workers.emptyFolders()).toEqual(['w']);
   });
 });
 
@@ -232,7 +232,7 @@ describe('a requeued task', () => {
     tree.finish(a, 'w');
     tree.deleted(tree.layout.retry(a));
     tree.deleted(tree.layout.status(a));
-    expect(tree.state.counts.finished).toBe(0);
+    expect(tree.state.statistics.counts.finished).toBe(0);
     tree.read();
     expect(tree.state.plan(limits, 5).decisions).toMatchObject([{ taskId: a, assignment: { attempt: 1 } }]);
   });
@@ -240,14 +240,14 @@ describe('a requeued task', () => {
 
 describe('reading specs', () => {
   const take = (tree: FakeTree, countMax: number, lookahead: number) =>
-    tree.state.takeUnread(countMax, lookahead).map(({ taskId }) => taskId);
+    tree.state.reads.takeUnread(countMax, lookahead).map(({ taskId }) => taskId);
 
   /** Returns a new primary that has read 10 of 30 inherited tasks and filled the only slot. */
   function afterFailover(): FakeTree {
     const tree = new FakeTree();
     for (let n = 1; n <= 30; n += 1) tree.submit(idOf(n));
     tree.worker('w', { slots: 1 });
-    for (const task of tree.state.takeUnread(10, 100)) tree.state.learnTask(task, tree.recordsOf(task));
+    for (const task of tree.state.reads.takeUnread(10, 100)) tree.state.reads.learnTask(task, tree.recordsOf(task));
     tree.state.plan(limits, 50);
     return tree;
   }
@@ -262,10 +262,10 @@ describe('reading specs', () => {
     const tree = afterFailover();
     tree.assign(idOf(1), 'w');
     tree.submit(idOf(70), { priority: 100 });
-    for (const task of tree.state.takeUnread(5, 1)) tree.state.learnTask(task, tree.recordsOf(task));
+    for (const task of tree.state.reads.takeUnread(5, 1)) tree.state.reads.learnTask(task, tree.recordsOf(task));
     tree.finish(idOf(1), 'w');
     expect(tree.state.plan(limits, 80).decisions).toMatchObject([{ taskId: idOf(70) }]);
-    expect(tree.state.counts.unread).toBe(20);
+    expect(tree.state.statistics.counts.unread).toBe(20);
   });
 
   test('a task is read at once behind a bulk submit that outran the reads', () => {
@@ -275,7 +275,7 @@ describe('reading specs', () => {
     const batches = [take(tree, 2, 1), take(tree, 2, 1)];
     expect(batches).toEqual([[10_009, 10_010].map((n) => idOf(n)), [1, 2].map((n) => idOf(n))]);
     tree.read();
-    expect(tree.state.counts).toMatchObject({ unread: 0, ready: 10_006 });
+    expect(tree.state.statistics.counts).toMatchObject({ unread: 0, ready: 10_006 });
   });
 
   test('inherited tasks yield once enough tasks are ready for the current workers', () => {
@@ -302,24 +302,24 @@ describe('reading specs', () => {
     tree.worker('w', { slots: 9 });
     tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
     const tasks = [1, 2, 3].map((n) => ({ taskId: idOf(n), spec: specOf({ keys: ['file:x'] }) }));
-    tree.state.beginSubmit(tasks);
+    tree.state.specs.beginSubmit(tasks);
     for (const { taskId } of tasks.slice(0, 2)) tree.created(tree.layout.task(taskId));
-    tree.state.endSubmit(tasks);
-    expect(tree.state.takeUnread(10, 100)).toEqual([]);
+    tree.state.specs.endSubmit(tasks);
+    expect(tree.state.reads.takeUnread(10, 100)).toEqual([]);
     expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
     // That submit was rejected, and another client now submits the id.
     tree.submit(idOf(3), { queue: 'mail' });
-    expect(tree.state.takeUnread(10, 100).map(({ taskId }) => taskId)).toEqual([idOf(3)]);
+    expect(tree.state.reads.takeUnread(10, 100).map(({ taskId }) => taskId)).toEqual([idOf(3)]);
   });
 
   test('does not wait for a task that was deleted during its read', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
-    const [task] = tree.state.takeUnread(1, 100);
+    const [task] = tree.state.reads.takeUnread(1, 100);
     tree.deleted(tree.layout.task(a));
-    if (task !== undefined) tree.state.learnTask(task, { spec: { kind: 'missing' } });
-    expect(tree.state.counts).toMatchObject({ unread: 0, ready: 0 });
+    if (task !== undefined) tree.state.reads.learnTask(task, { spec: { kind: 'missing' } });
+    expect(tree.state.statistics.counts).toMatchObject({ unread: 0, ready: 0 });
   });
 });
 
@@ -341,7 +341,7 @@ test('lists no queue that has neither tasks nor workers', () => {
   tree.submit(a);
   tree.read();
   tree.deleted(tree.layout.task(a));
-  expect(tree.state.queues).toEqual([]);
+  expect(tree.state.statistics.queues).toEqual([]);
 });
 
 test('a plan that reaches its bound while it parks tasks is due again at once', () => {

@@ -97,10 +97,10 @@ describe('tasks of a serial key', () => {
   test('wait while the spec of an earlier task is being read', () => {
     const tree = withWorker();
     for (const n of [1, 2]) tree.submit(idOf(n), { keys });
-    const [first, second] = tree.state.takeUnread(2, 100);
-    if (second !== undefined) tree.state.learnTask(second, tree.recordsOf(second));
+    const [first, second] = tree.state.reads.takeUnread(2, 100);
+    if (second !== undefined) tree.state.reads.learnTask(second, tree.recordsOf(second));
     expect(tree.state.plan(limits, 10).decisions).toEqual([]);
-    if (first !== undefined) tree.state.learnTask(first, tree.recordsOf(first));
+    if (first !== undefined) tree.state.reads.learnTask(first, tree.recordsOf(first));
     expect(drain(tree)).toEqual([1, 2].map(idOf));
   });
 

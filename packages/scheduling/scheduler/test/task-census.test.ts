@@ -107,10 +107,10 @@ test("TaskCensus ignores the scheduler's read of a running task that was moved m
   const tree = new FakeTree();
   tree.submit(idOf(1));
   tree.assign(idOf(1), 'w');
-  const [task] = tree.takeOver().takeUncounted(1) as [PendingTask];
+  const [task] = tree.takeOver().reads.takeUncounted(1) as [PendingTask];
   const stale = tree.recordsOf(task);
   tree.specs.set(idOf(1), specOf({ queue: 'moved' }));
   tree.cluster.apply({ type: 'data_changed', path: tree.layout.task(idOf(1)) });
-  tree.state.learnQueue(task, stale);
+  tree.state.reads.learnQueue(task, stale);
   expect(count(tree)).toEqual({ moved: { running: 1 } });
 });

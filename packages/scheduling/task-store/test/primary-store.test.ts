@@ -44,10 +44,10 @@ test("a new primary counts every running task's keys, although other attempts fi
     tree.retry(ends, 'w', { attempts: 1, workersLost: 0, notBefore: 1_000 }),
   );
 
-  const tasks = state.takeUncounted(10);
+  const tasks = state.reads.takeUncounted(10);
   expect(tasks.map(({ taskId }) => taskId)).toEqual([ends, runs]);
   const found = await store.readTasks(tasks);
-  for (const [at, task] of tasks.entries()) state.learnQueue(task, found[at] ?? {});
+  for (const [at, task] of tasks.entries()) state.reads.learnQueue(task, found[at] ?? {});
 
   expect(tree.plan(20)).toEqual({ w: [other] });
 });
@@ -58,9 +58,9 @@ test('readTasks() matches records to tasks, although another task is dropped mea
   tree.submit(gone);
   tree.submit(stays, { queue: 'mail' });
   const state = tree.takeOver();
-  const tasks = state.takeUnread(10, 10);
+  const tasks = state.reads.takeUnread(10, 10);
   const [first] = tasks as readonly [PendingTask];
-  state.learnTask(first, { spec: { kind: 'found', value: specOf({}), czxid: 1, ctime: 1, version: 0 } });
+  state.reads.learnTask(first, { spec: { kind: 'found', value: specOf({}), czxid: 1, ctime: 1, version: 0 } });
   const store = await takeOver(tree.specs, tree, () => tree.deleted(tree.layout.task(gone)));
   const found = await store.readTasks(tasks);
   expect(found[0]).toEqual({});

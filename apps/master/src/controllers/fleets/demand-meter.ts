@@ -38,7 +38,8 @@ export class DemandMeter {
         sizes.add(own);
         return own === size;
       };
-      slots += size * this.#state.readyWhere((requirements) => suits(requirements) && hasSize(requirements.needs));
+      slots +=
+        size * this.#state.statistics.readyWhere((requirements) => suits(requirements) && hasSize(requirements.needs));
     }
     return slots;
   }

@@ -10,9 +10,9 @@ export function toWorkload(state: SchedulerState, now: number): Workload {
   return {
     pins: state.census.findPins(now)?.pins,
     hasReadyTask: (release) =>
-      state.readyWhere(({ isPinned, on }) => isPinned === true && on?.[RELEASE_LABEL] === release) > 0,
+      state.statistics.readyWhere(({ isPinned, on }) => isPinned === true && on?.[RELEASE_LABEL] === release) > 0,
     countUnserved: (handler, queues) =>
-      state.readyWhere(
+      state.statistics.readyWhere(
         (one) => one.handler === handler && !one.isPinned && queues.includes(one.queue) && !isServed(one),
       ),
     handlersOf: (worker) => handlers.get(worker),

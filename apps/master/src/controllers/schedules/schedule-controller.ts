@@ -62,7 +62,7 @@ export interface ScheduleControllerOptions {
   readonly layout: Layout;
   readonly store: PrimaryStore;
   /** Told about the tasks submitted here, which saves reading their specs back. */
-  readonly state: Pick<SchedulerState, 'beginSubmit' | 'endSubmit'>;
+  readonly state: Pick<SchedulerState, 'specs'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Whether a task exists and has not finished. */
@@ -272,13 +272,13 @@ export class ScheduleController implements Controller {
   async #write(writes: readonly ScheduleWrite[]): Promise<void> {
     const { store, state } = this.#options;
     const tasks = writes.flatMap(({ made }) => made);
-    state.beginSubmit(tasks);
+    state.specs.beginSubmit(tasks);
     const refusals = await store.write({
       items: writes,
       toParts: (write) => toParts(this.#paths, write),
       skipsWhenFull: true,
     });
-    state.endSubmit(tasks);
+    state.specs.endSubmit(tasks);
     const again: ScheduleWrite[] = [];
     for (const [at, write] of writes.entries()) {
       const refusal = refusals[at];

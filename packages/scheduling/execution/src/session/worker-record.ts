@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
-import { WORKER_FEATURES, type WorkerRecord } from '@reeve/tasks';
+import { type TaskId, WORKER_FEATURES, type WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
+import type { WorkerSessionOptions } from './session-options.ts';
 
 export interface WorkerState extends Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'> {
   readonly hasDurableFallback?: boolean | undefined;
@@ -42,5 +43,29 @@ export function workerRecord(settings: WorkerSettings, state: WorkerState): Work
     ...logs,
     fleet,
     startedAt,
+  };
+}
+
+interface SessionState extends Pick<WorkerRecord, 'slots' | 'queues' | 'phase' | 'host'> {
+  readonly awaitingStore: readonly TaskId[];
+  readonly awaitingBlob: readonly TaskId[];
+}
+
+/** Builds the record of a running session, which adds its live settings and what its tasks wait for. */
+export function buildSessionRecord(options: WorkerSessionOptions, session: SessionState): WorkerRecord {
+  const { settings, handlers, startedAt, pool, remote } = options;
+  const { slots, queues, phase, host, awaitingStore, awaitingBlob } = session;
+  const { hasDurableFallback, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
+  const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers };
+  const record = workerRecord({ ...settings, slots, queues }, state);
+  return {
+    ...record,
+    // HTTP workers cannot run workflows.
+    ...(remote === undefined && { workflows: 'run' }),
+    ...(pool.hasBlockedHolder === true && { hasBlockedHolder: true }),
+    ...(awaitingStore.length > 0 && { awaitingStore }),
+    ...(awaitingBlob.length > 0 && { awaitingBlob }),
+    host,
+    pid: remote?.pid ?? record.pid,
   };
 }

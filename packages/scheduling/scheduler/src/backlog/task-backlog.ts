@@ -107,6 +107,12 @@ export class TaskBacklog {
     this.#removeMember(previous);
   }
 
+  /** Counts a task towards its limits and its tenant's share, or no longer, according to its current state. */
+  updateUsage(view: TaskView): void {
+    this.#gates.concurrency.update(view);
+    this.shares.update(view);
+  }
+
   /** Moves the delayed tasks that are due to their ready queues. */
   wake(now: number): void {
     for (let task = this.#delayed.takeDue(now); task !== undefined; task = this.#delayed.takeDue(now)) {

@@ -1,0 +1,195 @@
+import type { AssignedTask } from '@reeve/task-store';
+import {
+  type Assignment,
+  hasSerialKey,
+  NOT_STARTED,
+  type RecordResult,
+  type TaskError,
+  type TaskId,
+  type WorkerOrigin,
+} from '@reeve/tasks';
+import { abortError, toFailure } from '../attempt/attempt-result.ts';
+import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptValues } from '../values/attempt-values.ts';
+import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
+import { AssignmentWatcher } from './assignment-watcher.ts';
+import type { DurableAssignments } from './durable-assignments.ts';
+import type { HeldAssignments } from './held-assignments.ts';
+import { Lateness } from './lateness.ts';
+import type { LeaseKeeper } from './lease-keeper.ts';
+import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
+import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
+import { withHandlerDefaults } from './task-defaults.ts';
+import type { ValueTransfers } from './value-transfers.ts';
+import type { WorkerRegistration } from './worker-registration.ts';
+
+/** Assignments beyond this number are handed back at once. */
+const ASSIGNMENTS_MAX = 20_000;
+
+interface AssignmentIntakeOptions
+  extends Pick<WorkerSessionOptions, 'client' | 'store' | 'pool' | 'settings' | 'logger' | 'nameSkippedUndos'> {
+  readonly held: HeldAssignments;
+  readonly values: AttemptValues;
+  readonly transfers: ValueTransfers;
+  readonly durable: DurableAssignments;
+  readonly registration: WorkerRegistration;
+  readonly lease: LeaseKeeper;
+  readonly origin: WorkerOrigin;
+  readonly phase: () => SessionPhase;
+}
+
+/** Acts on what the primary writes for a worker: starts or refuses each new assignment, and passes on cancellations. */
+export class AssignmentIntake {
+  readonly watcher: AssignmentWatcher;
+  readonly #options: AssignmentIntakeOptions;
+  readonly #workerId: string;
+  readonly #held: HeldAssignments;
+  readonly #values: AttemptValues;
+  readonly #transfers: ValueTransfers;
+  readonly #durable: DurableAssignments;
+  readonly #registration: WorkerRegistration;
+  readonly #lateArrivals = new Lateness();
+
+  constructor(options: AssignmentIntakeOptions) {
+    const { client, store, logger } = options;
+    this.#options = options;
+    this.#workerId = store.workerId;
+    this.#held = options.held;
+    this.#values = options.values;
+    this.#transfers = options.transfers;
+    this.#durable = options.durable;
+    this.#registration = options.registration;
+    this.watcher = new AssignmentWatcher({
+      client,
+      store,
+      logger,
+      events: {
+        assigned: (task) => this.#onAssigned(task),
+        changed: (taskId, assignment) => this.#onChanged(taskId, assignment),
+        gone: (taskId) => this.#held.drop(taskId),
+      },
+    });
+  }
+
+  #onAssigned(task: AssignedTask): void {
+    const { taskId, assignment } = task;
+    if (assignment.kind === 'unreadable') return this.#rejectUnreadable(taskId, assignment.error.message);
+    const previous = this.#held.all.get(taskId);
+    if (assignment.kind !== 'found' || previous?.czxid === assignment.czxid) return;
+    // If the task is unknown, its batch was dissolved before this worker read it, and the attempt has yet to start.
+    const wasKnown = previous !== undefined || task.attempt === 'over';
+    if (assignment.value.batch !== undefined && wasKnown) return this.#onBatchDissolved(taskId, assignment);
+    if (this.#held.writer.has(taskId)) return this.watcher.defer(task);
+    if (previous !== undefined) this.#held.drop(taskId);
+    this.#registration.observeTime(assignment.ctime);
+    const receiver = { workerId: this.#workerId, release: this.#options.origin.release };
+    const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), receiver, performance.now());
+    this.#held.add(active);
+    this.#options.lease.wake();
+    if (this.#options.phase() !== 'accepting' || this.#held.all.size > ASSIGNMENTS_MAX)
+      return this.#held.handBackOne(active);
+    if (this.#isLate(active, assignment.ctime)) return this.#held.handBackOne(active);
+    if (isPinnedElsewhere(task, receiver.release)) return this.#held.handBackOne(active);
+    const { settings, pool } = this.#options;
+    const error =
+      validateAssignment(task, this.#workerId, settings.commands) ?? findPinError(task, receiver.release, pool);
+    if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
+    else if (error !== undefined) this.#failUnstarted(active, error);
+    else if (active.attemptSpec !== undefined) this.#prepare(active, active.attemptSpec, task);
+  }
+
+  /** Downloads large values before the attempt takes a slot, and so before an at-most-once start is recorded. */
+  #prepare(active: ActiveAssignment, spec: AttemptSpec, { spec: stored }: AssignedTask): void {
+    const { pool } = this.#options;
+    if (!this.#values.needsLoad(spec) || pool.wasDelivered?.(spec) === true) return this.#start(active, spec);
+    const isOrdered = stored.kind === 'found' && (hasSerialKey(stored.value) || stored.value.unique !== undefined);
+    this.#transfers.download(active, {
+      isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
+      mayDefer: !active.hasBegun && !isOrdered,
+      toFinalError: async (error, signal) =>
+        (await this.#options.nameSkippedUndos?.(active.taskId, error, signal)) ?? error,
+      onEnd: (end) => {
+        if (end.kind === 'fail') this.#endWithoutInput(active, end.error);
+        else if (end.kind === 'start') this.#start(active, spec);
+        else if (end.kind !== 'defer') this.#held.handBackOne(active);
+        else
+          this.#held.handBackOne(active, {
+            ...NOT_STARTED,
+            notBefore: Math.ceil(this.#registration.clock.now() + end.delayMs),
+            lastError: end.error,
+          });
+      },
+    });
+  }
+
+  #endWithoutInput(active: ActiveAssignment, error: TaskError): void {
+    if (active.assignment.cancel !== 'requested') return this.#failUnstarted(active, error);
+    const { code, message } = abortError('cancelled');
+    this.#held.finish(
+      active,
+      toFailure({ ...error, code, message: `${message}; its clean-up could not run: ${error.message}` }),
+    );
+  }
+
+  #start(active: ActiveAssignment, spec: AttemptSpec): void {
+    this.#options.pool.add(spec);
+    if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
+  }
+
+  /**
+   * The primary has turned a task of a batch into an assignment of its own. A running attempt continues. If the attempt
+   * has finished, its result is already written, and the assignment is handed back.
+   */
+  #onBatchDissolved(taskId: TaskId, assignment: Extract<RecordResult<Assignment>, { kind: 'found' }>): void {
+    const active = this.#held.all.get(taskId);
+    if (active === undefined || active.batch !== assignment.value.batch) return this.#held.writer.handBack([taskId]);
+    active.batch = undefined;
+    active.czxid = assignment.czxid;
+    if (active.phase !== 'open') active.hasLeftoverAssignment = true;
+    this.#onChanged(taskId, assignment);
+  }
+
+  #onChanged(taskId: TaskId, assignment: RecordResult<Assignment>): void {
+    const active = this.#held.all.get(taskId);
+    if (active?.phase !== 'open' || assignment.kind !== 'found' || assignment.czxid !== active.czxid) return;
+    if (assignment.value.cancel !== 'requested' || active.attemptSpec === undefined) return;
+    active.assignment = assignment.value;
+    const transfer = this.#transfers.find(active);
+    // A durable task whose result is being uploaded has to watch for a forced cancellation.
+    if (transfer === undefined || (transfer === 'upload' && this.#durable.isDurable(active))) this.#cancel(active);
+    else if (transfer === 'download' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
+  }
+
+  #cancel(active: ActiveAssignment): void {
+    const { taskId, assignment } = active;
+    this.#options.logger.info(
+      { event: 'cancel_requested', workerId: this.#workerId, taskId },
+      'cancelling a running task',
+    );
+    this.#durable.cancel(active, assignment.cancellation ?? {});
+  }
+
+  /** Whether a rate-limited task arrived too late for the tokens taken at its assignment. */
+  #isLate(active: ActiveAssignment, since: number): boolean {
+    const allowedMs = active.assignment.startWithinMs;
+    return (
+      allowedMs !== undefined && this.#lateArrivals.isLate({ since, now: this.#registration.clock.now() }, allowedMs)
+    );
+  }
+
+  #cancelUnstarted(active: ActiveAssignment): void {
+    this.#held.finish(active, toFailure(abortError('cancelled')));
+  }
+
+  #failUnstarted(active: ActiveAssignment, error: TaskError): void {
+    this.#held.finish(active, toFailure(error, 'never'));
+  }
+
+  #rejectUnreadable(taskId: TaskId, reason: string): void {
+    this.#options.logger.error(
+      { event: 'assignment_unreadable', workerId: this.#workerId, taskId, reason },
+      'cannot read an assignment; handing it back',
+    );
+    this.#held.writer.handBack([taskId]);
+  }
+}

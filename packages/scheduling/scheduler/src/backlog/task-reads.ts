@@ -1,0 +1,211 @@
+import { type RecordResult, type RetryRecord, type TaskSpec, toTaskProgress, type UniqueRecord } from '@reeve/tasks';
+import { ensurePending } from '../cluster/adopted-tasks.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
+import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
+import type { Deadlines } from '../deadlines.ts';
+import type { Gates } from '../gates/gates.ts';
+import type { Plan } from '../placement/placement.ts';
+import type { WorkerLoads } from '../placement/worker-loads.ts';
+import type { PlanClock } from '../plan-clock.ts';
+import type { PreloadedSpecs, PreloadedTask } from '../standby/preloaded-specs.ts';
+import type { HandlerOutcomes } from '../statistics/handler-outcomes.ts';
+import type { TaskCensus } from '../statistics/task-census.ts';
+import type { LimitedSteps } from '../steps/limited-steps.ts';
+import type { PendingTask } from './pending-task.ts';
+import type { ReadyQueues } from './ready-queues.ts';
+import type { TaskBacklog } from './task-backlog.ts';
+import type { TaskSpecs } from './task-specs.ts';
+import type { WaitingTasks } from './waiting-tasks.ts';
+
+/** The records read for one waiting task. Only the requested ones are present. */
+export interface TaskRecords {
+  readonly spec?: RecordResult<TaskSpec>;
+  readonly retry?: RecordResult<RetryRecord>;
+  /** The names of its pending signals, if it is suspended and waits for one. */
+  readonly signals?: readonly string[];
+}
+
+const NONE: readonly never[] = [];
+
+interface TaskReadsOptions {
+  readonly cluster: ClusterState;
+  readonly clock: PlanClock;
+  readonly backlog: TaskBacklog;
+  readonly readyQueues: ReadyQueues;
+  readonly waiting: WaitingTasks;
+  readonly specs: TaskSpecs;
+  readonly preloaded: PreloadedSpecs;
+  readonly workerLoads: WorkerLoads;
+  readonly gates: Gates;
+  readonly steps: LimitedSteps;
+  readonly deadlines: Deadlines;
+  readonly census: TaskCensus;
+  readonly outcomes: HandlerOutcomes;
+}
+
+/** Chooses the records that the primary reads next, and applies them. */
+export class TaskReads {
+  /** What the last plan left of the workers' capacity. */
+  room: Plan['room'] = 'none';
+  readonly #cluster: ClusterState;
+  readonly #clock: PlanClock;
+  readonly #backlog: TaskBacklog;
+  readonly #readyQueues: ReadyQueues;
+  readonly #waiting: WaitingTasks;
+  readonly #specs: TaskSpecs;
+  readonly #preloaded: PreloadedSpecs;
+  readonly #workerLoads: WorkerLoads;
+  readonly #gates: Gates;
+  readonly #steps: LimitedSteps;
+  readonly #deadlines: Deadlines;
+  readonly #census: TaskCensus;
+  readonly #outcomes: HandlerOutcomes;
+  /** Tasks assigned by an earlier primary, whose queues are unread. */
+  readonly #inherited: PendingTask[] = [];
+
+  constructor(options: TaskReadsOptions) {
+    this.#cluster = options.cluster;
+    this.#clock = options.clock;
+    this.#backlog = options.backlog;
+    this.#readyQueues = options.readyQueues;
+    this.#waiting = options.waiting;
+    this.#specs = options.specs;
+    this.#preloaded = options.preloaded;
+    this.#workerLoads = options.workerLoads;
+    this.#gates = options.gates;
+    this.#steps = options.steps;
+    this.#deadlines = options.deadlines;
+    this.#census = options.census;
+    this.#outcomes = options.outcomes;
+  }
+
+  /**
+   * Takes the next tasks to read. New submissions are read at once. Inherited tasks yield to other work while
+   * `lookahead` servable tasks are ready, unless workers have capacity that none of them can use.
+   */
+  takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
+    if (this.#backlog.unread === 0) return NONE;
+    const isUrgent = this.room === 'left' || this.#gates.serial.awaitsReads || !this.#hasEnoughReady(lookahead);
+    return this.#backlog.takeUnread(countMax, isUrgent ? 'full' : 'background');
+  }
+
+  #hasEnoughReady(lookahead: number): boolean {
+    const { ready, served } = this.#readyQueues.totals;
+    return (this.#workerLoads.isEmpty ? ready : served) >= lookahead;
+  }
+
+  /** Sets the expected size of a task's records, which decides whether reading lags. */
+  expectTaskBytes(bytes: number): void {
+    this.#backlog.expectTaskBytes(bytes);
+  }
+
+  /** Applies the records read for a task. One without any is read later, and an unreadable one is set aside. */
+  learnTask(task: PendingTask, found: TaskRecords): 'learned' | 'set aside' {
+    // Any change to the task meanwhile has ended its `reading` stage.
+    if (task.stage !== 'reading') return 'learned';
+    const { spec, retry } = found;
+    if (spec?.kind === 'unreadable' || retry?.kind === 'unreadable') {
+      this.#backlog.leave(task);
+      return 'set aside';
+    }
+    if (retry?.kind === 'found') this.#countRetried(task, retry.value);
+    if (retry?.kind === 'found') this.#outcomes.learnRetry(task, retry.value, this.#clock.now);
+    if (spec?.kind === 'found') this.#specs.learn(task, spec);
+    if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
+    const view = retry === undefined ? undefined : this.#cluster.task(task.taskId);
+    if (view !== undefined) this.#gates.concurrency.update(view);
+    if (view !== undefined && awaitsCancellation(view)) task.notBefore = 0;
+    const current = retry?.kind === 'found' && !task.retryUnread ? retry.value : undefined;
+    if (view !== undefined && current !== undefined) this.#census.offerRetry(view, current, this.#clock.now);
+    const suspended = current && toTaskProgress(current).wake;
+    if (view !== undefined && !task.retryUnread) this.#steps.learnWaits(view, suspended?.steps);
+    if (suspended === undefined) this.#waiting.enter(task);
+    else {
+      this.#backlog.leave(task);
+      // Whether a step gets an offer depends on the workers that can resume its task.
+      if (view !== undefined && suspended.steps !== undefined) this.#backlog.requireResumer(task, view);
+      this.#waiting.suspended.add(task, suspended, found.signals ?? []);
+    }
+    this.#waiting.checkDeadlines(task);
+    return 'learned';
+  }
+
+  /**
+   * Counts an attempt that ended in a retry towards its worker's rate, because it frees a slot too. Ignores tasks that
+   * were handed back or inherited.
+   */
+  #countRetried(task: PendingTask, { history }: RetryRecord): void {
+    const last = history?.at(-1);
+    if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
+    this.#workerLoads.get(last.workerId)?.countEnded();
+  }
+
+  /** Has the spec of an assigned task read, because this primary has not seen it. */
+  inherit(view: TaskView): void {
+    this.#inherited.push(ensurePending(view));
+  }
+
+  /** Takes tasks whose spec must be read to learn which queue and keys they hold. */
+  takeUncounted(countMax: number): readonly PendingTask[] {
+    // While limits are counted, every unknown task must be read.
+    if (this.#gates.concurrency.isCounting) return this.#gates.concurrency.takeUnknown(countMax).map(ensurePending);
+    return this.#inherited.splice(0, countMax).filter(({ requirements }) => requirements === undefined);
+  }
+
+  /** Applies the spec of a task from `takeUncounted`. */
+  learnQueue(task: PendingTask, { spec }: TaskRecords): void {
+    const view = this.#cluster.task(task.taskId);
+    // Ignore the read if the task has finished meanwhile.
+    if (view?.pending !== task) return;
+    if (spec?.kind === 'found') this.#specs.apply(task, spec);
+    this.#backlog.shares.update(view);
+    // It may have lost its worker meanwhile.
+    if (view.phase === 'waiting') this.#gates.serial.add(task);
+    this.#gates.concurrency.learned(view);
+    this.#steps.taskChanged(view);
+    // The resources of its worker may be known now.
+    this.#workerLoads.get(view.workerId)?.markChanged();
+  }
+
+  /** Takes the hashes of the debounce keys whose records must be read to learn which uncounted tasks can hold them. */
+  takeUnreadKeys(countMax: number): readonly string[] {
+    return this.#gates.concurrency.takeUnreadKeys(countMax);
+  }
+
+  /** Applies the record of a key from `takeUnreadKeys`. */
+  learnKey(hash: string, record: RecordResult<UniqueRecord>): void {
+    this.#gates.concurrency.learnKey(hash, record);
+  }
+
+  /** Applies a spec that was read again. It may have been written while the task was assigned. */
+  learnDeadlines({ pending }: TaskView, spec: TaskSpec): void {
+    if (pending !== undefined) this.#deadlines.learn(pending, spec);
+  }
+
+  /** Applies the spec of a cancelled task, which shows whether it is a workflow that must still clean up. */
+  learnCancelled(task: PendingTask, { spec }: TaskRecords): void {
+    if (spec?.kind === 'found' && this.#cluster.task(task.taskId)?.pending === task) this.#specs.learn(task, spec);
+  }
+
+  /** Adds the next slice of preloaded tasks to the backlog. Returns whether more are left. */
+  adoptPreloaded(): boolean {
+    this.#adoptAll(this.#preloaded.takeSlice());
+    return this.#preloaded.count > 0;
+  }
+
+  /** Adds the preloaded tasks that share a key with a task that was read. */
+  adoptRequested(): void {
+    this.#adoptAll(this.#preloaded.takeRequested());
+  }
+
+  #adoptAll(tasks: readonly PreloadedTask[]): void {
+    for (const { view, spec } of tasks) {
+      const task = ensurePending(view);
+      if (task.retryUnread) task.inheritRetry();
+      this.#specs.learn(task, spec);
+      this.#waiting.update(view);
+      this.#waiting.checkDeadlines(task);
+      if (view.retried) this.#backlog.updateUsage(view);
+    }
+  }
+}

@@ -1,5 +1,5 @@
-import type { Clock } from '@reeve/base';
-import { type RateGate, TimerHeap } from '@reeve/scheduler';
+import { type Clock, TimerHeap } from '@reeve/base';
+import type { RateGate } from '@reeve/scheduler';
 import type { PrimaryStore, StoredHold } from '@reeve/task-store';
 import { type Layout, parseHoldName } from '@reeve/tasks';
 import type { Controller, EventType } from './controller.ts';

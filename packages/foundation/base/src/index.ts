@@ -19,4 +19,5 @@ export * from './secrets.ts';
 export * from './single-flight.ts';
 export * from './sized-batches.ts';
 export * from './text.ts';
+export * from './timer-heap.ts';
 export * from './units.ts';

@@ -1,6 +1,6 @@
+import { TimerHeap } from '@reeve/base';
 import { type DeadlineTimes, hasDeadline, type TaskSpec, toDeadlineTimes } from '@reeve/tasks';
 import type { PendingTask } from './backlog/pending-task.ts';
-import { TimerHeap } from './backlog/timer-heap.ts';
 import type { TaskView } from './cluster/task-view.ts';
 
 /** The start deadlines and overall deadlines of the unfinished tasks that have any. */

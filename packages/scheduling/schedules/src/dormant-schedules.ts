@@ -1,4 +1,4 @@
-import { Heap } from '@reeve/base';
+import { TimerHeap } from '@reeve/base';
 import type { ReadResult } from '@reeve/client';
 import { SCHEDULE_RECORD_VERSION } from './codec.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
@@ -11,8 +11,6 @@ export type FoundSchedule = readonly [definition: ReadResult | undefined, progre
 interface Sleeping {
   readonly name: string;
   readonly found: FoundSchedule;
-  /** The due time; infinite if only a change can make it due. */
-  readonly at: number;
 }
 
 /**
@@ -21,16 +19,17 @@ interface Sleeping {
  */
 export class DormantSchedules {
   readonly #sleeping = new Map<string, Sleeping>();
-  readonly #heap = new Heap<Sleeping>((a, b) => a.at < b.at);
+  /** The due time is infinite if only a change can make a schedule due. */
+  readonly #timers = new TimerHeap<Sleeping>((sleeping) => this.#sleeping.get(sleeping.name) === sleeping);
   #now = 0;
 
   /** Stores a schedule unless it is due. Returns whether it was stored. */
   addUnlessDue(name: string, found: FoundSchedule, now: number): boolean {
     const at = estimateDueTime(found, now);
     if (at <= now) return false;
-    const sleeping = { name, found, at };
+    const sleeping = { name, found };
     this.#sleeping.set(name, sleeping);
-    this.#heap.push(sleeping);
+    this.#timers.push(sleeping, at);
     return true;
   }
 
@@ -41,7 +40,7 @@ export class DormantSchedules {
 
   /** The due time of the next schedule, if any. */
   get dueAt(): number | undefined {
-    const at = this.#first()?.at;
+    const at = this.#timers.dueAt;
     return at === Number.POSITIVE_INFINITY ? undefined : at;
   }
 
@@ -50,21 +49,13 @@ export class DormantSchedules {
     const wentBack = now < this.#now - AHEAD_MAX_MS;
     this.#now = now;
     const taken: Sleeping[] = [];
-    for (let first = this.#first(); first !== undefined; first = this.#first()) {
-      if (!wentBack && (first.at > now || taken.length >= countMax)) break;
-      this.#heap.pop();
+    while (wentBack || taken.length < countMax) {
+      const first = this.#timers.takeDue(wentBack ? Number.POSITIVE_INFINITY : now);
+      if (first === undefined) break;
       this.#sleeping.delete(first.name);
       taken.push(first);
     }
     return taken;
-  }
-
-  #first(): Sleeping | undefined {
-    for (;;) {
-      const first = this.#heap.peek();
-      if (first === undefined || this.#sleeping.get(first.name) === first) return first;
-      this.#heap.pop();
-    }
   }
 }
 

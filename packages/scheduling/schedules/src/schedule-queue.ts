@@ -1,4 +1,4 @@
-import { Heap, messageOf } from '@reeve/base';
+import { messageOf, TimerHeap } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import { compileRule, type NextTick, ruleText, spreadDelay } from './rule.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
@@ -22,15 +22,10 @@ export interface QueuedSchedule extends StoredSchedule {
   readonly next: NextTick;
 }
 
-interface Due {
-  readonly entry: QueuedSchedule;
-  readonly at: number;
-}
-
 /** The primary's schedules, ordered by due time. */
 export class ScheduleQueue {
   readonly #entries = new Map<string, QueuedSchedule>();
-  readonly #heap = new Heap<Due>((a, b) => a.at < b.at);
+  readonly #timers = new TimerHeap<QueuedSchedule>((entry) => this.isCurrent(entry));
   /** The schedules whose ticks stay due until a task finishes, by task id. */
   readonly #waiting = new Map<TaskId, Set<string>>();
   #now = 0;
@@ -61,7 +56,7 @@ export class ScheduleQueue {
 
   /** The due time of the next schedule, if any. */
   get dueAt(): number | undefined {
-    return this.#first()?.at;
+    return this.#timers.dueAt;
   }
 
   /** Dequeues at most `countMax` due schedules, oldest first. The caller returns each with `set` or `waitFor`. */
@@ -69,10 +64,10 @@ export class ScheduleQueue {
     if (now < this.#now - AHEAD_MAX_MS) for (const entry of this.#entries.values()) this.#enqueue(entry, 0);
     this.#now = now;
     const taken: QueuedSchedule[] = [];
-    for (let first = this.#first(); first !== undefined && first.at <= now; first = this.#first()) {
-      if (taken.length >= countMax) break;
-      this.#heap.pop();
-      taken.push(first.entry);
+    while (taken.length < countMax) {
+      const entry = this.#timers.takeDue(now);
+      if (entry === undefined) break;
+      taken.push(entry);
     }
     return taken;
   }
@@ -104,15 +99,7 @@ export class ScheduleQueue {
   }
 
   #enqueue(entry: QueuedSchedule, at: number | undefined): void {
-    if (at !== undefined) this.#heap.push({ entry, at });
-  }
-
-  #first(): Due | undefined {
-    for (;;) {
-      const first = this.#heap.peek();
-      if (first === undefined || this.isCurrent(first.entry)) return first;
-      this.#heap.pop();
-    }
+    if (at !== undefined) this.#timers.push(entry, at);
   }
 }
 

@@ -1,3 +1,4 @@
+import { TimerHeap } from '@reeve/base';
 import { type TaskRequirements, toRequirements } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FairShares } from '../fairness/fair-shares.ts';
@@ -6,7 +7,6 @@ import type { WorkerLoads } from '../placement/worker-loads.ts';
 import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
 import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
-import { TimerHeap } from './timer-heap.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
 const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);

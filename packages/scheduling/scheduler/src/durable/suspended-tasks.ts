@@ -1,6 +1,6 @@
+import { TimerHeap } from '@reeve/base';
 import type { TaskId, WakeConditions } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
 
 /** What a suspended task waits for, besides its timer and its cancellation. */

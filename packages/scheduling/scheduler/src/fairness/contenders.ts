@@ -1,5 +1,5 @@
+import { type Indexed, IndexedHeap } from '@reeve/base';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
-import { type Indexed, IndexedHeap } from './indexed-heap.ts';
 import type { Pool, Tenant } from './pool.ts';
 import type { Standing } from './standing.ts';
 import { startsBefore } from './start-order.ts';

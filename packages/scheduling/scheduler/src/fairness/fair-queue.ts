@@ -1,6 +1,6 @@
+import { IndexedHeap } from '@reeve/base';
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
-import { IndexedHeap } from './indexed-heap.ts';
 import type { Account, StandingFollower, Tenant } from './pool.ts';
 import type { Standing } from './standing.ts';
 import { type Contender, startsBefore } from './start-order.ts';

@@ -1,7 +1,7 @@
+import { TimerHeap } from '@reeve/base';
 import { MultiMap } from '../backlog/multi-map.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import { type Allowance, type Gate, type KeyBlock, NONE, RECHECK_MS } from './gate.ts';
 import { type IsRunnable, KeyLine } from './key-line.ts';
 

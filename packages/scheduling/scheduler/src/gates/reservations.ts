@@ -1,6 +1,6 @@
+import { TimerHeap } from '@reeve/base';
 import { costOfKey, isSerialKey, type RateBucket, type RateTarget, toBucketId } from '@reeve/tasks';
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import { PendingStep } from '../steps/pending-step.ts';
 import type { BlockedTasks } from './blocked-tasks.ts';
 import { type Allowance, type Gate, NONE, RECHECK_MS } from './gate.ts';

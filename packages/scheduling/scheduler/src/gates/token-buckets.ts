@@ -1,3 +1,4 @@
+import { TimerHeap } from '@reeve/base';
 import {
   isSameRate,
   type Rate,
@@ -10,7 +11,6 @@ import {
   usedAt,
   usedMaxAfterChange,
 } from '@reeve/tasks';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 
 /**
  * A write that is acknowledged within this time counts from when it was planned, so that ordinary latency does not lower

@@ -1,5 +1,5 @@
+import { type Indexed, IndexedHeap } from '@reeve/base';
 import type { TaskRequirements } from '@reeve/tasks';
-import { type Indexed, IndexedHeap } from '../fairness/indexed-heap.ts';
 import type { WorkerLoad } from './worker-load.ts';
 
 /** The part of a ready queue that its workers use. */

@@ -1,6 +1,6 @@
+import { TimerHeap } from '@reeve/base';
 import { findNeed, findRetainMs, parseWorkflowName, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { StoredSpec } from '../backlog/pending-task.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import { isUnfinished, type Phase, type TaskView } from '../cluster/task-view.ts';
 import type { CensusRecords } from '../statistics/task-census.ts';
 

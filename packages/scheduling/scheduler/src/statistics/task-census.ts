@@ -1,3 +1,4 @@
+import { TimerHeap } from '@reeve/base';
 import {
   addToTallies,
   type CountedAs,
@@ -14,7 +15,6 @@ import {
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
 import { toOffsetMs } from '../backlog/time-offset.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import type { Counter, Phase, TaskView } from '../cluster/task-view.ts';
 import { HandedBackTasks } from './handed-back-tasks.ts';
 import { PinnedTasks } from './pinned-tasks.ts';

@@ -1,7 +1,7 @@
+import { TimerHeap } from '@reeve/base';
 import { costOfKey, type StepWait, type TaskId } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
-import { TimerHeap } from '../backlog/timer-heap.ts';
 import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
 import { NONE } from '../gates/gate.ts';
 import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';

@@ -1,8 +1,9 @@
 const PURGE_SIZE_MIN = 1_024;
 
 /**
- * Items ordered by the time at which they are due. An entry takes 16 bytes, because times and items are kept in
- * parallel arrays. Entries are not removed: they become stale, and are dropped at the top or when the heap has doubled.
+ * Items ordered by the time at which they are due. Entries are not removed: they become stale, and are dropped at the top or
+ * when the heap has doubled. It does not build on `Heap`, which would need an object per entry: with times and items in
+ * parallel arrays, an entry takes 16 bytes.
  */
 export class TimerHeap<T> {
   readonly #isCurrent: (item: T, dueAt: number) => boolean;

@@ -1,7 +1,8 @@
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { bracketIpv6, type Logger, messageOf } from '@reeve/base';
+import { isSameSecret } from '@reeve/base/http';
 
 const TOKEN_BYTES = 32;
 const TOKEN_MS_MAX = 2_500;
@@ -77,9 +78,7 @@ export class TokenServer {
   async #isAuthorized(authorization: string | undefined): Promise<boolean> {
     if (authorization === undefined) return false;
     const token = await this.#options.token({ timeoutMs: TOKEN_MS_MAX });
-    if (token === undefined) return false;
-    const [given, wanted] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
-    return given.length === wanted.length && timingSafeEqual(given, wanted);
+    return token !== undefined && isSameSecret(authorization, `Bearer ${token}`);
   }
 
   #failed(response: ServerResponse, error: unknown): void {

@@ -1,9 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { type Logger, messageOf } from '@reeve/base';
-import { withTimeout } from '@reeve/base/async';
+import { closeServer, followCertificate, listenOn } from '@reeve/base/http';
 import type { Gateway } from '@reeve/console';
 import { usageError } from '../cli-error.ts';
 import { readPem } from '../input/tls-files.ts';
@@ -65,20 +63,17 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   };
   const server = certificate ? await createTlsServer(certificate, listener, logger) : createServer(LIMITS, listener);
   server.maxConnections = CONNECTIONS_MAX;
-  try {
-    await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
-  } catch (error) {
+  const boundPort = await listenOn(server, { host, port }).catch(async (error: unknown) => {
     const { HttpError } = await import('@reeve/admin/http-error');
     const settings = { host: '--http-host or http.host', port: '--http-port or http.port' };
     throw HttpError.ofListen(error, { host, port, idleMs: 0, settings });
-  }
+  });
   server.on('error', (error) => logger.debug({ reason: messageOf(error) }, 'cannot accept an HTTP connection'));
   const protocol = certificate ? 'https:' : 'http:';
   return {
-    gateway: { protocol, host, port: (server.address() as AddressInfo).port, peerHeader },
+    gateway: { protocol, host, port: boundPort, peerHeader },
     async stop() {
-      await withTimeout(new Promise((resolve) => server.close(resolve)), DRAIN_MS_MAX);
-      server.closeAllConnections();
+      await closeServer(server, DRAIN_MS_MAX);
       proxy.close();
     },
   };
@@ -125,29 +120,22 @@ function hasToken({ headers }: IncomingMessage, tokens: string): boolean {
   return sent !== undefined && tokens.split(/\s*\n\s*/).some((one) => timingSafeEqual(hash(sent), hash(one)));
 }
 
-/** Replaces the certificate before the first handshake that follows a change of its files. */
 async function createTlsServer(files: Certificate, listener: RequestListener, logger: Logger): Promise<Server> {
   const [https, { followTlsFiles }] = await Promise.all([import('node:https'), import('@reeve/client/tls')]);
-  const followed = followTlsFiles(files, (field, file) => readPem(`the HTTP ${field}`, file));
-  const read = () => ({ cert: Buffer.from(followed.cert ?? ''), key: Buffer.from(followed.key ?? '') });
-  let seen = read();
+  const certificate = followTlsFiles(files, (field, file) => readPem(`the HTTP ${field}`, file));
   const server = https.createServer({ ...LIMITS, handshakeTimeout: HANDSHAKE_MS_MAX }, listener);
   try {
-    server.setSecureContext(seen);
+    return followCertificate(server, {
+      certificate,
+      onReloaded: () => logger.info({ event: 'http_certificate_reloaded' }, 'reloaded the TLS key and certificate'),
+      onUnusable: (error) =>
+        logger.error(
+          { event: 'http_certificate_unusable', reason: messageOf(error) },
+          'cannot load the changed TLS key or certificate; keeping the previous ones',
+        ),
+    });
   } catch (error) {
     const advice = 'Use a certificate and its unencrypted private key, in PEM format.';
     throw usageError(`Cannot serve HTTPS with ${files.cert}: ${messageOf(error)}`, advice);
   }
-  return server.prependListener('connection', () => {
-    const current = read();
-    if (current.cert.equals(seen.cert) && current.key.equals(seen.key)) return;
-    seen = current;
-    try {
-      server.setSecureContext(current);
-      logger.info({ event: 'http_certificate_reloaded' }, 'reloaded the TLS key and certificate');
-    } catch (error) {
-      const message = 'cannot load the changed TLS key or certificate; keeping the previous ones';
-      logger.error({ event: 'http_certificate_unusable', reason: messageOf(error) }, message);
-    }
-  });
 }

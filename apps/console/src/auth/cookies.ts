@@ -1,4 +1,5 @@
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import { isSameSecret } from '@reeve/base/http';
 import { type Caller, LINK_USER_NAME } from './caller.ts';
 import type { LinkKind } from './links/links.ts';
 import { READ_ONLY_RIGHTS, RIGHTS, toRights } from './rights.ts';
@@ -110,13 +111,13 @@ export class Cookies {
 
   #unseal(purpose: string, value: string): string | undefined {
     const text = value.slice(0, value.lastIndexOf('.'));
-    return isSame(value, this.#seal(purpose, text)) ? text : undefined;
+    return isSameSecret(value, this.#seal(purpose, text)) ? text : undefined;
   }
 
   /** Returns the claim of a valid, unexpired session cookie in a `Cookie` header. */
   readClaim(cookies: string, now: number): { readonly claim: string; readonly until: number } | undefined {
     const [claim = '', until = '', signature = ''] = readCookie(cookies, this.#name).split('.');
-    const isValid = isSame(signature, this.sign(`cookie ${claim}.${until}`)) && Number(until) > now;
+    const isValid = isSameSecret(signature, this.sign(`cookie ${claim}.${until}`)) && Number(until) > now;
     return isValid ? { claim, until: Number(until) } : undefined;
   }
 
@@ -129,10 +130,4 @@ export class Cookies {
 function readCookie(cookies: string, name: string): string {
   const found = cookies.split(';').find((cookie) => cookie.trim().startsWith(`${name}=`));
   return found === undefined ? '' : found.trim().slice(name.length + 1);
-}
-
-/** Compares in constant time. */
-function isSame(given: string, wanted: string): boolean {
-  const [a, b] = [Buffer.from(given), Buffer.from(wanted)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -1,9 +1,7 @@
-import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
-import { withTimeout } from '@reeve/base/async';
+import { closeServer, followCertificate, listenOn } from '@reeve/base/http';
 import { setTimeout } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
 import { TRANSFER_MS_MAX } from '@reeve/task-store';
@@ -58,15 +56,10 @@ export async function listen(
   try {
     const options = { requestTimeout: TRANSFER_MS_MAX, headersTimeout: REQUEST_MS_MAX };
     const server = certificate
-      ? followCertificate(createTlsServer(options, listener), certificate, logger)
+      ? installCertificate(createTlsServer(options, listener), certificate, logger)
       : createServer(options, listener);
     server.maxConnections = CONNECTIONS_MAX;
-    await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
-    const stop = async () => {
-      await withTimeout(new Promise((resolve) => server.close(resolve)), DRAIN_MS_MAX);
-      server.closeAllConnections();
-    };
-    return { port: (server.address() as AddressInfo).port, stop };
+    return { port: await listenOn(server, { host, port }), stop: () => closeServer(server, DRAIN_MS_MAX) };
   } catch (cause) {
     const advice = codeOf(cause)?.startsWith('ERR_')
       ? 'Check that --cert-file and --key-file hold a matching certificate and unencrypted key in PEM format.'
@@ -76,23 +69,14 @@ export async function listen(
   }
 }
 
-/** Installs the certificate, and replaces it before the first handshake that follows a change. */
-function followCertificate(server: TlsServer, certificate: Certificate, logger: Logger): TlsServer {
-  const read = () => ({ cert: Buffer.from(certificate.cert ?? ''), key: Buffer.from(certificate.key ?? '') });
-  let seen = read();
-  server.setSecureContext(seen);
-  return server.prependListener('connection', () => {
-    const current = read();
-    if (current.cert.equals(seen.cert) && current.key.equals(seen.key)) return;
-    seen = current;
-    try {
-      server.setSecureContext(current);
-      logger.info({ event: 'history_certificate_reloaded' }, 'reloaded the TLS key and certificate');
-    } catch (error) {
+function installCertificate(server: TlsServer, certificate: Certificate, logger: Logger): TlsServer {
+  return followCertificate(server, {
+    certificate,
+    onReloaded: () => logger.info({ event: 'history_certificate_reloaded' }, 'reloaded the TLS key and certificate'),
+    onUnusable: (error) =>
       logger.error(
         { event: 'history_certificate_unusable', reason: messageOf(error) },
         'cannot load the changed TLS key or certificate; keeping the previous ones',
-      );
-    }
+      ),
   });
 }

@@ -1,6 +1,6 @@
-import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { tryParseJson } from '@reeve/base';
+import { isSameSecret } from '@reeve/base/http';
 import type { ArchivedRun, HistoryCalls, HistoryFailure, HistoryStatus } from '@reeve/task-index';
 import { listAudit, readAuditEnds } from '../database/audit-table.ts';
 import type { Driver } from '../database/driver.ts';
@@ -58,7 +58,7 @@ export class QueryApi {
     }
     const token = await this.#options.findToken(namespace, 'token').catch(() => null);
     if (token === null) return fail('database_unavailable', 'History cannot read its token from the coordinators.');
-    if (token === undefined || !isEqual(request.headers.authorization ?? '', `Bearer ${token}`)) {
+    if (token === undefined || !isSameSecret(request.headers.authorization ?? '', `Bearer ${token}`)) {
       return fail('unauthorized', 'Missing or invalid history token for this namespace.');
     }
     const body = await readBody(request);
@@ -82,7 +82,7 @@ export class QueryApi {
     }
     if ('token' in parsed.data) {
       const token = await this.#options.findToken(namespace, 'auditToken');
-      if (!token || !isEqual(parsed.data.token, token))
+      if (!token || !isSameSecret(parsed.data.token, token))
         return fail('unauthorized', 'Invalid audit token for this namespace.');
     }
     const reader = new HistoryReader(this.#options.driver, namespace);
@@ -128,11 +128,6 @@ function fail(code: HistoryFailure['code'], message: string): Reply {
 
 function toJsonReply(status: number, body: object): Reply {
   return { status, contentType: 'application/json', body: JSON.stringify(body) };
-}
-
-function isEqual(given: string, wanted: string): boolean {
-  const [a, b] = [Buffer.from(given), Buffer.from(wanted)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }
 
 /** Returns undefined for a body that is too large. */

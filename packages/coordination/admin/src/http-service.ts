@@ -1,6 +1,6 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Logger, messageOf } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
+import { closeServer, listenOn } from '@reeve/base/http';
 import { type HttpAddress, HttpError } from './http-error.ts';
 
 /** Maximum concurrent connections. Only operators and scrapers connect. */
@@ -47,38 +47,16 @@ export async function serveHttp(address: HttpAddress, handler: HttpHandler, logg
   server.requestTimeout = address.idleMs;
   // Without a `timeout` listener, Node destroys inactive sockets, including those that stop reading.
   server.setTimeout(address.idleMs);
-  const port = await listen(server, address);
+  const port = await listenOn(server, address).catch((error: unknown) => {
+    throw HttpError.ofListen(error, address);
+  });
   server.on('error', (error) => {
     logger.warn(
       { event: 'http_accept_failed', reason: messageOf(error) },
       'cannot accept an HTTP connection; others are not affected',
     );
   });
-  return { port, stop: () => stop(server) };
-}
-
-function listen(server: Server, address: HttpAddress): Promise<number> {
-  const { host, port } = address;
-  return new Promise((resolve, reject) => {
-    const failed = (error: Error) => reject(HttpError.ofListen(error, address));
-    server.once('error', failed);
-    server.listen({ port, ...(host === '*' ? {} : { host }) }, () => {
-      server.off('error', failed);
-      const address = server.address();
-      resolve(typeof address === 'object' && address !== null ? address.port : port);
-    });
-  });
-}
-
-function stop(server: Server): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => server.closeAllConnections(), STOP_MS_MAX);
-    server.close(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-    server.closeIdleConnections();
-  });
+  return { port, stop: () => closeServer(server, STOP_MS_MAX) };
 }
 
 interface HandlerContext {

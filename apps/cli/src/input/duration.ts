@@ -24,6 +24,16 @@ export function formatDuration(ms: number): string {
   return `${Math.floor(hours / 24)}d ${hours % 24}h`;
 }
 
+/** Formats how long a step took, or `-` if it has not finished. */
+export function formatElapsed({
+  startedAt,
+  finishedAt,
+}: Partial<Record<'startedAt' | 'finishedAt', number | undefined>>): string {
+  return startedAt === undefined || finishedAt === undefined
+    ? '-'
+    : formatDuration(Math.max(0, finishedAt - startedAt));
+}
+
 function pad(count: number): string {
   return String(count).padStart(2, '0');
 }

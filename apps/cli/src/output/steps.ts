@@ -1,7 +1,7 @@
 import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
 import { listEntryReleases, listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
 import { describeCauses } from '@reeve/tasks/task-error';
-import { formatDuration } from '../input/duration.ts';
+import { formatElapsed } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
 import type { Output } from './output.ts';
 import { type Column, renderTable } from './table.ts';
@@ -97,10 +97,6 @@ function toState({ kind, state, signal, error, closed }: JournalEntry, { isFinis
   if (isFinished) return 'discarded';
   if (closed) return 'closed';
   return kind === 'step' ? (error === undefined ? 'pending' : 'retrying') : 'waiting';
-}
-
-function formatElapsed({ startedAt, finishedAt }: Pick<JournalEntry, 'startedAt' | 'finishedAt'>): string {
-  return finishedAt === undefined ? '-' : formatDuration(Math.max(0, finishedAt - startedAt));
 }
 
 function formatDetails(entry: JournalEntry, { now, isFinished }: StepsView): string {

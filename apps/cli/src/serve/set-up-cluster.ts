@@ -1,5 +1,5 @@
 import { AccessStore, openAt, ROLES } from '@reeve/access';
-import { type Backoff, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type Client, connect as connectClient } from '@reeve/client';
 import { Mutex } from '@reeve/recipes';
@@ -15,7 +15,6 @@ const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 10_000, jitter: 0.
 const QUIET_FAILURES = 2;
 /** Enough znodes to notice that an earlier start was interrupted while it applied the roles. */
 const SAMPLED_ZNODES = 1_000;
-const MEBIBYTE = 1024 * 1024;
 
 interface SetupOptions extends Pick<Settings, 'connect' | 'root' | 'auth' | 'tls'> {
   readonly logger: Logger;

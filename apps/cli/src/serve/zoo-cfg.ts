@@ -1,4 +1,4 @@
-import { bracketIpv6, parseMebibytes } from '@reeve/base';
+import { bracketIpv6, MEBIBYTE, parseMebibytes } from '@reeve/base';
 import type { TextOptions } from '@reeve/coordinator';
 import { parseDuration } from '../input/duration.ts';
 import { isLoopback } from '../input/listen-host.ts';
@@ -8,7 +8,6 @@ import { locateCoordinator, type Member } from './endpoints.ts';
 
 type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
 
-const MEBIBYTE = 1024 * 1024;
 /** What the supervisor, the master, history and the console need under load. */
 const OTHER_COMPONENTS_MB = 256;
 const PEER_PORT = 2888;

@@ -1,3 +1,4 @@
+import { MEBIBYTE } from '@reeve/base/units';
 import { ApiError } from '../api/api-error.ts';
 
 /** A limit for all tasks together, and one for each. */
@@ -6,8 +7,6 @@ export interface Limit {
   readonly perTask: number;
 }
 
-const MIB = 1024 * 1024;
-
 /** What the holders of task tokens may use of one console. API keys share none of it. */
 export const BROWSER_LIMITS = {
   streams: { total: 5_000, perTask: 250 },
@@ -15,7 +14,7 @@ export const BROWSER_LIMITS = {
   requests: { total: 128, perTask: 16 },
   requestsPerSecond: { total: 2_000, perTask: 100 },
   /** Large responses that their readers have not taken yet. */
-  unsentBytes: { total: 128 * MIB, perTask: 16 * MIB },
+  unsentBytes: { total: 128 * MEBIBYTE, perTask: 16 * MEBIBYTE },
 } as const satisfies Record<string, Limit>;
 
 /** Counts the use of a resource by task. */

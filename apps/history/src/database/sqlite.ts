@@ -1,12 +1,11 @@
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf, messageOf } from '@reeve/base';
+import { codeOf, MEBIBYTE, messageOf } from '@reeve/base';
 import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import sqlite from 'node-sqlite3-wasm';
 import { HistoryError } from '../history-error.ts';
 import type { Driver, Sql, SqlValue } from './driver.ts';
 
-const MEBIBYTE = 1024 * 1024;
 /** Unused pages up to this number are kept for new rows. */
 const FREE_PAGES_MAX = 8_192;
 

@@ -1,11 +1,10 @@
+import { MEBIBYTE } from '@reeve/base/units';
 import { FINISHED_TASK_BYTES, type Retention } from '@reeve/scheduler';
 
 type Limits = Pick<Retention, 'retainFinishedMax' | 'retainFinishedBytes'>;
 
 /** The kind of server that stores the tree. */
 export type ServerKind = 'reeve' | 'zookeeper';
-
-const MEBIBYTE = 1024 * 1024;
 
 /**
  * Apache ZooKeeper has a 1,000 MB heap by default, and other applications may share it. Failed tasks have an allowance

@@ -1,4 +1,4 @@
-const MIB = 1024 * 1024;
+import { MEBIBYTE } from '@reeve/base/units';
 
 interface HeapFacts {
   /** The worker's `--memory`. */
@@ -27,6 +27,6 @@ export function chooseHeapMb({
 
 /** V8's default for this much memory. */
 function toDefaultHeapMb(bytes: number): number {
-  const memoryMb = Math.floor(bytes / MIB);
+  const memoryMb = Math.floor(bytes / MEBIBYTE);
   return Math.min(Math.max(Math.floor(memoryMb / 2), 256), memoryMb >= 15 * 1024 ? 4096 : 2048);
 }

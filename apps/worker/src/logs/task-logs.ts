@@ -1,4 +1,4 @@
-import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { codeOf, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
 import type { AttemptResult, AttemptSpec, OutputPiece } from '@reeve/execution';
 import { SUCCESS_LOG_BYTES_MAX, type TaskId } from '@reeve/tasks';
 import { AttemptLog, type LogLimits, type LogPiece } from './attempt-log.ts';
@@ -12,7 +12,6 @@ export interface TaskLogLimits extends LogLimits {
   readonly endedMax: number;
 }
 
-const MEBIBYTE = 1024 * 1024;
 const LIMITS: TaskLogLimits = {
   headMax: 5 * MEBIBYTE,
   tailMax: 5 * MEBIBYTE,

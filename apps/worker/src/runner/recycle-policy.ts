@@ -1,9 +1,9 @@
 import { getHeapStatistics } from 'node:v8';
 import { memoryLimitBytes } from '@reeve/base/platform';
+import { MEBIBYTE } from '@reeve/base/units';
 import type { RecycleReason, RunnerSettings } from '../protocol/messages.ts';
 import { collectGarbage } from './collect-garbage.ts';
 
-const MIB = 1024 * 1024;
 /** Memory is measured at most this often, which keeps the cost per short attempt negligible. */
 const CHECK_INTERVAL_MS = 2;
 /** Shares of the heap that was free after the first attempt. The gap between them bounds the rate of forced collections. */
@@ -46,7 +46,7 @@ export class RecyclePolicy {
   constructor(settings: RecycleSettings, probe: MemoryProbe = processMemory) {
     this.#settings = settings;
     this.#probe = probe;
-    this.#limit = settings.memoryMaxMb === undefined ? probe.heapLimit() : settings.memoryMaxMb * MIB;
+    this.#limit = settings.memoryMaxMb === undefined ? probe.heapLimit() : settings.memoryMaxMb * MEBIBYTE;
   }
 
   /** Call after each attempt. Returns why the process should take no more, if it should not. */
@@ -57,7 +57,7 @@ export class RecyclePolicy {
     const nowMs = this.#probe.nowMs();
     if (nowMs - this.#checkedMs < CHECK_INTERVAL_MS) return undefined;
     this.#checkedMs = nowMs;
-    if (recycleMemoryMb !== undefined && this.#probe.resident() > recycleMemoryMb * MIB) return 'memory';
+    if (recycleMemoryMb !== undefined && this.#probe.resident() > recycleMemoryMb * MEBIBYTE) return 'memory';
     return this.#isLeaking() ? 'heap' : undefined;
   }
 

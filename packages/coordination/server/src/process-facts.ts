@@ -1,10 +1,9 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { arch, homedir, hostname, release, type as systemName, tmpdir, totalmem, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { MEBIBYTE } from '@reeve/base/units';
 import { listSnapshots } from '@reeve/storage';
 import { VERSION } from './version.ts';
-
-const MEBIBYTE = 1024 * 1024;
 
 /** The total size of the files in a directory. Files that disappear meanwhile count as 0. */
 export async function directoryBytes(directory: string): Promise<number> {

@@ -36,10 +36,36 @@ export function parseDurationMs(text: string): number | undefined {
   return length === trimmed.length && length > 0 ? Math.round(ms) : undefined;
 }
 
+/** Formats a duration exactly, as `parseDurationMs` reads it: `1h30m`. */
+export function formatExactDuration(ms: number): string {
+  let left = ms;
+  const parts = Object.entries(DURATION_UNITS)
+    .reverse()
+    .map(([unit, size]) => {
+      const count = Math.floor(left / size);
+      left -= count * size;
+      return count === 0 ? '' : `${count}${unit}`;
+    });
+  return parts.join('') || '0';
+}
+
+/** Expresses a duration in the largest unit that divides it. */
+export function toLargestUnit(ms: number): { readonly count: number; readonly unit: string } {
+  const [unit, size] = Object.entries(DURATION_UNITS).findLast(([, one]) => ms % one === 0) ?? ['ms', 1];
+  return { count: ms / size, unit };
+}
+
 /** Whether a duration is below zero, as `dueAt - now` is once that time has passed. */
 export function isNegativeDuration(value: unknown): boolean {
   if (typeof value === 'string') return value.startsWith('-') && parseDurationMs(value.slice(1)) !== undefined;
   return typeof value === 'number' && value < 0 && Number.isFinite(value);
+}
+
+export const MEBIBYTE = 1024 * 1024;
+
+/** Formats a size in whole mebibytes: `512 MiB`. */
+export function formatMebibytes(bytes: number): string {
+  return `${Math.round(bytes / MEBIBYTE)} MiB`;
 }
 
 /** A bare "k" is left out, because it may mean a thousand. */

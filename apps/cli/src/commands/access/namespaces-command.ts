@@ -1,3 +1,4 @@
+import { MEBIBYTE } from '@reeve/base/units';
 import type { Command } from 'commander';
 import { nameArgument } from '../../completion/name-kinds.ts';
 import { memoryWithin } from '../../input/memory.ts';
@@ -66,7 +67,6 @@ function addLimit(namespaces: Command, act: Act): void {
     );
 }
 
-const MEBIBYTE = 1024 * 1024;
 const mebibytes = memoryWithin({ min: 1, max: 1_000_000_000 });
 const bytes = (text: string) => mebibytes(text) * MEBIBYTE;
 

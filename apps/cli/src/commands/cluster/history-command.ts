@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
+import { MEBIBYTE } from '@reeve/base/units';
 import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
 import type { Command } from 'commander';
@@ -49,7 +50,6 @@ const DATA_DIR = '.reeve/history';
 const VARIABLE = 'REEVE_HISTORY_DATABASE';
 const PROCESSES_VARIABLE = 'REEVE_HISTORY_PROCESSES';
 const PROCESSES_MAX = 100;
-const MEBIBYTE = 1024 * 1024;
 const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
 /** By default V8 lets the heap grow to four times its live size. */

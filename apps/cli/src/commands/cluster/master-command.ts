@@ -1,5 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
-import type { Logger } from '@reeve/base';
+import { type Logger, MEBIBYTE } from '@reeve/base';
 import type { MasterCount } from '@reeve/master';
 import type { Command } from 'commander';
 import { ensureChroot } from '../../chroot.ts';
@@ -30,8 +30,6 @@ interface RawMaster extends RawStart, RawMetrics {
   readonly retainSize?: number;
   readonly retainFailed?: number;
 }
-
-const MEBIBYTE = 1024 * 1024;
 
 /** By default V8 lets the heap grow to four times its live size, which for a master is mostly the backlog. */
 const HEAP_GROWTH = '--heap-growing-percent=20';

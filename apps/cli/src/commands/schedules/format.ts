@@ -1,9 +1,10 @@
+import { formatExactDuration } from '@reeve/base';
 import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
 import { ago, count, describeWork, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
-import { describeRule, formatExactDuration } from '../../output/rule.ts';
+import { describeRule } from '../../output/rule.ts';
 import type { Column } from '../../output/table.ts';
 import { listDemands } from '../../output/task-settings.ts';
 import { choosePrecision, formatLocalTime, renderTicks } from '../../output/ticks.ts';

@@ -2,7 +2,7 @@ import type { StepSummary, WorkflowReport } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
-import { formatDuration } from '../../input/duration.ts';
+import { formatElapsed } from '../../input/duration.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
@@ -112,12 +112,6 @@ function formatDependencies({ after, afterAny = [], fallbackFor, undoes }: StepS
 function formatState({ state, mayFail, undone, kept, cancelled }: StepSummary): string {
   const remarks = [state === 'failed' && mayFail && 'allowed', kept && 'kept', undone && 'undone'];
   return [cancelled ? 'cancelled' : state, ...remarks].filter(Boolean).join(', ');
-}
-
-function formatElapsed({ startedAt, finishedAt }: StepSummary): string {
-  return startedAt === undefined || finishedAt === undefined
-    ? '-'
-    : formatDuration(Math.max(0, finishedAt - startedAt));
 }
 
 /** Shows the id of a single task, or the number of tasks in each state. */

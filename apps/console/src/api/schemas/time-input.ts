@@ -1,7 +1,5 @@
-import { parseDurationMs } from '@reeve/base/units';
+import { DURATION_UNITS, parseDurationMs, toLargestUnit } from '@reeve/base/units';
 
-const DAY_MS = 86_400_000;
-const UNITS = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS } as const;
 /** The largest timestamp that fits into a task id. */
 const TIME_MAX = 2 ** 48 - 1;
 
@@ -43,8 +41,8 @@ export function parseDuration(text: string): number | undefined {
 
 /** Formats a duration in the largest unit that divides it. */
 export function formatDuration(ms: number): string {
-  const [unit, size] = Object.entries(UNITS).findLast(([, one]) => ms % one === 0) ?? ['s', UNITS.s];
-  return `${Math.ceil(ms / size)}${unit}`;
+  const { count, unit } = toLargestUnit(ms);
+  return unit === 'ms' ? `${Math.ceil(count / DURATION_UNITS.s)}s` : `${count}${unit}`;
 }
 
 function matchSpan(text: string, now: number, clocks: TimeZoneChoice): Span | undefined {
@@ -84,7 +82,7 @@ interface Clock {
 function clockSpan(date: string, { time, seconds, zone }: Clock, clocks: TimeZoneChoice): Span | undefined {
   const where = zone === '' && clocks === 'utc' ? 'Z' : zone.trim().replace(/^(?=\d)/, '+');
   const from = toTimestamp(date, `${time.padStart(5, '0')}${seconds}`, where);
-  return from === undefined ? undefined : { from, to: from + (seconds === '' ? UNITS.m : UNITS.s) };
+  return from === undefined ? undefined : { from, to: from + (seconds === '' ? DURATION_UNITS.m : DURATION_UNITS.s) };
 }
 
 function toTimestamp(date: string, time: string, zone: string): number | undefined {
@@ -94,13 +92,13 @@ function toTimestamp(date: string, time: string, zone: string): number | undefin
 }
 
 function resolveDay(now: number, clocks: TimeZoneChoice, day: string): string {
-  const offsetMs = clocks === 'utc' ? 0 : new Date(now).getTimezoneOffset() * UNITS.m;
+  const offsetMs = clocks === 'utc' ? 0 : new Date(now).getTimezoneOffset() * DURATION_UNITS.m;
   const today = new Date(now - offsetMs).toISOString().slice(0, 10);
   return day.toLowerCase() === 'yesterday' ? addDays(today, -1) : today;
 }
 
 /** Adds days to an ISO date. Returns an empty string for an invalid date. */
 function addDays(date: string, days: number): string {
-  const at = new Date(Date.parse(`${date}T00:00Z`) + days * DAY_MS);
+  const at = new Date(Date.parse(`${date}T00:00Z`) + days * DURATION_UNITS.d);
   return Number.isNaN(at.getTime()) ? '' : at.toISOString().slice(0, 10);
 }

@@ -2,7 +2,8 @@
  * Turns measurements into usage. At a usage of 1, the coordinator starts to refuse new work.
  */
 
-const MEBIBYTE = 1024 * 1024;
+import { MEBIBYTE } from '@reeve/base/units';
+
 /** The memory of a busy process without its znodes: the runtime, and the buffers of requests, replies and the log. */
 const PROCESS_BYTES = 160 * MEBIBYTE;
 /** The tree addresses 16 GiB, and writes that finish work need room above the capacity. */

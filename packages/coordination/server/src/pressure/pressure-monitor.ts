@@ -1,4 +1,4 @@
-import type { Logger } from '@reeve/base';
+import { formatMebibytes, type Logger } from '@reeve/base';
 import type { Replica, ReplicaEvent } from '@reeve/replica';
 import type { CoordinatorConfig } from '../config.ts';
 import { type PressureLevel, toCapacityBytes, toDiskUsage, toHeapUsage, toLevel, toReserveBytes } from './capacity.ts';
@@ -6,7 +6,6 @@ import { findSmallestLimit, type Machine, type MemoryLimit } from './machine.ts'
 
 /** The minimum interval between measurements while the log grows. */
 const MEASURE_MS_MIN = 50;
-const MEBIBYTE = 1024 * 1024;
 
 /** The state of the memory or the disk. */
 export interface ResourceReport {
@@ -65,7 +64,7 @@ export class PressureMonitor {
 
   report(): PressureReport {
     const { usage, freeBytes, reserveBytes } = this.#disk;
-    const detail = `${formatSize(freeBytes)} free, with a reserve of ${formatSize(reserveBytes)}`;
+    const detail = `${formatMebibytes(freeBytes)} free, with a reserve of ${formatMebibytes(reserveBytes)}`;
     const disk = { resource: 'disk', level: toLevel(usage, this.#levels.disk), usage, detail } as const;
     return { memory: this.#reportMemory(), disk, memoryLimit: this.#memoryLimit, diskFreeBytes: freeBytes };
   }
@@ -77,8 +76,8 @@ export class PressureMonitor {
     const usage = Math.max(ofZnodes, ofHeap);
     const detail =
       ofZnodes >= ofHeap
-        ? `${formatSize(footprintBytes)} of data, with a capacity of ${formatSize(capacityBytes)}`
-        : `${formatSize(usedBytes)} of V8 heap, with a limit of ${formatSize(limitBytes)}`;
+        ? `${formatMebibytes(footprintBytes)} of data, with a capacity of ${formatMebibytes(capacityBytes)}`
+        : `${formatMebibytes(usedBytes)} of V8 heap, with a limit of ${formatMebibytes(limitBytes)}`;
     return { resource: 'memory', level: toLevel(usage, this.#levels.memory), usage, detail };
   }
 
@@ -124,8 +123,4 @@ export class PressureMonitor {
       );
     else logger.info({ event: 'coordinator_has_room', ...facts }, 'memory or disk has room again');
   }
-}
-
-function formatSize(bytes: number): string {
-  return `${Math.round(bytes / MEBIBYTE)} MiB`;
 }

@@ -1,3 +1,4 @@
+import { formatMebibytes } from '@reeve/base';
 import { readCapacityBytes } from '@reeve/task-store';
 import { estimateJsonSize, RECORD_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -10,7 +11,6 @@ const CAPACITY_SHARE_MAX = 0.75;
 /** The unit of the time for which a smaller family waits. It is about the time that a refused submit takes. */
 const PATIENCE_MS = 30_000;
 const MEASURED_BYTES_MAX = 4 * RECORD_BYTES_MAX;
-const MEBIBYTE = 1024 * 1024;
 
 /**
  * Estimates how much memory the children of each attempt take in a coordinator. They are kept until their parent
@@ -51,8 +51,8 @@ export class FamilySizes {
     if (performance.now() - stall.since < patienceMs * stall.jitter) return;
     const advice = 'Pass references instead of large payloads and results, or give the coordinators more memory.';
     const message =
-      `The coordinator is full, and the children of this task need about ${Math.round(bytes / MEBIBYTE)} MiB ` +
-      `of its capacity of ${Math.round(capacityBytes / MEBIBYTE)} MiB. They are kept until the task finishes.`;
+      `The coordinator is full, and the children of this task need about ${formatMebibytes(bytes)} ` +
+      `of its capacity of ${formatMebibytes(capacityBytes)}. They are kept until the task finishes.`;
     throw new ReeveError({ code: 'coordinator_full', advice }, message);
   }
 }

@@ -1,4 +1,4 @@
-import { DURATION_UNITS, parseDurationMs } from '@reeve/base';
+import { DURATION_UNITS, parseDurationMs, toLargestUnit } from '@reeve/base';
 
 /** A rate limit: a token bucket that holds `burst` tokens and gains `limit` of them per period. */
 export interface Rate {
@@ -46,8 +46,8 @@ export function defaultBurst({ limit, periodMs }: Omit<Rate, 'burst'>): number {
 
 /** Formats a rate as `parseRate` reads it, without its burst. */
 export function formatRate({ limit, periodMs }: Omit<Rate, 'burst'>): string {
-  const [unit, ms] = Object.entries(DURATION_UNITS).findLast(([, ms]) => periodMs % ms === 0) ?? ['ms', 1];
-  return `${limit}/${periodMs === ms ? '' : periodMs / ms}${unit}`;
+  const { count, unit } = toLargestUnit(periodMs);
+  return `${limit}/${count === 1 ? '' : count}${unit}`;
 }
 
 /** Returns what a task or step pays to the bucket of one of its keys. */

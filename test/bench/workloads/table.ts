@@ -4,7 +4,7 @@ import { median } from '../median.ts';
 export type Unit = '/s' | 'ms' | 'MiB';
 
 /** The values of a peer and of the engines that are compared with it, one per repetition. */
-export interface Comparison {
+interface Comparison {
   readonly peer: readonly number[] | undefined;
   /** One list per engine. */
   readonly reeve: readonly (readonly number[])[];

@@ -17,7 +17,7 @@ export const FIGURES = [
   'stored bytes',
 ] as const;
 
-export type Figure = (typeof FIGURES)[number];
+type Figure = (typeof FIGURES)[number];
 export type Counts = Record<Figure, number>;
 export type ProcessName = 'client' | 'master' | 'worker';
 

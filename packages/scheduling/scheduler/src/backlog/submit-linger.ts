@@ -7,7 +7,7 @@ export const LINGER_TASKS_MAX = 16;
 /** A stream fills its linger with at least this many tasks, and the last of them is at most this old. */
 const STREAM = { tasksMin: 4, gapMsMax: 2 } as const;
 /** The most lingers between two tests for a stream. */
-export const TEST_INTERVAL_MAX = 128;
+const TEST_INTERVAL_MAX = 128;
 
 /** The scheduler's counts that a linger depends on. */
 export interface LingerCounts {

@@ -105,9 +105,9 @@ export class Recorder {
 
   /** A hash of the commit log, the attempts and the calls. Equal plans have equal fingerprints. */
   fingerprint(): string {
-    // Stored errors have stack traces, which differ with the path of the bundle and the state of Node.
+    // Stack traces, and `thrownAt` as a hash of one, differ with the path of the bundle and the state of Node.
     const history = JSON.stringify([this.history, this.observations], (key, value: unknown) =>
-      key === 'stack' ? undefined : value,
+      key === 'stack' || key === 'thrownAt' ? undefined : value,
     );
     return createHash('sha1').update(history).digest('hex').slice(0, 12);
   }

@@ -42,6 +42,8 @@ export async function checkBlobTables(options: DatabaseOptions): Promise<void> {
   await catalog.settle(new Map(entries.map((entry) => [entry, { checkAt: 9, releasedAt: 5 }])));
   const due = await catalog.listDue(8);
   expect(Object.fromEntries(due.map(({ id, erased }) => [id, erased]))).toEqual({ expired: 1, erased: 1, pruned: 0 });
+  await catalog.settle(new Map(entries.map((entry) => [entry, 'delete'])));
+  expect(await catalog.listDue(8)).toHaveLength(due.length);
   await catalog.settle(new Map(due.map((entry) => [entry, 'delete'])));
   expect(await catalog.readTotals()).toEqual([{ namespace: 'shop', count: 1, bytes: BYTES, liveBytes: 0 }]);
   for await (const page of catalog.listAll()) expect(page).toMatchObject([{ id: 'kept', bytes: BYTES }]);

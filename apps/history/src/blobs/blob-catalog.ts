@@ -10,6 +10,15 @@ const ROWS_PER_PAGE = 1_000;
 const NEEDED = 'SELECT namespace, task_id AS "taskId", id, bytes FROM reeve_blobs';
 const COLUMNS = `namespace, task_id AS "taskId", id, bytes, uploaded_at AS "uploadedAt", check_at AS "checkAt",
   released_at AS "releasedAt", erased`;
+/** `check_at + 0` keeps the planner on the primary key instead of the index of `check_at`. */
+const VERSION = 'task_id, namespace, id, check_at + 0';
+/** PostgreSQL would take a parameter in `VALUES` for text. */
+const BIGINT = 'CAST(? AS BIGINT)';
+
+interface Update {
+  readonly entry: BlobEntry;
+  readonly fate: Exclude<BlobFate, 'delete'>;
+}
 
 export interface BlobTotals {
   readonly namespace: string;
@@ -74,24 +83,25 @@ export class SqlBlobCatalog implements BlobCatalog {
   }
 
   settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void> {
-    // `check_at + 0` keeps the planner on the primary key instead of the index of `check_at`.
-    const where = `WHERE task_id = ? AND namespace = ? AND id = ? AND check_at + 0 = ? RETURNING ${COLUMNS}`;
+    // Uploads wait for this transaction, so it takes a few statements instead of one round trip for each entry.
     return this.#driver.transaction(async (sql) => {
-      const [removed, added]: [BlobEntry[], BlobEntry[]] = [[], []];
-      for (const [entry, fate] of fates) {
-        const key = [entry.taskId, entry.namespace, entry.id, entry.checkAt];
-        const [row] = await (fate === 'delete'
-          ? sql.query<BlobEntry>(`DELETE FROM reeve_blobs ${where}`, key)
-          : sql.query<BlobEntry>(`UPDATE reeve_blobs SET check_at = ?, released_at = ? ${where}`, [
-              fate.checkAt,
-              fate.releasedAt,
-              ...key,
-            ]));
-        if (row !== undefined) removed.push({ ...entry, bytes: row.bytes });
-        if (row !== undefined && fate !== 'delete') added.push(row);
+      for (const some of chunk([...fates], ROWS_PER_STATEMENT)) {
+        const deleted = await deleteUnchanged(
+          sql,
+          some.flatMap(([entry, fate]) => (fate === 'delete' ? entry : [])),
+        );
+        const updated = await updateUnchanged(
+          sql,
+          some.flatMap(([entry, fate]) => (fate === 'delete' ? [] : { entry, fate })),
+        );
+        const releasedAt = new Map(some.map(([entry]) => [toKey(entry), entry.releasedAt]));
+        const before = [...deleted, ...updated].map((row) => ({
+          ...row,
+          releasedAt: releasedAt.get(toKey(row)) ?? null,
+        }));
+        await addToTotals(sql, before, -1);
+        await addToTotals(sql, updated, 1);
       }
-      await addToTotals(sql, removed, -1);
-      await addToTotals(sql, added, 1);
     });
   }
 
@@ -144,6 +154,35 @@ export class SqlBlobCatalog implements BlobCatalog {
   }
 }
 
+function toKey({ namespace, id }: BlobEntry): string {
+  return `${namespace}/${id}`;
+}
+
+/** The values of `VERSION`, which select an entry unless it has changed since it was listed. */
+function toVersion({ taskId, namespace, id, checkAt }: BlobEntry) {
+  return [taskId, namespace, id, checkAt];
+}
+
+async function deleteUnchanged(sql: Sql, entries: readonly BlobEntry[]): Promise<readonly BlobEntry[]> {
+  if (entries.length === 0) return [];
+  return sql.query(
+    `DELETE FROM reeve_blobs WHERE task_id IN ${toList(entries)}
+      AND (${VERSION}) IN (VALUES ${entries.map(() => `(?, ?, ?, ${BIGINT})`)}) RETURNING ${COLUMNS}`,
+    [...entries.map(({ taskId }) => taskId), ...entries.flatMap(toVersion)],
+  );
+}
+
+async function updateUnchanged(sql: Sql, updates: readonly Update[]): Promise<readonly BlobEntry[]> {
+  if (updates.length === 0) return [];
+  const rows = updates.flatMap(({ entry, fate }) => [...toVersion(entry), fate.checkAt, fate.releasedAt]);
+  return sql.query(
+    `UPDATE reeve_blobs SET check_at = column5, released_at = column6
+      FROM (VALUES ${updates.map(() => `(?, ?, ?, ${BIGINT}, ${BIGINT}, ${BIGINT})`)}) AS fates
+      WHERE task_id IN ${toList(updates)} AND (${VERSION}) = (column1, column2, column3, column4) RETURNING ${COLUMNS}`,
+    [...rows, ...updates.map(({ entry }) => entry.taskId)],
+  );
+}
+
 async function insertEntries(sql: Sql, entries: readonly BlobEntry[]): Promise<void> {
   for (const some of chunk(entries, ROWS_PER_STATEMENT)) {
     const rows = some.map((one) => [one.namespace, one.taskId, one.id, one.bytes, one.uploadedAt, one.checkAt]);
@@ -156,7 +195,6 @@ async function insertEntries(sql: Sql, entries: readonly BlobEntry[]): Promise<v
 }
 
 async function raiseSizes(sql: Sql, entries: readonly BlobEntry[]): Promise<void> {
-  const toKey = ({ namespace, id }: BlobEntry) => `${namespace}/${id}`;
   const taskIds = entries.map(({ taskId }) => taskId);
   const rows = await sql.query<BlobEntry>(
     `SELECT ${COLUMNS} FROM reeve_blobs WHERE task_id IN ${toList(taskIds)}`,

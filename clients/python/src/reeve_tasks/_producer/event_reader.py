@@ -23,6 +23,7 @@ POLL_MS = 1_000
 
 _UNAVAILABLE = {
     "task_unknown": "The task does not exist.",
+    "not_allowed": 'The task has sensitive values, and the API key lacks the "reveal" right.',
     "stream_expired": "The task was deleted or archived, and its streams are gone.",
     "invalid_argument": "The task is a command, a workflow, a sharded task or a broadcast, so it has no streams.",
 }

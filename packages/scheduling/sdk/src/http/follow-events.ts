@@ -30,9 +30,9 @@ const POLL_MS = 1_000;
 
 const UNAVAILABLE: Readonly<Record<string, string>> = {
   task_unknown: 'The task does not exist.',
-  not_allowed: 'The task has sensitive values, and the API key lacks the "reveal" right.',
-  stream_expired: 'The task was deleted or archived, and its streams are gone.',
-  invalid_argument: 'The task is a command, a workflow, a sharded task or a broadcast, so it has no streams.',
+  not_allowed: 'The API key lacks the "reveal" right.',
+  stream_expired: 'The task was deleted or archived.',
+  invalid_argument: 'Only the task of a handler has streams.',
 };
 
 /** Reads the server-sent events of a task, through reconnects, each once and in order. */

@@ -148,10 +148,9 @@ test('the token of an archived task gets nothing, and the tries of its steps are
   const task = await stage.reeve.submit('flaky');
   const browser = await open(task.taskId);
   await expire(task);
-  for (const one of [browser, await open(task.taskId)]) {
-    await expect(readUntil(one.follow())).rejects.toMatchObject({ code: 'stream_expired' });
-    await expect(one.sendSignal('approve')).rejects.toMatchObject({ code: 'task_unknown' });
-    await expect(one.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
-  }
+  await expect(open(task.taskId)).rejects.toMatchObject({ code: 'stream_expired' });
+  await expect(readUntil(browser.follow())).rejects.toMatchObject({ code: 'stream_expired' });
+  await expect(browser.sendSignal('approve')).rejects.toMatchObject({ code: 'task_unknown' });
+  await expect(browser.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
   expect((await task.steps()).entries).toMatchObject([{ failedTries: [{ attempt: 1 }], lastTry: {} }]);
 });

@@ -42,7 +42,7 @@ export class DeletionController implements Controller {
     return async () => {
       const { client, layout, store, cluster } = this.#options;
       const [names = []] = await listFolders(client, [layout.deletions]);
-      const scan = new IdScan(async () => Array.from(cluster.tasks(), ({ taskId }) => taskId));
+      const scan = new IdScan(async () => cluster.listTaskIds());
       const deletions = new DeletionStore({ client, layout, scan, write: (batch) => store.write(batch) });
       await eachLimited(names.toSorted(), REQUESTS_IN_FLIGHT, (name) => this.#carryOut(deletions, this.#prefix + name));
       this.#isBusy = false;

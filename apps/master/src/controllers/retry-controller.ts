@@ -70,7 +70,7 @@ export class RetryController implements Controller {
 
   #openStore(): RetryStore {
     const { client, layout, store, cluster, clock, logger } = this.#options;
-    const scan = new IdScan(async () => Array.from(cluster.tasks(), ({ taskId }) => taskId));
+    const scan = new IdScan(async () => cluster.listTaskIds());
     const onSkipped = (taskId: TaskId, reason: string) =>
       logger.warn(
         { event: 'child_not_retried', taskId, reason },

@@ -1,7 +1,9 @@
 import { unreachable } from '@reeve/base';
 import type { KeyLimits, Refusal, TaskId } from '@reeve/tasks';
+import type { PackedTask } from './backlog/pending-task.ts';
 import { ReadyQueues } from './backlog/ready-queues.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
+import { TaskPacker } from './backlog/task-packer.ts';
 import { TaskReads } from './backlog/task-reads.ts';
 import { TaskSpecs } from './backlog/task-specs.ts';
 import { WaitingTasks } from './backlog/waiting-tasks.ts';
@@ -60,6 +62,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #clock: { now: number };
   readonly #waiting: WaitingTasks;
   readonly #backlog: TaskBacklog;
+  readonly #packer: TaskPacker;
   readonly #readyQueues = new ReadyQueues();
   readonly #workerLoads = new WorkerLoads(this.#readyQueues);
   readonly #gates: Gates;
@@ -73,7 +76,7 @@ export class SchedulerState implements ClusterStateListener {
   #isPlanUnfinished = false;
 
   constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
-    this.census = new TaskCensus(cluster.tasks());
+    this.census = new TaskCensus(cluster);
     this.outcomes = new HandlerOutcomes(now);
     this.#cluster = cluster;
     this.#preloaded = preloaded;
@@ -87,6 +90,7 @@ export class SchedulerState implements ClusterStateListener {
       mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
     this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
+    this.#packer = this.#createPacker();
     this.steps = new LimitedSteps({
       awake: this.#readyQueues.awake,
       gates: this.#gates,
@@ -135,11 +139,25 @@ export class SchedulerState implements ClusterStateListener {
     cluster.listener = this;
   }
 
+  #createPacker(): TaskPacker {
+    return new TaskPacker({
+      cluster: this.#cluster,
+      backlog: this.#backlog,
+      census: this.census,
+      isReferenced: (view, task) =>
+        this.#deadlines.has(task) ||
+        this.expiringTasks.has(view) ||
+        this.requests.has(view) ||
+        this.#repairs.isLocked(view.taskId),
+    });
+  }
+
   /** When the next delayed, suspended or rate-limited task or deadline is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
     if (this.#isPlanUnfinished) return this.#clock.now;
     const dueAt = Math.min(
       this.#backlog.dueAt ?? Infinity,
+      this.#packer.dueAt,
       this.#gates.dueAt,
       this.#waiting.suspended.dueAt ?? Infinity,
       this.steps.dueAt ?? Infinity,
@@ -165,7 +183,9 @@ export class SchedulerState implements ClusterStateListener {
   plan(limits: PlanLimits, now: number): Plan {
     this.#clock.now = now;
     this.reads.adoptRequested();
+    this.#packer.unpack(now);
     this.#waiting.wake(now);
+    this.#packer.pack(now);
     const { shares, resources } = this;
     const { awake } = this.#readyQueues;
     const input = {
@@ -272,6 +292,10 @@ export class SchedulerState implements ClusterStateListener {
     this.cancellations.taskChanged(view);
     this.#waiting.releaseSuccessors(view);
     this.#backlog.updateUsage(view);
+  }
+
+  taskUnpacked(view: TaskView, packed: PackedTask): void {
+    this.#packer.restore(view, packed);
   }
 
   taskSucceeded(view: TaskView): void {

@@ -17,7 +17,7 @@ import {
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
-import { toOffsetMs } from './time-offset.ts';
+import { toCompactNumber } from './compact-number.ts';
 
 /** A waiting task's stage on its way to a worker. */
 export type Stage =
@@ -94,6 +94,17 @@ export interface StoredSpec {
   readonly bytes?: number | undefined;
 }
 
+/** The fields of a delayed task without `Details`. */
+export interface PackedTask {
+  readonly taskId: TaskId;
+  readonly requirements: TaskRequirements;
+  readonly tenant: Tenant;
+  readonly arrivedAs: number;
+  readonly priority: number;
+  readonly notBefore: number;
+  readonly submittedAfterS: number;
+}
+
 /** The fields that most waiting tasks do not need. */
 class Details {
   keys = NO_KEYS;
@@ -125,7 +136,8 @@ const NO_DETAILS: Readonly<Details> = new Details();
 
 /**
  * The primary's copy of an unfinished task: only the fields that placement needs. There can be millions, and each field
- * costs 8 bytes in every one of them, so a field that only some tasks use belongs in `Details`.
+ * costs 8 bytes in every one of them, so a field that only some tasks use belongs in `Details`. Any other
+ * field belongs in `PackedTask` too.
  */
 export class PendingTask {
   readonly taskId: TaskId;
@@ -145,6 +157,26 @@ export class PendingTask {
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
+  }
+
+  static unpack(packed: PackedTask): PendingTask {
+    const task = new PendingTask(packed.taskId);
+    task.stage = 'delayed';
+    task.requirements = packed.requirements;
+    task.tenant = packed.tenant;
+    task.arrivedAs = toCompactNumber(packed.arrivedAs);
+    task.priority = packed.priority;
+    task.notBefore = packed.notBefore;
+    task.#submittedAfterS = packed.submittedAfterS;
+    return task;
+  }
+
+  /** Returns the fields from which `unpack` creates an equal task. Undefined unless it is delayed and has no details. */
+  pack(): PackedTask | undefined {
+    const { taskId, requirements, tenant, arrivedAs, priority } = this;
+    if (this.stage !== 'delayed' || this.#details !== NO_DETAILS || !requirements || !tenant) return undefined;
+    const { notBefore } = this;
+    return { taskId, requirements, tenant, arrivedAs, priority, notBefore, submittedAfterS: this.#submittedAfterS };
   }
 
   /** The submission time from its id, which breaks ties between equal priorities. Storing it would take 24 bytes. */
@@ -213,7 +245,7 @@ export class PendingTask {
   }
 
   set notBefore(time: number) {
-    this.#dueAfterMs = time === 0 ? undefined : toOffsetMs(time, this.time);
+    this.#dueAfterMs = time === 0 ? undefined : toCompactNumber(time - this.time);
   }
 
   /** Its concurrency keys. */

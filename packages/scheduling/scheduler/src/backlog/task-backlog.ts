@@ -9,6 +9,7 @@ import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
+const NONE: readonly never[] = [];
 const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);
 
 /** The waiting tasks, ordered for reading, for becoming due and for starting. */
@@ -16,6 +17,7 @@ export class TaskBacklog {
   readonly shares = new FairShares();
   readonly #unread = new UnreadTasks();
   readonly #delayed = new TimerHeap<PendingTask>(isDelayedUntil);
+  #newlyDelayed: PendingTask[] = [];
   readonly #readyQueues: ReadyQueues;
   readonly #workers: WorkerLoads;
   readonly #gates: Gates;
@@ -50,7 +52,21 @@ export class TaskBacklog {
     task.stage = 'delayed';
     this.#gates.serial.remove(task);
     readyQueue?.count('delayed', 1);
+    this.restoreDelayed(task);
+  }
+
+  /** Sets the timer of a task that is already counted as delayed. */
+  restoreDelayed(task: PendingTask): void {
     this.#delayed.push(task, task.notBefore);
+    this.#newlyDelayed.push(task);
+  }
+
+  /** Returns the tasks whose timer was set since the last call. They may have left meanwhile. */
+  takeNewlyDelayed(): readonly PendingTask[] {
+    if (this.#newlyDelayed.length === 0) return NONE;
+    const tasks = this.#newlyDelayed;
+    this.#newlyDelayed = [];
+    return tasks;
   }
 
   /** Holds back a task that is not in the backlog. It keeps its position in its serial keys. */

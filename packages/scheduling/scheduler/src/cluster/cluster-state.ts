@@ -10,7 +10,9 @@ import {
   parseSignalName,
   type TaskId,
 } from '@reeve/tasks';
+import type { PackedTask } from '../backlog/pending-task.ts';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
+import { PackedTasks } from './packed-tasks.ts';
 import { type Flag, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
 
@@ -19,6 +21,8 @@ export interface ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void;
   /** Follows `taskChanged` if the new status is known to be a success without a retention time of its own. */
   taskSucceeded?(view: TaskView): void;
+  /** A packed task has a view again. Nothing about the task has changed. */
+  taskUnpacked?(view: TaskView, packed: PackedTask): void;
   /** A task's spec was rewritten. */
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
@@ -75,6 +79,8 @@ const noListener: ClusterStateListener = {
 export class ClusterState {
   readonly #layout: Layout;
   readonly #buckets: readonly Map<TaskId, TaskView>[] = Array.from({ length: BUCKETS }, () => new Map());
+  /** Waiting tasks that have no view until they are looked up. Only a primary packs tasks. */
+  readonly #packed = new PackedTasks();
   readonly #workers = new Map<string, WorkerView>();
   /** Second assignments by task. Empty while invariant I3 holds. */
   readonly #doubles = new Map<TaskId, Set<string>>();
@@ -116,12 +122,50 @@ export class ClusterState {
   }
 
   task(taskId: TaskId): TaskView | undefined {
-    return this.#bucket(taskId)?.get(taskId);
+    const view = this.#bucket(taskId)?.get(taskId);
+    if (view !== undefined) return view;
+    const packed = this.#packed.take(taskId);
+    return packed && this.#unpack(packed);
   }
 
-  /** Yields every known task in arbitrary order. */
+  /** Yields every known task in arbitrary order, which unpacks all of them. */
   *tasks(): Iterable<TaskView> {
-    for (const bucket of this.#buckets) yield* bucket.values();
+    for (const [bucket, views] of this.#buckets.entries()) {
+      this.#unpackBucket(bucket);
+      yield* views.values();
+    }
+  }
+
+  /** Like `tasks`, but skips the packed ones. */
+  *unpackedTasks(): Iterable<TaskView> {
+    for (const views of this.#buckets) yield* views.values();
+  }
+
+  /** Lists the id of every known task in arbitrary order. */
+  listTaskIds(): TaskId[] {
+    return this.#buckets.flatMap((views, bucket) => [...views.keys(), ...this.#packed.listIds(bucket)]);
+  }
+
+  /** Replaces a view by a row of a table, if it can be rebuilt from that. Returns whether it did. */
+  pack(view: TaskView, packed: PackedTask): boolean {
+    if (!view.hasOnlySpec || !this.#packed.add(packed)) return false;
+    this.#bucket(view.taskId)?.delete(view.taskId);
+    return true;
+  }
+
+  /** No packed task is due earlier. Infinite if there is none. */
+  get packedDueAt(): number {
+    return this.#packed.dueAt;
+  }
+
+  /** Unpacks all tasks that are due at `now`. */
+  unpackDue(now: number): void {
+    while (this.#packed.dueAt <= now) this.unpackEarliest(now);
+  }
+
+  /** Unpacks a bounded number of the tasks that are due by `time`. Repeated calls advance `packedDueAt` beyond it. */
+  unpackEarliest(time: number): void {
+    for (const packed of this.#packed.takeEarliest(time)) this.#unpack(packed);
   }
 
   /** Applies one watch event. */
@@ -155,6 +199,7 @@ export class ClusterState {
    */
   list(folder: Folder | JournalFolder, names: readonly string[]): void {
     if (isJournalFolder(folder)) return this.#listJournals(folder, names);
+    if (folder.kind === 'task') this.#unpackBucket(folder.bucket);
     const present = new Set(names);
     for (const name of this.#known(folder)) {
       if (!present.has(name)) this.#deleted(toPathKind(folder, name));
@@ -371,12 +416,24 @@ export class ClusterState {
   }
 
   #ensureView(taskId: TaskId): TaskView | undefined {
-    const bucket = this.#bucket(taskId);
-    const known = bucket?.get(taskId);
-    if (known !== undefined) return known;
-    const view = new TaskView(detachString(taskId));
-    bucket?.set(view.taskId, view);
+    return this.task(taskId) ?? this.#addView(detachString(taskId));
+  }
+
+  #addView(taskId: TaskId): TaskView {
+    const view = new TaskView(taskId);
+    this.#bucket(taskId)?.set(taskId, view);
     return view;
+  }
+
+  #unpack(packed: PackedTask): TaskView {
+    const view = this.#addView(packed.taskId);
+    view.setFlag('hasSpec', 'there');
+    this.listener.taskUnpacked?.(view, packed);
+    return view;
+  }
+
+  #unpackBucket(bucket: number): void {
+    for (const packed of this.#packed.takeBucket(bucket)) this.#unpack(packed);
   }
 }
 

@@ -31,7 +31,10 @@ export interface Counter {
   tasks: number;
 }
 
-/** Which znodes of one task exist. Only the cluster state changes those flags. */
+/**
+ * Which znodes of one task exist. Only the cluster state changes those flags. Packing replaces the view of a delayed task,
+ * so a part that keeps such a view or its pending task must be in the `isReferenced` check of `SchedulerState`.
+ */
 export class TaskView {
   readonly taskId: TaskId;
   #flags = 0;
@@ -104,6 +107,11 @@ export class TaskView {
     if (this.finished) return 'finished';
     if (this.workerId !== undefined) return 'assigned';
     return this.hasSpec ? 'waiting' : 'absent';
+  }
+
+  /** Whether the spec is its only znode, and it has never finished. */
+  get hasOnlySpec(): boolean {
+    return this.#flags === BITS.hasSpec && this.workerId === undefined && this.finishes === 0;
   }
 
   get isEmpty(): boolean {

@@ -14,7 +14,8 @@ import {
   taskIdTime,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
-import { toOffsetMs } from '../backlog/time-offset.ts';
+import { toCompactNumber } from '../backlog/compact-number.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { Counter, Phase, TaskView } from '../cluster/task-view.ts';
 import { HandedBackTasks } from './handed-back-tasks.ts';
 import { PinnedTasks } from './pinned-tasks.ts';
@@ -53,6 +54,7 @@ export interface PinSurvey {
  * is read in rounds. A round costs in proportion to the queues and the changed tasks, whatever the backlog.
  */
 export class TaskCensus {
+  readonly #cluster: ClusterState;
   readonly #counters = new Map<string, Map<Counter['state'], Counter>>();
   /** The tasks for the next round. The first one finds them by a scan, which keeps a takeover fast. */
   readonly #unread = new Set<TaskView>();
@@ -67,9 +69,10 @@ export class TaskCensus {
   #hasChanged = true;
   #isStopped = false;
 
-  /** @param tasks all tasks, iterated in the first round. None may have a counter of an earlier term. */
-  constructor(tasks: Iterable<TaskView>) {
-    this.#inherited = tasks;
+  /** @param cluster its tasks are scanned in the first round. By then, none may have a counter of an earlier term. */
+  constructor(cluster: ClusterState) {
+    this.#cluster = cluster;
+    this.#inherited = cluster.unpackedTasks();
   }
 
   /** When the last round becomes outdated. 0 if it is. */
@@ -139,10 +142,25 @@ export class TaskCensus {
     if (view.counter !== undefined && view.hasSpec) this.#count(view, view.counter.queue, { state: 'succeeded' });
   }
 
+  /** Whether `restoreDelayed` would restore all that the census knows about a task. */
+  canRestore(view: TaskView, queue: string, until: number): boolean {
+    const { counter, countedForMs } = view;
+    const isDelayed = counter?.state === 'delayed' && counter.queue === queue;
+    if (!isDelayed || countedForMs !== toCountedForMs(view, until)) return false;
+    return !this.#pinned.has(view) && !this.#handedBack.has(view);
+  }
+
+  /** Takes the new view of a task that is already counted as delayed. */
+  restoreDelayed(view: TaskView, queue: string, until: number): void {
+    view.counter = this.#findCounter(queue, 'delayed');
+    this.#setTimer(view, until);
+  }
+
   /** Begins a round. The previous one must be complete. */
   beginRound(now: number): CensusRound {
     for (const view of this.#inherited) if (view.counter === undefined) this.#invalidate(view, undefined);
     this.#inherited = [];
+    this.#cluster.unpackDue(now);
     for (let view = this.#timers.takeDue(now); view !== undefined; view = this.#timers.takeDue(now))
       this.#count(view, (view.counter as Counter).queue, { state: 'ready' });
     this.#handedBack.expire(now);
@@ -191,7 +209,10 @@ export class TaskCensus {
 
   #count(view: TaskView, queue: string, { state, until }: CountedAs): void {
     this.#move(view, this.#findCounter(queue, state));
-    if (until === undefined) return;
+    if (until !== undefined) this.#setTimer(view, until);
+  }
+
+  #setTimer(view: TaskView, until: number): void {
     view.countedForMs = toCountedForMs(view, until);
     this.#timers.push(view, until);
   }
@@ -222,7 +243,7 @@ export class TaskCensus {
 }
 
 function toCountedForMs({ taskId }: TaskView, until: number): number {
-  return toOffsetMs(until, taskIdTime(taskId));
+  return toCompactNumber(until - taskIdTime(taskId));
 }
 
 function toUncounted(view: TaskView): UncountedTask {

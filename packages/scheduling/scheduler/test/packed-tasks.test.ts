@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { expect, test } from '@jest/globals';
-import { BUCKETS, bucketIndexOf, newTaskId, type TaskId, toRequirements } from '@reeve/tasks';
+import { BUCKETS, bucketIndexOf, newTaskId, type TaskId, type TaskRequirements, toRequirements } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import type { PackedTask } from '../src/backlog/pending-task.ts';
@@ -8,11 +8,13 @@ import { hashIdWords, ID_WORDS, readIdWords, writeIdWords } from '../src/cluster
 import { PackedTasks } from '../src/cluster/packed-tasks.ts';
 import { Account, Pool, Tenant } from '../src/fairness/pool.ts';
 
-const requirements = toRequirements(specOf({}));
-const tenant = new Tenant('default', undefined, new Account(new Pool(), 1));
+const REQUIREMENTS = ['a', 'b', 'c'].map((queue) => toRequirements(specOf({ queue })));
+const TENANTS = Array.from({ length: 701 }, (_, n) => new Tenant('a', `t${n}`, new Account(new Pool(), 1)));
 
 function packedOf(n: number, taskId = idOf(n)): PackedTask {
   const times = { notBefore: 2 ** 41 + ((n * 7_919) % 1_000), submittedAfterS: n % 5 };
+  const requirements = REQUIREMENTS[n % REQUIREMENTS.length] as TaskRequirements;
+  const tenant = TENANTS[n % TENANTS.length] as Tenant;
   return { taskId, requirements, tenant, arrivedAs: 2 ** 33 + n, priority: (n % 2_001) - 1_000, ...times };
 }
 

@@ -2,13 +2,16 @@ import { BUCKETS, bucketIndexOf, isTaskId, type TaskId, type TaskRequirements } 
 import type { PackedTask } from '../backlog/pending-task.ts';
 import type { Tenant } from '../fairness/pool.ts';
 import { hashIdWords, ID_WORDS, readIdWords, writeIdWords } from './id-words.ts';
+import { NumberedValues } from './numbered-values.ts';
 
 const PAGE_ROWS = 1_024;
 /** A row's integers follow its id. `NEXT` links the rows of a hash chain, or the free rows. */
 const NEXT = ID_WORDS;
 const PRIORITY = ID_WORDS + 1;
 const SUBMITTED_AFTER_S = ID_WORDS + 2;
-const ROW_WORDS = ID_WORDS + 3;
+const REQUIREMENTS = ID_WORDS + 3;
+const TENANT = ID_WORDS + 4;
+const ROW_WORDS = ID_WORDS + 5;
 const NO_ROW = -1;
 /** Submitters can choose ids with the same hash. Refusing those keeps lookups fast. */
 const CHAIN_ROWS_MAX = 16;
@@ -20,8 +23,6 @@ class Page {
   /** `NEVER` in a free row. */
   readonly notBefore = new Float64Array(PAGE_ROWS).fill(NEVER);
   readonly arrivedAs = new Float64Array(PAGE_ROWS);
-  readonly requirements = new Array<TaskRequirements | undefined>(PAGE_ROWS);
-  readonly tenants = new Array<Tenant | undefined>(PAGE_ROWS);
   /** No task of the page is due earlier. */
   dueAt = NEVER;
 }
@@ -37,6 +38,8 @@ interface Index {
 export class PackedTasks {
   #pages: Page[] = [];
   readonly #indexes = new Array<Index | undefined>(BUCKETS);
+  readonly #requirements = new NumberedValues<TaskRequirements>();
+  readonly #tenants = new NumberedValues<Tenant>();
   /** The id that is being looked up. */
   readonly #key = new Int32Array(ID_WORDS);
   #free = NO_ROW;
@@ -106,10 +109,10 @@ export class PackedTasks {
     page.words.set(this.#key, toWord(row));
     page.words[toWord(row) + PRIORITY] = task.priority;
     page.words[toWord(row) + SUBMITTED_AFTER_S] = task.submittedAfterS;
+    page.words[toWord(row) + REQUIREMENTS] = this.#requirements.acquire(task.requirements);
+    page.words[toWord(row) + TENANT] = this.#tenants.acquire(task.tenant);
     page.notBefore[at] = task.notBefore;
     page.arrivedAs[at] = task.arrivedAs;
-    page.requirements[at] = task.requirements;
-    page.tenants[at] = task.tenant;
     page.dueAt = Math.min(page.dueAt, task.notBefore);
     this.#dueAt = Math.min(this.#dueAt, task.notBefore);
   }
@@ -123,12 +126,10 @@ export class PackedTasks {
       submittedAfterS: page.words[toWord(row) + SUBMITTED_AFTER_S] as number,
       notBefore: page.notBefore[at] as number,
       arrivedAs: page.arrivedAs[at] as number,
-      requirements: page.requirements[at] as TaskRequirements,
-      tenant: page.tenants[at] as Tenant,
+      requirements: this.#requirements.release(page.words[toWord(row) + REQUIREMENTS] as number),
+      tenant: this.#tenants.release(page.words[toWord(row) + TENANT] as number),
     };
     page.notBefore[at] = NEVER;
-    page.requirements[at] = undefined;
-    page.tenants[at] = undefined;
     const index = this.#indexes[bucketIndexOf(task.taskId)] as Index;
     this.#unlink(index, row);
     this.#release(row);

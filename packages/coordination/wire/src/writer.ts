@@ -3,7 +3,9 @@ import type { Octets, Span } from './span.ts';
 const TWO_32 = 4294967296;
 /** Above this many characters the native encoder is faster than a loop. */
 const LOOP_CHARACTERS_MAX = 48;
-/** The same thresholds for copying byte by byte and word by word. */
+/** Up to this many characters, such as a path, reserving three bytes for each is cheaper than measuring them. */
+const UNMEASURED_CHARACTERS_MAX = 256;
+/** The thresholds for copying byte by byte and word by word. */
 const LOOP_BYTES_MAX = 32;
 const LOOP_WORDS_BYTES_MAX = 512;
 /** A buffer that has grown beyond this size is not kept for the next writes. */
@@ -166,10 +168,11 @@ export class Writer {
   }
 
   #longString(value: string): void {
-    const length = Buffer.byteLength(value, 'utf8');
-    const at = this.#reserve(4 + length);
+    const lengthMax = value.length > UNMEASURED_CHARACTERS_MAX ? Buffer.byteLength(value, 'utf8') : value.length * 3;
+    const at = this.#reserve(4 + lengthMax);
+    const length = this.#bytes.utf8Write(value, at + 4, lengthMax);
     this.#words.setInt32(at, length);
-    this.#bytes.utf8Write(value, at + 4, length);
+    this.#position = at + 4 + length;
   }
 
   #reserve(length: number): number {

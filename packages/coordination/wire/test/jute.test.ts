@@ -130,3 +130,14 @@ describe('Writer', () => {
     expect(writer.take().toString('hex')).toBe('0000000100000002');
   });
 });
+
+test.each(['a', 'ä', '€', '😀', '\ud800'])('a writer encodes strings of %j of any length', (unit) => {
+  for (let length = 0; length < 300; length += 1) {
+    const bytes = Buffer.from(unit.repeat(length));
+    const [actual, expected] = [new Writer(16), new Writer(16)];
+    actual.string(unit.repeat(length));
+    expected.buffer(bytes);
+    for (const writer of [actual, expected]) writer.int(7);
+    expect(actual.take().equals(expected.take())).toBe(true);
+  }
+});

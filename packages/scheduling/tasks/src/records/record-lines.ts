@@ -1,4 +1,5 @@
 import { isRecord } from '@reeve/base';
+import { estimateJsonSize } from './blobs.ts';
 import { RECORD_BYTES_MAX } from './task.ts';
 
 /*
@@ -23,6 +24,11 @@ const OWN_LINE_CHARACTERS_MIN = 1_024;
 /** Encodes a record as JSON, with a large value on a second line. */
 export function toRecordLines(record: object, path: ValuePath): Buffer {
   const value = path.reduce<unknown>((outer, key) => (isRecord(outer) ? outer[key] : undefined), record);
+  // Most values are small, and are then serialized only once.
+  if (estimateJsonSize(value, OWN_LINE_CHARACTERS_MIN) < OWN_LINE_CHARACTERS_MIN) {
+    const whole = JSON.stringify(record);
+    if (whole.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(whole);
+  }
   const text: string | undefined = JSON.stringify(value);
   if (text === undefined || text.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(JSON.stringify(record));
   const data = Buffer.from(`${toFirstLine(record as Members, path)}\n${toEnding(text, path)}`);

@@ -40,7 +40,13 @@ import { isSubmitSignal, requireMilliseconds, requireOptions } from './submit/ar
 import { checkedName, requireDurable } from './submit/handler-name.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
 import type { SubmitArgument } from './submit/submit-argument.ts';
-import { checkTasks, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
+import {
+  checkTasks,
+  type PreparedTask,
+  resolveBatchMax,
+  type SubmitManyOptions,
+  Submitter,
+} from './submit/submitter.ts';
 import { taskIdOf } from './submit/task-id.ts';
 import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from './submit/task-request.ts';
 import type { Placed } from './submit/unique-submitter.ts';
@@ -245,9 +251,12 @@ export class Reeve {
   /** Like `submitMany`, but resolves with all handles in order. If a request of an array is invalid, it submits none. */
   async submitAll(requests: Iterable<TaskRequest>, options: SubmitManyOptions = {}): Promise<readonly TaskHandle[]> {
     // A middleware may yet complete a request.
-    if (Array.isArray(requests) && requests.length > 1 && this.#middleware.length === 0) await checkTasks(requests);
+    const batches =
+      Array.isArray(requests) && requests.length > 1 && this.#middleware.length === 0
+        ? this.#sendMany(requests, options, await checkTasks(requests))
+        : this.submitMany(requests, options);
     const handles: TaskHandle[] = [];
-    for await (const some of this.submitMany(requests, options)) handles.push(...some);
+    for await (const some of batches) handles.push(...some);
     return handles;
   }
 
@@ -357,8 +366,9 @@ export class Reeve {
   async *#sendMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
+    checked?: readonly PreparedTask[],
   ): AsyncGenerator<readonly TaskHandle[]> {
-    for await (const placed of this.#submitter.submitMany(requests, options)) {
+    for await (const placed of this.#submitter.submitMany(requests, options, checked)) {
       yield placed.map((place) => this.#toHandle(place));
     }
   }

@@ -21,7 +21,13 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { LargeValues } from '../values/large-values.ts';
-import { checkLargePayload, isSameLargeInput, PayloadUploader, toHashedWork } from '../values/payload-uploader.ts';
+import {
+  checkLargePayload,
+  isSameLargeInput,
+  isSurelyEncodable,
+  PayloadUploader,
+  toHashedWork,
+} from '../values/payload-uploader.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
@@ -80,6 +86,8 @@ export interface ChildPlan
 const BATCHES_IN_FLIGHT = 4;
 const BATCH_DEFAULT = 500;
 const BATCH_MAX = 10_000;
+/** As many as the default batches in flight, which are built at once anyway. */
+const TASKS_KEPT_MAX = BATCHES_IN_FLIGHT * BATCH_DEFAULT;
 /** A batch ends early at this size of payloads, which bounds the memory of a stream. */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024;
 /** The spec has the key only for display. */
@@ -190,16 +198,19 @@ export class Submitter {
   /**
    * Submits a stream in batches and yields each batch's results in order. If the stream throws, the tasks before the
    * error are submitted and yielded first.
+   *
+   * @param checked the tasks of the first requests, from `checkTasks`
    */
   async *submitMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
+    checked: readonly PreparedTask[] = [],
   ): AsyncGenerator<readonly Placed[]> {
     const { signal, timeoutMs, by } = options;
     const inFlight: Promise<readonly Placed[]>[] = [];
     let count = 0;
     let lastSerial: Promise<unknown> = Promise.resolve();
-    for await (const batch of toBatches(requests, resolveBatchMax(options))) {
+    for await (const batch of toBatches(requests, resolveBatchMax(options), checked)) {
       if ('failure' in batch) {
         for (const sent of inFlight) yield await sent;
         throw batch.failure;
@@ -336,20 +347,29 @@ export function checkTask(request: TaskRequest): void {
   checkEncoding(newTask(request));
 }
 
-/** Validates all requests, and lets the event loop run in between. @throws ReeveError `invalid_task` */
-export async function checkTasks(requests: readonly TaskRequest[]): Promise<void> {
+/**
+ * Validates all requests, and lets the event loop run in between. Returns the tasks of the first ones. The others are
+ * built again when their turn comes, because a task's deadlines count from the time at which it is built.
+ *
+ * @throws ReeveError `invalid_task`
+ */
+export async function checkTasks(requests: readonly TaskRequest[]): Promise<readonly PreparedTask[]> {
+  const first: OwnTask[] = [];
   for (const [index, request] of requests.entries()) {
     if (index > 0 && index % BATCH_MAX === 0) await new Promise(setImmediate);
     try {
-      checkTask(request);
+      const task = newTask(request);
+      checkEncoding(task);
+      if (index < TASKS_KEPT_MAX) first.push(task);
     } catch (error) {
       throw withRequestIndex(error, requests, index);
     }
   }
+  return first;
 }
 
 function checkEncoding({ taskId, spec }: NewTask): void {
-  encodeTask({ taskId, spec: checkLargePayload(spec) });
+  if (!isSurelyEncodable(spec)) encodeTask({ taskId, spec: checkLargePayload(spec) });
 }
 
 function isEncodable(task: NewTask): boolean {
@@ -492,6 +512,7 @@ function duplicateError({ spec: { unique } }: NewTask, taskId: TaskId): ReeveErr
 async function* toBatches(
   requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
   batchMax: number,
+  checked: readonly OwnTask[],
 ): AsyncGenerator<readonly OwnTask[] | { readonly failure: unknown }> {
   let batch: OwnTask[] = [];
   let [bytes, index] = [0, 0];
@@ -499,7 +520,7 @@ async function* toBatches(
   try {
     for await (const request of requests) {
       try {
-        batch.push(newTask(request));
+        batch.push(checked[index] ?? newTask(request));
       } catch (error) {
         throw withRequestIndex(error, requests, index);
       }

@@ -52,7 +52,7 @@ const SCOPES = ['handler', 'all'] as const;
 const WHILES = ['unfinished', 'waiting'] as const;
 const THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueThen[];
 /** The length of the SHA-256 prefix that identifies a key: 160 bits. */
-const HASH_DIGITS = 40;
+const HASH_BYTES = 20;
 
 /** Converts the `unique` option to its stored form. @throws ReeveError `invalid_task` */
 export function parseUnique(given: UniqueOptions | string | undefined, work: Work): Pick<TaskSpec, 'unique'> {
@@ -118,7 +118,7 @@ function normalize(given: UniqueOptions | string): UniqueOptions {
 /** Normalizes Unicode, so that every process maps a key to the same znode. */
 export function hashUniqueKey(key: string, among: readonly string[]): string {
   // Not `node:crypto`, because `reeve/outbox` validates tasks on any runtime.
-  return bytesToHex(sha256(utf8ToBytes(JSON.stringify([...among, key.normalize()])))).slice(0, HASH_DIGITS);
+  return bytesToHex(sha256(utf8ToBytes(JSON.stringify([...among, key.normalize()]))).subarray(0, HASH_BYTES));
 }
 
 function requireOneOf<T extends string>(

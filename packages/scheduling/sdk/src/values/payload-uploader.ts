@@ -123,6 +123,16 @@ function listOrderedKeys({ spec: { keys = [], unique } }: Task): readonly string
   return [...keys.filter(isSerialKey), ...(unique === undefined ? [] : [unique.hash])];
 }
 
+/** Whether a valid spec is known to have an encoding without being serialized. Only its work could prevent that. */
+export function isSurelyEncodable({ work }: TaskSpec): boolean {
+  if (work.kind === 'command') return false;
+  try {
+    return estimateJsonSize(work.payload, INLINE_BYTES_MIN) <= INLINE_BYTES_MIN && !hasBigInt(work.payload);
+  } catch {
+    return false;
+  }
+}
+
 /** Validates a payload, which may need the blob store, and returns the spec without it. @throws ReeveError `invalid_task` */
 export function checkLargePayload(spec: TaskSpec): TaskSpec {
   const input = readInput(spec.work);

@@ -77,12 +77,17 @@ export class ChildSubmitter implements ChildCalls {
   /** For the children of a plain handler, whose only abortable call is the wait for a status. */
   readonly #plainCalls: ChildCalls = {
     call: (request, limits) => this.call(request, limits),
-    callUntilAborted: async (request) => {
-      const status = (await this.callUntilAborted(request)) as TaskStatus;
-      await awaitCancellationNotice(status, this.#attempt.signal);
-      if (this.#attempt.signal.aborted) throw parentStoppedError();
+    callUntilAborted: (request) => this.callUntilAborted(request).then(this.#deliverStatus),
+  };
+
+  /** Not async, because each promise is costly in a handler's context, and a parent may await thousands of children. */
+  readonly #deliverStatus = (status: unknown): unknown => {
+    const { signal } = this.#attempt;
+    const deliver = () => {
+      if (signal.aborted) throw parentStoppedError();
       return status;
-    },
+    };
+    return awaitCancellationNotice(status as TaskStatus, signal)?.then(deliver) ?? deliver();
   };
 
   /** @throws ReeveError `invalid_task`, synchronously or as a rejection */

@@ -57,9 +57,14 @@ export class FamilySizes {
   }
 }
 
-/** Returns 0 for a value that no record can hold. The estimate, which may be a few times too high, spares the largest from being serialized. */
+/**
+ * Returns 0 for a value that no record can hold. The estimate may be off by a factor, so it only spares the smallest and
+ * the largest values from being serialized.
+ */
 function measureInline(value: unknown): number {
-  if (estimateJsonSize(value, MEASURED_BYTES_MAX) > MEASURED_BYTES_MAX) return 0;
+  const estimate = estimateJsonSize(value, MEASURED_BYTES_MAX);
+  if (estimate <= TASK_OVERHEAD_BYTES) return estimate;
+  if (estimate > MEASURED_BYTES_MAX) return 0;
   const bytes = Buffer.byteLength(typeof value === 'string' ? value : (JSON.stringify(value) ?? ''));
   return bytes > RECORD_BYTES_MAX ? 0 : bytes;
 }

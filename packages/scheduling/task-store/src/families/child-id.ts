@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { newTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
+import { deriveTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 
 /** The task whose attempt submits a child. */
 export interface Parent {
@@ -17,8 +17,7 @@ export type ChildMark = { readonly nth: number } | { readonly key: string };
  */
 export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
   const name = 'key' in mark ? `key ${mark.key}` : `nth ${mark.nth}`;
-  const digest = hash('sha256', `${taskId} ${redriven} ${name}`, 'buffer');
-  return newTaskId(childTime(taskId), digest);
+  return deriveTaskId(childTime(taskId), hash('sha256', `${taskId} ${redriven} ${name}`));
 }
 
 /** The timestamp in the ids of a parent's children. */

@@ -11,6 +11,8 @@ const TIME_CHARACTERS = 13;
 const HYPHEN = 0x2d;
 const DIGIT_0 = 0x30;
 const LETTER_A = 0x61;
+/** The digits that begin with the two variant bits. */
+const VARIANT_DIGITS = '89ab';
 
 const PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
@@ -21,10 +23,14 @@ const PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f
  */
 export function newTaskId(now: number, random: Uint8Array): TaskId {
   invariant(random.length >= TASK_ID_RANDOM_BYTES, 'a task id needs 10 random bytes');
+  return deriveTaskId(now, Buffer.from(random).toString('hex', 0, TASK_ID_RANDOM_BYTES));
+}
+
+/** Like `newTaskId`, with the bytes as lowercase hexadecimal digits, such as those of a hash. */
+export function deriveTaskId(now: number, hex: string): TaskId {
   const time = now.toString(16).padStart(12, '0');
-  const low = Buffer.from(random).toString('hex', 0, TASK_ID_RANDOM_BYTES);
-  const variant = ((random[2] as number) & 0x3f) | 0x80;
-  return `${time.slice(0, 8)}-${time.slice(8)}-7${low.slice(1, 4)}-${variant.toString(16)}${low.slice(6, 8)}-${low.slice(8)}` as TaskId;
+  const variant = VARIANT_DIGITS[Number.parseInt(hex.charAt(4), 16) % VARIANT_DIGITS.length];
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${hex.slice(1, 4)}-${variant}${hex.slice(5, 8)}-${hex.slice(8, 20)}` as TaskId;
 }
 
 /** Whether `text` is a lowercase UUIDv7. */

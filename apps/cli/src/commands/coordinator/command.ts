@@ -21,10 +21,10 @@ import { addCoordinatorStatus } from './status-command.ts';
 
 /**
  * The znodes are outside the V8 heap, which therefore stays near 12 MiB. V8 counts buffers towards that heap's growth, and
- * would collect all of it several times a second in a busy member, which copies each write for the others. This is the
+ * would collect all of it several times a second in a busy coordinator, which copies each write for its log. This is the
  * most growth that V8 itself chooses.
  */
-const MEMBER_HEAP_GROWTH = '--heap-growing-percent=300';
+const HEAP_GROWTH = '--heap-growing-percent=300';
 
 interface RawCoordinator {
   readonly config?: string;
@@ -96,7 +96,7 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
   optimizeEarly();
-  if (coordinator.config.ensemble !== undefined) setFlagsFromString(MEMBER_HEAP_GROWTH);
+  setFlagsFromString(HEAP_GROWTH);
   const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
   return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }

@@ -60,6 +60,9 @@ const SLOW_TAKEOVER: readonly Patch[] = [
   },
 ];
 
+/** The primary packs tasks with short delays too, so that packed tasks meet cancellations, moves and faults. */
+const EARLY_PACKING: Patch = { find: 'const UNPACK_AHEAD_MS = 5_000;', replace: 'const UNPACK_AHEAD_MS = 20;' };
+
 /** Spreads tasks over 4 buckets instead of 256, with pages to match. A short run otherwise spends much of its time on empty folders. */
 export const FEW_BUCKETS: readonly Patch[] = [
   { find: 'export const BUCKETS = 256;', replace: 'export const BUCKETS = 4;' },
@@ -68,6 +71,7 @@ export const FEW_BUCKETS: readonly Patch[] = [
   { find: '(hash32(name, 0) & 0xff)', replace: '(hash32(name, 0) & 3)' },
   ...SMALL_PAGES,
   ...SLOW_TAKEOVER,
+  EARLY_PACKING,
 ];
 
 /** Bundles a simulator from source into `outfile`, which must end in `.mjs`. */

@@ -11,7 +11,7 @@ export function withEnvFile(command: Command): Command {
   return command
     .option(
       '--env-file <file>',
-      'Load environment variables from this file; variables that are already set win (repeatable)',
+      'Load environment variables from this file; variables that are already set win (can be repeated)',
       (file: string, before: readonly string[] = []) => [...before, file],
     )
     .hook('preAction', (self) => loadEnvFiles(self.opts<{ envFile?: readonly string[] }>().envFile ?? [], process.env));

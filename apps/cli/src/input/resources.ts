@@ -19,7 +19,7 @@ export interface RawResources {
 export function withResources(command: Command, resourceHelp: string): Command {
   return command
     .option('--resource <name=amount>', resourceHelp, addAmount(RESOURCES_MAX))
-    .option('--devices <name=ids>', 'Devices to allocate, such as gpu=0,1 (repeatable)', addDevices);
+    .option('--devices <name=ids>', 'Devices to allocate, such as gpu=0,1 (can be repeated)', addDevices);
 }
 
 /** Parser for `--needs`. */

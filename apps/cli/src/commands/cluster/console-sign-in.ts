@@ -36,7 +36,7 @@ export function withSignIn(command: Command): Command {
   return command
     .option(
       '--grant <grant>',
-      'Rights of users, such as "group:on-call=read,operate queues:mail", "email:ADDRESS=read" or "user:NAME=read"; repeatable',
+      'Rights of users, such as "group:on-call=read,operate queues:mail", "email:ADDRESS=read" or "user:NAME=read"; can be repeated',
       (text: string, before: readonly string[] = []) => [...before, text],
     )
     .option('--oidc-issuer <url>', 'Sign users in through this OpenID Connect provider', issuerUrl)

@@ -63,7 +63,8 @@ const DRAIN_MS = 30_000;
 /** Extra time after draining, for in-flight writes and for handler processes to exit. */
 const STOP_MS_MAX = 15_000;
 
-const RESOURCE_HELP = 'Counted resource that tasks can ask for with --needs, such as cpu=16 or memory=64G (repeatable)';
+const RESOURCE_HELP =
+  'Counted resource that tasks can ask for with --needs, such as cpu=16 or memory=64G (can be repeated)';
 const EXAMPLES = examples(
   'reeve worker --handlers ./handlers.ts --slots 8',
   'reeve worker --commands --queues builds',
@@ -105,7 +106,7 @@ export function addWorker(program: Command, act: Act): void {
     .option('--fleet <name>', 'Fleet that this worker belongs to (default: "default")')
     .option('--release <name>', 'Name of the code that this worker runs, such as v42 (default: $REEVE_RELEASE)')
     .option('--pinned-only', "Take only the tasks that are pinned to this worker's release")
-    .option('--label <name=value>', 'Label that tasks can select with --on (repeatable)', addPair)
+    .option('--label <name=value>', 'Label that tasks can select with --on (can be repeated)', addPair)
     .option(
       '--session-timeout <duration>',
       "Heartbeat timeout before this worker's tasks are reassigned (default: 10s)",

@@ -48,7 +48,7 @@ export function addConfigExec(config: Command, act: Act, line: readonly string[]
     )
     .option('--prefix <text>', 'Prefix for environment variable names; not used with --out')
     .option('--once', 'Use the current values and do not watch for changes')
-    .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair)
+    .option('--label <name=value>', 'Subscriber label for targeted rollouts (can be repeated)', addPair)
     .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
   withSettingsAndExamples(
     withFollowOptions(exec),

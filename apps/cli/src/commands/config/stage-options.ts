@@ -16,7 +16,7 @@ const PERCENT = 100;
 export function withStageOptions(command: Command): Command {
   return command
     .option('--share <percent>', 'Roll out to this percentage of subscribers, such as 10%', optionValue(parseShare))
-    .option('--label <name=value>', 'Roll out to subscribers with this label (repeatable)', addPair);
+    .option('--label <name=value>', 'Roll out to subscribers with this label (can be repeated)', addPair);
 }
 
 /** Returns undefined if neither option is set. */

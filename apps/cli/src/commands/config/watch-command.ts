@@ -17,7 +17,7 @@ export function addConfigWatch(config: Command, act: Act): void {
     .summary('Print changes as they happen')
     .description('Print the old and new value of each change until interrupted. Reconnects automatically.')
     .addArgument(nameArgument('config_key', '[keys...]', 'Keys or key prefixes (default: all keys)'))
-    .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair);
+    .option('--label <name=value>', 'Subscriber label for targeted rollouts (can be repeated)', addPair);
   withSettingsAndExamples(
     withFollowOptions(watch),
     'reeve config watch',

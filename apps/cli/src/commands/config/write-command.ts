@@ -57,7 +57,7 @@ function addSet(config: Command, act: Act): void {
       nameOption(
         'config_assignment',
         '--expect <key=version>',
-        'Fail unless the key has this version; 0 means it must not exist (repeatable)',
+        'Fail unless the key has this version; 0 means it must not exist (can be repeated)',
       ).argParser(addPair),
     );
   withSettingsAndExamples(

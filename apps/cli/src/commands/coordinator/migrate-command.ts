@@ -89,7 +89,7 @@ function withSides(command: Command): Command {
 function withScope(command: Command): Command {
   return command
     .option('--path <path>', 'Root of the subtree to copy', '/')
-    .option('--exclude <path>', 'Subtree to skip (repeatable)', addPath)
+    .option('--exclude <path>', 'Subtree to skip (can be repeated)', addPath)
     .option('--quotas', 'Also copy the quotas under /zookeeper/quota')
     .option(
       '--counter-max <number>',

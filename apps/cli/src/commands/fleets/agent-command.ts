@@ -42,7 +42,7 @@ export function addAgent(program: Command, act: Act): void {
         'rolling deployments. When the agent stops, its workers keep running and the next agent adopts them.',
     )
     .option('--host <name>', 'Name of this host (default: host name)')
-    .option('--label <name=value>', 'Host label that fleets and tasks can select (repeatable)', addPair)
+    .option('--label <name=value>', 'Host label that fleets and tasks can select (can be repeated)', addPair)
     .option(
       '--memory <amount>',
       'Total memory available to workers, such as 8G (default: 75% of the memory of the container or machine)',
@@ -71,7 +71,7 @@ export function addAgent(program: Command, act: Act): void {
     );
   withResources(
     command,
-    'Counted resource to divide among workers, such as cpu=32 (repeatable; default: all CPUs, and --memory)',
+    'Counted resource to divide among workers, such as cpu=32 (can be repeated; default: all CPUs, and --memory)',
   );
   withSettings(withStartTimeout(command))
     .addHelpText(

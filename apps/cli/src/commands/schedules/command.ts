@@ -43,14 +43,14 @@ function addPut(schedules: Command, act: Act, command: readonly string[] | undef
     .addArgument(nameArgument('handler', '[handler...]', 'Handler to run'))
     .option('--workflow <file>', 'Workflow file to run instead of a handler')
     .option('--input <json>', 'Workflow input: JSON or @FILE')
-    .option('--cron <expression>', "Cron expression, such as '30 2 * * *' or @daily (repeatable)", addText)
+    .option('--cron <expression>', "Cron expression, such as '30 2 * * *' or @daily (can be repeated)", addText)
     .option('--every <duration>', 'Interval instead of --cron: 1s to 1y, aligned to the Unix epoch', duration)
     .addOption(
       nameOption('time_zone', '-z, --zone <name>', 'Time zone of --cron, such as Europe/Berlin (default: UTC)'),
     )
     .option('--from <time>', `Start time, ${TIME}`)
     .option('--to, --until <time>', 'End time, exclusive')
-    .option('--except <day>', 'Date to skip, such as 2026-12-25 (repeatable)', addText)
+    .option('--except <day>', 'Date to skip, such as 2026-12-25 (can be repeated)', addText)
     .option('--times <number>', 'Maximum number of runs', positive)
     .option('--phase <duration>', 'Offset of the --every interval', duration)
     .option('--spread <duration>', 'Maximum start delay, to spread load; constant for each schedule', duration);

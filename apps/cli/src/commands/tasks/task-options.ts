@@ -130,7 +130,7 @@ const TASK_FLAGS = {
     value: (raw) => (raw.once === true ? 'once' : undefined),
   },
   on: {
-    flags: flag('--on <name=value>', 'Run only on workers with this label, such as zone=a (repeatable)', addOnce),
+    flags: flag('--on <name=value>', 'Run only on workers with this label, such as zone=a (can be repeated)', addOnce),
     value: (raw) => raw.on,
   },
   memoryMb: {
@@ -144,7 +144,7 @@ const TASK_FLAGS = {
   needs: {
     flags: flag(
       '--needs <name=amount>',
-      'Resource to hold while the task runs, such as cpu=4, memory=16G or gpu=1 (repeatable)',
+      'Resource to hold while the task runs, such as cpu=4, memory=16G or gpu=1 (can be repeated)',
       addNeed,
     ),
     value: (raw) => raw.needs && toGivenResources(raw.needs),
@@ -174,13 +174,13 @@ const TASK_FLAGS = {
     value: (raw) => raw.parallel,
   },
   tags: {
-    flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag),
+    flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (can be repeated)', addTag),
     value: (raw) => raw.tag,
   },
   sensitive: {
     flags: flag(
       '--sensitive <path>',
-      'Path in the payload and result that the console masks, such as user.email (repeatable)',
+      'Path in the payload and result that the console masks, such as user.email (can be repeated)',
       (path, before: readonly string[] = []) => [...before, path],
     ),
     value: (raw) => raw.sensitive,
@@ -193,7 +193,7 @@ const TASK_FLAGS = {
   keys: {
     flags: flag(
       '--key <family:value>',
-      'Concurrency key; tasks with the same "serial:…" key run one at a time (repeatable, up to 4)',
+      'Concurrency key; tasks with the same "serial:…" key run one at a time (can be repeated, up to 4)',
       (key, before: readonly string[] = []) => [...before, key],
     ),
     value: (raw) => raw.key,
@@ -203,7 +203,7 @@ const TASK_FLAGS = {
     value: (raw) => raw.keepOrder,
   },
   cost: {
-    flags: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; repeatable)", addCost),
+    flags: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; can be repeated)", addCost),
     value: (raw) => raw.cost,
   },
   unique: { flags: uniqueFlags, value: toUniqueOptions },

@@ -15,7 +15,7 @@ export function workFlags(): readonly Option[] {
     new Option('-p, --payload <json>', 'Handler payload: JSON, @FILE, or - for standard input'),
     new Option('--shell <line>', 'Run this line with /bin/sh; arguments after "--" become $0, $1, …'),
     new Option('--cwd <directory>', 'Working directory of the command on the worker'),
-    new Option('--env <name=value>', 'Environment variable for the command (repeatable)').argParser(addPair),
+    new Option('--env <name=value>', 'Environment variable for the command (can be repeated)').argParser(addPair),
   ];
 }
 

@@ -38,7 +38,7 @@ function addSubmit(workflows: Command, act: Act): void {
       deadlineDuration,
     )
     .addOption(retainOption())
-    .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (repeatable)', addTag)
+    .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (can be repeated)', addTag)
     .option('--fairness-key <tenant>', 'Tenant of the workflow and its tasks, for fair scheduling')
     .option('--id <id>', 'Task id (UUID version 7), which makes the submission idempotent')
     .option('-w, --wait', 'Wait for the workflow and print its result; exit with 1 unless it succeeds')

@@ -108,7 +108,7 @@ function addCreate(znode: Command, act: Act, line: readonly string[] | undefined
       'Delete the znode once it has no children and has not been modified for this long',
       duration,
     )
-    .option('--acl <entry>', 'ACL entry as scheme:id:perms (repeatable; default: world:anyone:rwcda)', addAcl);
+    .option('--acl <entry>', 'ACL entry as scheme:id:perms (can be repeated; default: world:anyone:rwcda)', addAcl);
   withSettings(command)
     .addHelpText(
       'after',

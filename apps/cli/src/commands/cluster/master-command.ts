@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { type Logger, MEBIBYTE } from '@reeve/base';
 import type { MasterCount } from '@reeve/master';
 import type { Command } from 'commander';
@@ -13,7 +14,6 @@ import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
-import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { limitInlining, optimizeEarly } from '../../processes/optimize-early.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
@@ -31,6 +31,8 @@ interface RawMaster extends RawStart, RawMetrics {
   readonly retainFailed?: number;
 }
 
+/** By default V8 lets the heap grow to four times its live size, which for a master is mostly the backlog. */
+const HEAP_GROWTH = '--heap-growing-percent=20';
 /** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
@@ -98,7 +100,8 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
     ...(raw.retainFailed === undefined ? {} : { retainFailedMs: Math.max(1, raw.retainFailed) }),
   };
   const served = await serveMetrics(raw, () => loadMetrics(logger), logger);
-  const stopLimitingHeap = limitHeapGrowth();
+  // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
+  setFlagsFromString(HEAP_GROWTH);
   const onCount = (count: MasterCount) => served?.metrics.count(count);
   const watch = new CrashWatch(context.settings);
   const running = await startService(context, { ...raw, logger }, async () => {
@@ -112,7 +115,6 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   const stop = async () => {
     await running.stop().finally(() => served?.stop());
     watch.stop();
-    stopLimitingHeap();
   };
   optimizeEarly();
   limitInlining();

@@ -250,11 +250,13 @@ export class Reeve {
 
   /** Like `submitMany`, but resolves with all handles in order. If a request of an array is invalid, it submits none. */
   async submitAll(requests: Iterable<TaskRequest>, options: SubmitManyOptions = {}): Promise<readonly TaskHandle[]> {
+    // The caller may reuse its array as soon as this returns a promise.
+    const copy = Array.isArray(requests) ? [...requests] : undefined;
     // A middleware may yet complete a request.
     const batches =
-      Array.isArray(requests) && requests.length > 1 && this.#middleware.length === 0
-        ? this.#sendMany(requests, options, await checkTasks(requests))
-        : this.submitMany(requests, options);
+      copy !== undefined && copy.length > 1 && this.#middleware.length === 0
+        ? this.#sendMany(copy, options, await checkTasks(copy))
+        : this.submitMany(copy ?? requests, options);
     const handles: TaskHandle[] = [];
     for await (const some of batches) handles.push(...some);
     return handles;

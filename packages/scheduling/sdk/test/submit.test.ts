@@ -258,11 +258,20 @@ describe('submit()', () => {
     ],
     ['no handler', (sdk) => sdk.submit(undefined as never), 'handler that has no name'],
     ['a name for a request', (sdk) => sdk.submitAll(['resize' as never]), 'Invalid task "resize"'],
+    ['null for a request', (sdk) => sdk.submitAll([{ handler: 'a' }, null as never]), 'index 1: Invalid task null'],
   ])('rejects %s from a JavaScript caller before sending anything', async (_what, submit, message) => {
     await expect(submit(reeve)).rejects.toMatchObject({
       code: 'invalid_task',
       message: expect.stringContaining(message),
     });
+  });
+
+  test('submitAll() submits the requests that the array had when it was called', async () => {
+    const requests = [1, 2, 3].map((payload) => ({ handler: 'a', payload, queue: 'reused' }));
+    const submitting = reeve.submitAll(requests, { batchMax: 1 });
+    requests.length = 0;
+    expect(await submitting).toHaveLength(3);
+    expect(await reeve.tasks.count({ queue: 'reused' })).toBe(3);
   });
 
   test('omits undefined environment variables', async () => {

@@ -414,7 +414,9 @@ function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[
 }
 
 function newTask(request: TaskRequest): OwnTask {
-  return withTrace(findCallerTrace(request), buildTask(request));
+  // First, because it rejects a request that is no object.
+  const task = buildTask(request);
+  return withTrace(findCallerTrace(request), task);
 }
 
 function buildTask(request: TaskRequest): OwnTask {

@@ -373,6 +373,8 @@ export class SchedulerState implements ClusterStateListener {
     if (this.#preloaded.has(view)) return;
     this.#repairs.mark(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#clock.now);
+    const dueAt = view.lastKnownDueAt;
+    if (dueAt !== undefined) this.#backlog.inheritDelayed(ensurePending(view), dueAt);
     if (view.phase === 'waiting') this.#waiting.update(view);
     if (view.phase === 'assigned') this.reads.inherit(view);
   }

@@ -55,6 +55,12 @@ export class TaskBacklog {
     this.restoreDelayed(task);
   }
 
+  /** Adds an unread task that was due at `dueAt` when an earlier term of this master ended. */
+  inheritDelayed(task: PendingTask, dueAt: number): void {
+    this.#unread.addDelayed(task, dueAt);
+    this.#gates.serial.add(task);
+  }
+
   /** Sets the timer of a task that is already counted as delayed. */
   restoreDelayed(task: PendingTask): void {
     this.#delayed.push(task, task.notBefore);

@@ -9,7 +9,9 @@ import {
   type PathKind,
   parseSignalName,
   type TaskId,
+  taskIdTime,
 } from '@reeve/tasks';
+import { toCompactNumber } from '../backlog/compact-number.ts';
 import type { PackedTask } from '../backlog/pending-task.ts';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { PackedTasks } from './packed-tasks.ts';
@@ -428,6 +430,7 @@ export class ClusterState {
   #unpack(packed: PackedTask): TaskView {
     const view = this.#addView(packed.taskId);
     view.setFlag('hasSpec', 'there');
+    view.countedForMs = toCompactNumber(packed.notBefore - taskIdTime(packed.taskId));
     this.listener.taskUnpacked?.(view, packed);
     return view;
   }

@@ -141,7 +141,7 @@ describe('after a lost connection, the next term of a master', () => {
   test('starts a task whose delay was removed meanwhile', () => {
     const tree = delay({});
     tree.cluster.ignore();
-    tree.specs.set(idOf(1), specOf());
+    tree.specs.set(idOf(1), specOf({ notBefore: 0 }));
     tree.takeOver(1);
     tree.worker('w');
     expect(tree.plan(1)).toEqual({ w: [idOf(1)] });

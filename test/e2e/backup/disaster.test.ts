@@ -70,7 +70,11 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   );
   const history = await fresh.archived(second.runs + 1);
   expect(history.gaps.map(({ cause }: { cause: string }) => cause)).toEqual(['coordinators_restored']);
-  expect(await fresh.succeed('history', 'verify')).toMatchObject({ failed: 0 });
+  // The load can delete a task between the last snapshot and the copy of its payload. The backup counts those.
+  const [verified] = (await fresh.run('history', 'verify')).json;
+  expect(verified.failed).toBeLessThanOrEqual(second.deletedBlobs);
+  for (const { taskId } of verified.problems)
+    expect(await fresh.succeed('tasks', 'get', taskId)).toMatchObject({ spec: { tags: { fate: 'deleted' } } });
   expect(await fresh.succeed('status')).not.toHaveProperty('blobProblems');
   expect(await fresh.succeed('backup', '--to', backups)).toMatchObject({ state: 'complete' });
 

@@ -461,7 +461,9 @@ function bindAbortSignal(signal: AbortSignal, request: Request): void {
   request.onSettled = onAbort(signal, abort);
 }
 
-function toReadTrailer({ truncateAfterBytes, firstLines = false }: MultiReadOptions): readonly number[] | undefined {
-  if (truncateAfterBytes === undefined && !firstLines) return undefined;
-  return [truncateAfterBytes ?? 2 ** 31 - 1, Number(firstLines)];
+function toReadTrailer(options: MultiReadOptions): readonly number[] | undefined {
+  const { truncateAfterBytes, firstLines = false, changedSince } = options;
+  if (truncateAfterBytes === undefined && !firstLines && changedSince === undefined) return undefined;
+  const trailer = [truncateAfterBytes ?? 2 ** 31 - 1, Number(firstLines)];
+  return changedSince === undefined ? trailer : [...trailer, Math.floor(changedSince / 2 ** 32), changedSince | 0];
 }

@@ -77,6 +77,11 @@ export interface MultiReadOptions extends RequestOptions {
    * Other servers ignore it.
    */
   readonly firstLines?: boolean;
+  /**
+   * A Reeve coordinator lists only the children that were created or written, or gained or lost a child, at or after this zxid.
+   * Other servers list all children.
+   */
+  readonly changedSince?: number;
   /** Resolves the paths from the server's root, as for the znodes below `/zookeeper` that describe the server. */
   readonly ignoreChroot?: boolean;
 }

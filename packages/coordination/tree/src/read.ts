@@ -26,6 +26,8 @@ export interface ReadContext {
   readonly capacityBytes?: number;
   /** Set within a multiRead that asks for the first line of each znode. */
   readonly firstLines?: boolean;
+  /** Set within a multiRead that lists only the children that have changed since this zxid. */
+  readonly changedSince?: number;
 }
 
 /** The operations that read the tree. They change only the client's own watches. */
@@ -154,7 +156,8 @@ function listChildren(reading: ReadContext, request: RequestOf<'getChildren'>): 
   const znode = readable(reading, request.path);
   if (typeof znode === 'string') return znode;
   if (request.watch) reading.watches.armOnce(reading.requester.id, request.path, 'children');
-  znode.writeChildNames(reading.writer);
+  if (reading.changedSince === undefined) znode.writeChildNames(reading.writer);
+  else znode.writeChangedChildNames(reading.writer, reading.changedSince);
   return znode;
 }
 
@@ -200,8 +203,9 @@ function readWhoAmI({ requester, writer }: ReadContext): undefined {
  */
 function readMulti(context: ReadContext, parts: RequestOf<'multiRead'>): undefined {
   const { writer } = context;
-  const { truncateAfterBytes = MULTI_READ_BYTES_MAX, firstLines } = parts;
-  const reading = firstLines === true ? { ...context, firstLines } : context;
+  const { truncateAfterBytes = MULTI_READ_BYTES_MAX, firstLines, changedSince } = parts;
+  const withLines = firstLines === true ? { ...context, firstLines } : context;
+  const reading = changedSince === undefined ? withLines : { ...withLines, changedSince };
   const lengthMax = writer.length + Math.min(Math.max(0, truncateAfterBytes), MULTI_READ_BYTES_MAX);
   for (const part of parts) {
     const start = writer.length;

@@ -192,6 +192,17 @@ export class Znode implements ZnodeView {
     }
   }
 
+  /** Like `writeChildNames`, for the children whose data or list of children has changed at or after a zxid. */
+  writeChangedChildNames(writer: Writer, sinceZxid: number): void {
+    const changed: ZnodeId[] = [];
+    for (const id of this.#store.children(this.id)) {
+      const child = new Znode(this.#store, id);
+      if (child.mzxid >= sinceZxid || child.pzxid >= sinceZxid) changed.push(id);
+    }
+    writer.int(changed.length);
+    for (const id of changed) this.#store.writeName(id, writer);
+  }
+
   /** The znode count and data bytes of this subtree, including this znode. */
   get usage(): { znodes: number; bytes: number } {
     const usage = { znodes: 1, bytes: this.dataLength };

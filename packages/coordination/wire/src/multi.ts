@@ -47,22 +47,26 @@ export const multiRequest: Codec<readonly MultiPart[]> = partsCodec<MultiPart>(w
 
 /**
  * The operations of a multiRead. Reeve's client may append two integers: the reply size after which the rest are to be skipped,
- * and 1 to get only the first line of each znode's data.
+ * and 1 to get only the first line of each znode's data. A long may follow: the zxid since which listed children have changed.
  */
 export type MultiReadRequest = readonly MultiReadPart[] & {
   readonly truncateAfterBytes?: number;
   readonly firstLines?: boolean;
+  readonly changedSince?: number;
 };
 
 const readParts = partsCodec<MultiReadPart>(reads);
 const TRAILER_BYTES = 8;
+const ZXID_BYTES = 8;
 
 export const multiReadRequest: Codec<MultiReadRequest> = {
   ...readParts,
   decode(reader) {
     const parts = readParts.decode(reader);
-    if (reader.remaining !== TRAILER_BYTES) return parts;
-    return Object.assign(parts, { truncateAfterBytes: reader.int(), firstLines: reader.int() === 1 });
+    const hasZxid = reader.remaining === TRAILER_BYTES + ZXID_BYTES;
+    if (reader.remaining !== TRAILER_BYTES && !hasZxid) return parts;
+    const options = { truncateAfterBytes: reader.int(), firstLines: reader.int() === 1 };
+    return Object.assign(parts, options, hasZxid && { changedSince: reader.long() });
   },
 };
 

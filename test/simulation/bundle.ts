@@ -50,12 +50,12 @@ const SLOW_TAKEOVER: readonly Patch[] = [
       async #readLate(kind, tasks) {
         const delayMs = this.epoch > 1 && kind === this.#slowKind ? this.#slowUntil - performance.now() : 0;
         if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
-        return kind === 'waiting' ? this.#reader.readTasks(this.#store, tasks) : this.#store.readTasks(tasks);
+        return kind === 'waiting' ? this.#reader.readTasks(tasks) : this.#store.readTasks(tasks);
       }`,
   },
   { find: 'found = await this.#store.readTasks(tasks);', replace: "found = await this.#readLate('running', tasks);" },
   {
-    find: '(tasks, await this.#reader.readTasks(this.#store, tasks))',
+    find: '(tasks, await this.#reader.readTasks(tasks))',
     replace: "(tasks, await this.#readLate('waiting', tasks))",
   },
 ];

@@ -37,6 +37,18 @@ const READS_BY_COUNT: readonly Patch[] = [
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'rewritten-spec-is-kept': {
+    bug: 'a master keeps the old due time of a task that was started while it was disconnected',
+    patches: [{ find: "RECORD_FOLDERS = ['tasks', ", replace: 'RECORD_FOLDERS = [' }],
+    rules: ['progress'],
+    plan: 'changes-during-disconnection.plan',
+  },
+  'signal-during-disconnection': {
+    bug: 'a task keeps waiting for a signal that was sent while the master was disconnected',
+    patches: [{ find: "'retries', 'signals'] as const;", replace: "'retries'] as const;" }],
+    rules: ['progress'],
+    plan: 'changes-during-disconnection.plan',
+  },
   'turn-ignores-retry': {
     bug: 'a turn is accepted although the latest turn was retried after its submitter had read it',
     patches: [{ find: '(finishedAt ?? Number(at)) === Number(at)', replace: 'true' }],

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { AccessRules } from '@reeve/access';
+import { Client } from '@reeve/client';
 import { type MasterOptions, runMaster } from '@reeve/master';
 import { JournalStore, PrimaryStore, recordWorkerStop, TaskChangesStore, UniqueStore } from '@reeve/task-store';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
@@ -362,6 +363,48 @@ describe('failover', () => {
     await proxy.accept();
     const worker = await fleet.worker('w', { queues: ['other'] });
     await worker.has(taskId);
+  });
+
+  test.each(['primary', 'standby'])(
+    'after a reconnect, a %s reads only the task that was started meanwhile',
+    async (role) => {
+      const fleet = await stage();
+      const first = role === 'standby' ? await fleet.master('first') : undefined;
+      const proxy = await startFaultProxy(Number(coordinator.address.split(':')[1]));
+      const master = await fleet.master('m', { connect: proxy.address });
+      const delayed = { notBefore: Date.now() + 3_600_000 };
+      const [started, ...others] = [
+        await fleet.submit(delayed),
+        await fleet.submit(delayed),
+        await fleet.submit(delayed),
+      ];
+      const countRead = ({ term, preloaded } = master.report()) => term?.queues[0]?.delayed ?? preloaded;
+      await eventually(() => countRead() === 3, { what: 'the tasks are read' });
+      const worker = await fleet.worker('w');
+      await proxy.refuse();
+      await eventually(() => master.role === 'away', { what: 'the master is disconnected' });
+      await first?.stop();
+      await fleet.changes.start([started]);
+      const multiRead = jest.spyOn(Client.prototype, 'multiRead');
+      await proxy.accept();
+      await worker.has(started);
+      await eventually(() => countRead() === 2, { what: 'the other tasks are delayed' });
+      const paths = multiRead.mock.calls.flatMap(([parts]) => parts.map(({ path }) => path));
+      multiRead.mockRestore();
+      expect(others.filter((taskId) => paths.includes(fleet.layout.task(taskId)))).toEqual([]);
+    },
+  );
+
+  test('a listing of changes names the children that were created, written or given a child since a zxid', async () => {
+    const { client } = await stage();
+    for (const path of ['', '/same', '/written', '/parent']) await client.create(`/changes${path}`, null);
+    const { mzxid } = await client.setData('/changes/written', null);
+    for (const path of ['/changes/parent/child', '/changes/created']) await client.create(path, null);
+    const list = (changedSince: number) =>
+      client.multiRead([{ op: 'getChildren', path: '/changes' }], { changedSince });
+    expect(await list(mzxid)).toEqual([{ ok: true, children: ['written', 'parent', 'created'] }]);
+    expect(await list(mzxid + 1)).toEqual([{ ok: true, children: ['parent', 'created'] }]);
+    expect(await list(mzxid + 2 ** 31)).toEqual([{ ok: true, children: [] }]);
   });
 
   test('a master rejoins the election when its candidate is deleted', async () => {

@@ -6,7 +6,7 @@ import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
-import { ClusterState, type PreloadedSpecs, SchedulerState, type TaskView } from '@reeve/scheduler';
+import { ClusterState, type PreloadedRecords, SchedulerState, StandbyState, type TaskView } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
 import {
   addFolders,
@@ -293,12 +293,16 @@ export class MasterSession {
   #standBy(): void {
     this.#become('backup');
     if (this.#isStopped || this.#term !== undefined || !this.#watcher.isSynced) return;
-    const { clock, logger } = this.#settings;
-    const reader = this.#reader;
-    this.#preloader ??= new Preloader({ cluster: this.#cluster, reader, limitsFollower: this.#limits, clock, logger });
+    if (this.#preloader === undefined) this.#startPreloading();
   }
 
-  #stopPreloading(): PreloadedSpecs | undefined {
+  #startPreloading(state?: StandbyState): void {
+    const { clock, logger } = this.#settings;
+    const parts = { cluster: this.#cluster, reader: this.#reader, limitsFollower: this.#limits };
+    this.#preloader = new Preloader({ ...parts, clock, logger }, state);
+  }
+
+  #stopPreloading(): PreloadedRecords | undefined {
     const preloaded = this.#preloader?.stop();
     this.#preloader = undefined;
     return preloaded;
@@ -359,9 +363,12 @@ export class MasterSession {
     const { logger } = this.#settings;
     const restore = await RestoreGuard.open({ ...parts, cluster: this.#cluster, logger, onCount: this.#onCount });
     const retention = await this.#chooseRetention();
+    await this.#preloader?.scanned;
     // If the connection was lost meanwhile, the next reconciliation starts the term.
     if (this.#isStopped || !this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
     this.#clock = clock;
+    // A write of an earlier term may have added a batch after that term ended.
+    this.#cluster.forgetBatches();
     // Restart their age, because the coordinator that created them may have had a different clock.
     for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });
     const state = new SchedulerState(this.#cluster, clock.now(), this.#stopPreloading());
@@ -428,15 +435,16 @@ export class MasterSession {
     return { ...chooseRetentionLimits(this.#settings, server, capacityBytes), retainFamilyBytes };
   }
 
-  /** Also discards the preloaded specs, because a spec may be rewritten unnoticed while the connection is lost. */
+  /** The records that the term has read are kept for this master's next term. */
   #endTerm(reason: string): void {
-    this.#stopPreloading();
-    this.#cluster.ignore();
+    if (this.#isStopped) this.#stopPreloading();
     const term = this.#term;
     if (term === undefined) return;
     this.#term = undefined;
     clearTimeout(this.#stableTimer);
     term.stop();
+    this.#cluster.ignore();
+    if (!this.#isStopped) this.#startPreloading(new StandbyState(this.#cluster, term.records));
     this.#settings.logger.info({ event: 'primary_ended', epoch: term.epoch, reason }, 'stopped assigning tasks');
   }
 
@@ -494,9 +502,9 @@ export class MasterSession {
     this.#stopListening();
     this.#rebalancer.stop();
     clearTimeout(this.#retry);
+    this.#isStopped = true;
     this.#endTerm(`session ${state}`);
     this.#become('away');
-    this.#isStopped = true;
     this.#end();
   }
 

@@ -24,6 +24,8 @@ const READS_IN_FLIGHT = 8;
 const NAMES_IN_FLIGHT = 26_000;
 /** A step is `steps/<bucket>/<id>/<hash>`. */
 const STEP_DEPTH = 3;
+/** The folders of the records that a master keeps of a waiting task. */
+const RECORD_FOLDERS = ['tasks', 'retries', 'signals'] as const;
 
 export interface ClusterWatcherOptions {
   readonly client: Coordination;
@@ -38,7 +40,7 @@ type Listing = { readonly folder: Folder | JournalFolder; readonly path: string 
 
 /**
  * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so all folders are
- * listed again after every reconnect.
+ * listed again after every reconnect. A second listing then finds the tasks whose records were rewritten (ADR 92).
  *
  * It does not use `TreeMirror`, which would store a million task names a second time, and would list every folder with
  * its own request, including irrelevant ones.
@@ -52,6 +54,8 @@ export class ClusterWatcher {
   #losses = 0;
   #synced = -1;
   #server: ServerKind = 'zookeeper';
+  /** The cluster state reflects every transaction before this one. */
+  #zxid = 0;
 
   constructor(options: ClusterWatcherOptions) {
     this.#options = options;
@@ -84,6 +88,7 @@ export class ClusterWatcher {
     const keys = `${layout.uniques}/`;
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
       if (event.content !== undefined) this.#server = 'reeve';
+      if (this.#synced === this.#losses) this.#zxid = Math.max(this.#zxid, event.zxid);
       const location = layout.locate(event.path);
       if (location === undefined && (event.path.startsWith(keys) || event.path.startsWith(others))) return;
       cluster.apply(event, location);
@@ -95,6 +100,7 @@ export class ClusterWatcher {
     while (!this.isSynced) {
       const losses = this.#losses;
       await Promise.all([this.#muteSteps(), this.#list()]);
+      if (this.#synced >= 0) await this.#listChanged();
       this.#synced = losses;
     }
   }
@@ -127,6 +133,17 @@ export class ClusterWatcher {
     await this.#listAll(owned);
     await this.#listBuckets(bucketListings(layout));
     await Promise.all(JOURNAL_FOLDERS.map((kind) => this.#listJournals(kind)));
+  }
+
+  /** A server that cannot filter a listing names every task, so that all records are read again. */
+  async #listChanged(): Promise<void> {
+    const { client, layout, cluster } = this.#options;
+    const paths = RECORD_FOLDERS.flatMap((folder) => buckets.map((bucket) => `${layout[folder]}/${bucket}`));
+    await eachLimited(chunk(paths, FOLDERS_PER_READ), READS_IN_FLIGHT, async (some) => {
+      const parts = some.map((path): ReadPart => ({ op: 'getChildren', path }));
+      const results = await client.multiRead(parts, { changedSince: this.#zxid });
+      for (const [i, result] of results.entries()) cluster.missedWrites(toChildren(some[i] as string, result));
+    });
   }
 
   /** These buckets are created on first use, so most of them are missing. */

@@ -1,7 +1,6 @@
 import { type Clock, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
-import { type ClusterState, type PreloadedSpecs, StandbyState } from '@reeve/scheduler';
-import type { RecordResult, TaskSpec } from '@reeve/tasks';
+import { type ClusterState, type PreloadedRecords, StandbyState, type TaskRecords } from '@reeve/scheduler';
 import type { LimitsFollower } from './limits-follower.ts';
 import type { SpecReader } from './spec-reader.ts';
 
@@ -19,18 +18,25 @@ export interface PreloaderOptions {
   readonly logger: Logger;
 }
 
-/** Reads the specs of waiting tasks on a standby, so that it need not read them when it takes over. */
+/** Reads the records of waiting tasks on a standby, so that it need not read them when it takes over. */
 export class Preloader {
   readonly #options: PreloaderOptions;
   readonly #ticker = setInterval(() => this.#tick(), TICK_MS);
-  /** Created at the first tick, so that a master that is elected at once does not scan its tasks twice. */
+  /** Unless a term has left one, it is created at the first tick, so that a master that is elected at once does not scan its tasks twice. */
   #state: StandbyState | undefined;
+  #scanned = Promise.resolve();
   #pause: NodeJS.Timeout | undefined;
   #isReading = false;
   #isClusterBusy = false;
 
-  constructor(options: PreloaderOptions) {
+  constructor(options: PreloaderOptions, state?: StandbyState) {
     this.#options = options;
+    if (state !== undefined) this.#begin(state);
+  }
+
+  /** Resolves once the tasks that existed at first have been scanned, which takes over the records of an earlier term. */
+  get scanned(): Promise<void> {
+    return this.#scanned;
   }
 
   /** Number of waiting tasks whose specs are read. */
@@ -38,8 +44,8 @@ export class Preloader {
     return this.#state?.preloaded.count ?? 0;
   }
 
-  /** Returns the specs read so far. They are current only until the next event. */
-  stop(): PreloadedSpecs | undefined {
+  /** Returns the records read so far. They are current only until the next event. */
+  stop(): PreloadedRecords | undefined {
     clearInterval(this.#ticker);
     clearTimeout(this.#pause);
     const preloaded = this.#state?.preloaded;
@@ -47,10 +53,19 @@ export class Preloader {
     return preloaded;
   }
 
+  #begin(state: StandbyState): StandbyState {
+    this.#state = state;
+    this.#scanned = new Promise((resolve) => {
+      const scan = (): unknown => (state === this.#state && state.scan() ? setImmediate(scan) : resolve());
+      scan();
+    });
+    return state;
+  }
+
   #tick(): void {
-    this.#state ??= new StandbyState(this.#options.cluster);
-    this.#isClusterBusy = this.#state.tick() >= BUSY_CHANGES_MIN;
-    if (!this.#isReading) void this.#read(this.#state);
+    const state = this.#state ?? this.#begin(new StandbyState(this.#options.cluster));
+    this.#isClusterBusy = state.tick() >= BUSY_CHANGES_MIN;
+    if (!this.#isReading) void this.#read(state);
   }
 
   /** Never rejects. The next tick repeats a read that failed. */
@@ -62,9 +77,10 @@ export class Preloader {
     const startedAt = clock.now();
     try {
       await limitsFollower.catchUp();
-      const specs = await reader.readSpecs(views.map(({ taskId }) => taskId));
+      const unread = views.map(({ taskId, retried }) => ({ taskId, requirements: undefined, retryUnread: retried }));
+      const found = await reader.readTasks(unread);
       if (state !== this.#state) return;
-      for (const [at, view] of views.entries()) state.learn(view, specs[at] as RecordResult<TaskSpec>);
+      for (const [at, view] of views.entries()) state.learn(view, found[at] as TaskRecords);
       const pauseMs = this.#isClusterBusy ? (clock.now() - startedAt) * BUSY_PAUSE_FACTOR : 0;
       this.#pause = setTimeout(() => void this.#read(state), Math.max(0, Math.min(pauseMs, TICK_MS)));
     } catch (error) {

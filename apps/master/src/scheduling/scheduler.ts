@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import type {
+  KeptRecords,
   PendingTask,
   PlanLimits,
   QueueBacklog,
@@ -159,6 +160,11 @@ export class Scheduler {
   /** The fencing token of this term. */
   get epoch(): number {
     return this.#store.epoch;
+  }
+
+  /** What this term has read of the waiting tasks. */
+  get records(): KeptRecords {
+    return this.#state.records;
   }
 
   report(): TermReport {
@@ -332,7 +338,7 @@ export class Scheduler {
     this.#reads += 1;
     this.#run(async () => {
       if (after !== undefined) await after;
-      this.#learn(tasks, await this.#reader.readTasks(this.#store, tasks));
+      this.#learn(tasks, await this.#reader.readTasks(tasks));
       this.#reads -= 1;
     });
   }

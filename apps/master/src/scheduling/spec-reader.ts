@@ -1,6 +1,12 @@
 import type { Coordination } from '@reeve/client';
-import { type PendingTask, SpecTrimmer, type TaskRecords } from '@reeve/scheduler';
-import { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes, type PrimaryStore, TaskStore } from '@reeve/task-store';
+import { SpecTrimmer, type TaskRecords } from '@reeve/scheduler';
+import {
+  BYTES_PER_READ,
+  countTasksPerRead,
+  estimateTaskBytes,
+  readWaitingTasks,
+  type UnreadTask,
+} from '@reeve/task-store';
 import type { Layout, RecordResult, TaskId, TaskSpec } from '@reeve/tasks';
 
 /** Smaller specs are read again, which costs about as much as checking their versions. */
@@ -11,7 +17,7 @@ type FoundSpec = Extract<RecordResult<TaskSpec>, { readonly kind: 'found' }>;
 
 /**
  * Reads the waiting tasks of a namespace in batches of bounded size. It keeps large specs without their payloads, across
- * terms and connections. A primary or standby that is interrupted then only checks the versions of those it has read.
+ * terms and connections. Where a server cannot tell which specs changed during a disconnection, it then only checks their versions.
  */
 export class SpecReader {
   readonly #client: Coordination;
@@ -40,11 +46,14 @@ export class SpecReader {
   }
 
   /** Reads the unread records of tasks. If they are larger than expected, the last tasks get none. */
-  async readTasks(store: PrimaryStore, tasks: readonly PendingTask[]): Promise<readonly TaskRecords[]> {
+  async readTasks(tasks: readonly UnreadTask[]): Promise<readonly TaskRecords[]> {
     const kept = tasks.filter((task) => task.requirements === undefined && this.#kept.has(task.taskId));
     const unchanged = kept.length === 0 ? undefined : await this.#findUnchanged(kept.map(({ taskId }) => taskId));
     const hasSpec = (taskId: TaskId) => unchanged?.has(taskId) === true;
-    const found = await store.readTasks(tasks, { bytesMax: BYTES_PER_READ, hasSpec });
+    const found = await readWaitingTasks({ client: this.#client, layout: this.#layout }, tasks, {
+      bytesMax: BYTES_PER_READ,
+      hasSpec,
+    });
     if (unchanged === undefined && this.taskBytes < KEPT_BYTES_MIN) return found;
     return tasks.map(({ taskId }, at) => {
       const records = found[at] as TaskRecords;
@@ -53,19 +62,6 @@ export class SpecReader {
       this.#keep(taskId, records.spec);
       return records;
     });
-  }
-
-  /** Reads specs without their large payloads. */
-  async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
-    const specs = new Map<TaskId, RecordResult<TaskSpec>>(await this.#findUnchanged(taskIds));
-    const unread = taskIds.filter((taskId) => !specs.has(taskId));
-    const found = await new TaskStore(this.#client, this.#layout).readSpecOutlines(unread);
-    const isLarge = this.taskBytes >= KEPT_BYTES_MIN;
-    for (const [at, taskId] of unread.entries()) {
-      specs.set(taskId, found[at] as RecordResult<TaskSpec>);
-      if (isLarge) this.#keep(taskId, found[at]);
-    }
-    return taskIds.map((taskId) => specs.get(taskId) as RecordResult<TaskSpec>);
   }
 
   /** Returns the kept specs that have not been written since. Events about them may have been missed. */

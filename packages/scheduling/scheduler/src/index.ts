@@ -1,4 +1,5 @@
 /** The scheduling decisions of the primary: cluster state, backlog, placement and retention. */
+export type { KeptRecords } from './backlog/kept-records.ts';
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
 export { SubmitLinger } from './backlog/submit-linger.ts';
@@ -18,7 +19,7 @@ export type { Repair } from './repair.ts';
 export type { FinishedParent, FinishedTasks, Retention } from './retention/finished-tasks.ts';
 export { FINISHED_TASK_BYTES } from './retention/finished-tasks.ts';
 export { SchedulerState } from './scheduler-state.ts';
-export type { PreloadedSpecs } from './standby/preloaded-specs.ts';
+export type { PreloadedRecords } from './standby/preloaded-records.ts';
 export { SpecTrimmer } from './standby/spec-trimmer.ts';
 export { StandbyState } from './standby/standby-state.ts';
 export type { SchedulerCounts } from './statistics/backlog-statistics.ts';

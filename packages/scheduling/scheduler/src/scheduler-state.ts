@@ -1,5 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { KeyLimits, Refusal, TaskId } from '@reeve/tasks';
+import { KeptRecords } from './backlog/kept-records.ts';
 import type { PackedTask } from './backlog/pending-task.ts';
 import { ReadyQueues } from './backlog/ready-queues.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
@@ -28,7 +29,7 @@ import { WorkerRoster } from './placement/worker-roster.ts';
 import type { Repair } from './repair.ts';
 import { ExpiringTasks } from './retention/expiring-tasks.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
-import { PreloadedSpecs } from './standby/preloaded-specs.ts';
+import { PreloadedRecords } from './standby/preloaded-records.ts';
 import { BacklogStatistics } from './statistics/backlog-statistics.ts';
 import { HandlerOutcomes } from './statistics/handler-outcomes.ts';
 import { TaskCensus } from './statistics/task-census.ts';
@@ -43,6 +44,7 @@ const SUCCESS = { outcome: 'succeeded' } as const;
 export class SchedulerState implements ClusterStateListener {
   readonly specs: TaskSpecs;
   readonly reads: TaskReads;
+  readonly records: KeptRecords;
   readonly workers: WorkerRoster;
   readonly statistics: BacklogStatistics;
   readonly resources = new ResourceLedger((taskId) => this.#cluster.task(taskId)?.pending);
@@ -69,17 +71,18 @@ export class SchedulerState implements ClusterStateListener {
   readonly #deadlines = new Deadlines();
   readonly #repairs: PendingRepairs;
   readonly #assignedTwice: TaskId[] = [];
-  /** Waiting tasks that this master read as a standby, and has yet to adopt. */
-  readonly #preloaded: PreloadedSpecs;
+  /** Waiting tasks that this master read before this term, and has yet to adopt. */
+  readonly #preloaded: PreloadedRecords;
   readonly #lastStarts = new LastStarts();
   /** Whether the last plan reached its bound before it had decided anything. */
   #isPlanUnfinished = false;
 
-  constructor(cluster: ClusterState, now: number, preloaded = new PreloadedSpecs()) {
+  constructor(cluster: ClusterState, now: number, preloaded = new PreloadedRecords()) {
     this.census = new TaskCensus(cluster);
     this.outcomes = new HandlerOutcomes(now);
     this.#cluster = cluster;
     this.#preloaded = preloaded;
+    this.records = new KeptRecords(preloaded);
     this.#clock = { now };
     this.#repairs = new PendingRepairs(cluster, (view) => this.#deadlines.findMissed(view, this.#clock.now));
     this.#gates = new Gates({
@@ -106,6 +109,7 @@ export class SchedulerState implements ClusterStateListener {
       backlog: this.#backlog,
       gates: this.#gates,
       deadlines: this.#deadlines,
+      records: this.records,
     };
     const [repairs, readyQueues, workerLoads] = [this.#repairs, this.#readyQueues, this.#workerLoads];
     const specs = new TaskSpecs({ ...shared, preloaded, cancellations, expiringTasks, census });
@@ -145,6 +149,7 @@ export class SchedulerState implements ClusterStateListener {
       backlog: this.#backlog,
       census: this.census,
       isReferenced: (view, task) =>
+        this.records.has(task) ||
         this.#deadlines.has(task) ||
         this.expiringTasks.has(view) ||
         this.requests.has(view) ||
@@ -334,7 +339,7 @@ export class SchedulerState implements ClusterStateListener {
   /** Handles a task that was moved to another queue, promoted or restarted. If it is being assigned, the assignment stands. */
   specWritten(view: TaskView): void {
     this.finishedTasks.release(view);
-    if (this.#preloaded.has(view)) this.taskChanged(view, view.phase);
+    this.#dropPreloaded(view);
     this.census.specWritten(view);
     const task = view.pending;
     if (task === undefined) return;
@@ -343,12 +348,19 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   retryWritten(view: TaskView): void {
+    this.#dropPreloaded(view);
     this.census.retryWritten(view);
     view.pending?.retryWritten();
   }
 
   signalSent(view: TaskView, name: string): void {
+    this.#dropPreloaded(view);
     this.#waiting.suspended.signalSent(view, name);
+  }
+
+  /** Has a task read again if it is only preloaded. */
+  #dropPreloaded(view: TaskView): void {
+    if (this.#preloaded.has(view)) this.taskChanged(view, view.phase);
   }
 
   workerChanged(worker: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void {
@@ -373,8 +385,6 @@ export class SchedulerState implements ClusterStateListener {
     if (this.#preloaded.has(view)) return;
     this.#repairs.mark(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#clock.now);
-    const dueAt = view.lastKnownDueAt;
-    if (dueAt !== undefined) this.#backlog.inheritDelayed(ensurePending(view), dueAt);
     if (view.phase === 'waiting') this.#waiting.update(view);
     if (view.phase === 'assigned') this.reads.inherit(view);
   }

@@ -81,16 +81,18 @@ describe('ClusterState', () => {
     ]);
   });
 
-  test('reports listed znodes as written, because events may have been missed', () => {
+  test('reports a listed worker as written, and only those tasks that are named as changed', () => {
     const cluster = clusterOf(layout.worker('w'), layout.task(id), layout.retry(id));
     const told: string[] = [];
     cluster.listener = {
       ...cluster.listener,
       workerChanged: (worker, what) => told.push(`${worker.workerId} ${what}`),
-      retryWritten: (view) => told.push(view.taskId),
+      retryWritten: () => told.push('retry written'),
+      writesMissed: (view) => told.push(view.taskId),
     };
     cluster.list({ kind: 'worker' }, ['w']);
     cluster.list({ kind: 'retry', bucket }, [id]);
+    cluster.missedWrites([id, 'unknown']);
     expect(told).toEqual(['w written', id]);
   });
 });

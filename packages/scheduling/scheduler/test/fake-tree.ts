@@ -1,4 +1,10 @@
-import { ClusterState, type PendingTask, type PlanLimits, type PreloadedSpecs, SchedulerState } from '@reeve/scheduler';
+import {
+  ClusterState,
+  type PendingTask,
+  type PlanLimits,
+  type PreloadedRecords,
+  SchedulerState,
+} from '@reeve/scheduler';
 import { Layout, type RetryRecord, type TaskId, type TaskSpec, type WorkerRecord } from '@reeve/tasks';
 import { specOf, workerOf } from '../../tasks/test/fixtures.ts';
 
@@ -20,7 +26,7 @@ export class FakeTree {
   }
 
   /** Simulates a failover. */
-  takeOver(now = 0, preloaded?: PreloadedSpecs): SchedulerState {
+  takeOver(now = 0, preloaded?: PreloadedRecords): SchedulerState {
     this.#state = new SchedulerState(this.cluster, now, preloaded);
     return this.#state;
   }

@@ -124,26 +124,3 @@ test('TaskPacker keeps the objects of a task that has a pending signal', () => {
   tree.plan(1);
   expect(tree.cluster.task(idOf(1))?.hasSignals).toBe(true);
 });
-
-describe('after a lost connection, the next term of a master', () => {
-  const takeIds = ({ state }: FakeTree, countMax: number) =>
-    state.reads.takeUnread(countMax, Number.POSITIVE_INFINITY).map(({ taskId }) => taskId);
-
-  test('reads its delayed tasks by due time, packed or not, in turn with the others', () => {
-    const tree = delay({}, { notBefore: DUE + 1 }, { notBefore: 60_000 }, { notBefore: 1_000 }, { notBefore: DUE - 1 });
-    tree.cluster.ignore();
-    tree.submit(idOf(6));
-    tree.takeOver(1);
-    const batches = Array.from({ length: 5 }, () => takeIds(tree, 2));
-    expect(batches).toEqual([[4, 3], [6], [5, 1], [2], []].map((batch) => batch.map((n) => idOf(n))));
-  });
-
-  test('starts a task whose delay was removed meanwhile', () => {
-    const tree = delay({});
-    tree.cluster.ignore();
-    tree.specs.set(idOf(1), specOf({ notBefore: 0 }));
-    tree.takeOver(1);
-    tree.worker('w');
-    expect(tree.plan(1)).toEqual({ w: [idOf(1)] });
-  });
-});

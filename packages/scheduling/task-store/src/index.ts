@@ -45,6 +45,7 @@ export { readJournal, readJournalZnodes } from './read-journal.ts';
 export { readOutlines, readPages, sampleOutlines } from './read-pages.ts';
 export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './read-records.ts';
 export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './read-sizes.ts';
+export { readWaitingTasks, type UnreadTask } from './read-waiting-tasks.ts';
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SensitiveStore } from './sensitive-store.ts';

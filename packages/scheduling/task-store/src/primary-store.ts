@@ -42,9 +42,9 @@ import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { NO_VERSION, planFirstPin } from './pin-writes.ts';
-import { readFirstOutlines, readOutlines } from './read-pages.ts';
+import { readOutlines } from './read-pages.ts';
 import { readAll, toQuietWrite, toRecordResult, toSpecResult } from './read-records.ts';
-import { SignalStore } from './signal-store.ts';
+import { readWaitingTasks } from './read-waiting-tasks.ts';
 import type { SpecCache } from './spec-cache.ts';
 import { TaskStoreError } from './task-store-error.ts';
 import { readWorkerStops, type WorkerStop } from './worker-stops.ts';
@@ -60,13 +60,6 @@ interface AssignOptions extends RequestOptions {
   readonly specs?: SpecCache;
   /** Returns operations to commit with an assignment. Their refusal is reported as that of the first operation. */
   readonly extraParts?: ((decision: Decision) => readonly TransactionPart[]) | undefined;
-}
-
-interface ReadTasksOptions extends RequestOptions {
-  /** Stops after about this many bytes. The remaining tasks get no records. */
-  readonly bytesMax?: number;
-  /** Whether the caller already has a task's spec. */
-  readonly hasSpec?: (taskId: TaskId) => boolean;
 }
 
 export interface AssignmentKey {
@@ -371,35 +364,9 @@ export class PrimaryStore {
     await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), toParts }, options);
   }
 
-  /** Reads the unread records of waiting tasks in bulk. Large specs lose their payloads. */
-  async readTasks(
-    tasks: readonly PendingTask[],
-    { hasSpec, bytesMax, ...options }: ReadTasksOptions = {},
-  ): Promise<readonly TaskRecords[]> {
-    // Capture what is unread now, because the tasks may change before the replies arrive.
-    const paths: string[] = [];
-    const unread = tasks.map(({ taskId, requirements, retryUnread }) => {
-      const spec = requirements === undefined && hasSpec?.(taskId) !== true;
-      if (spec) paths.push(this.#layout.task(taskId));
-      if (retryUnread) paths.push(this.#layout.retry(taskId));
-      return { spec, retry: retryUnread };
-    });
-    const results = await (bytesMax === undefined
-      ? readOutlines(this.#client, paths, options)
-      : readFirstOutlines(this.#client, paths, { ...options, bytesMax }));
-    let at = 0;
-    const records = unread.map(({ spec, retry }): TaskRecords => {
-      // A task's spec and retry record are read together or not at all.
-      if (at === results.length) return {};
-      const found = spec ? { spec: toSpecResult(results[at++]) } : {};
-      return retry ? { retry: toRecordResult('retry', results[at++], decodeRetry), ...found } : found;
-    });
-    const waiting = [...records.keys()].filter((i) => awaitsSignal(records[i]));
-    if (waiting.length === 0) return records;
-    const taskIds = waiting.map((i) => (tasks[i] as PendingTask).taskId);
-    const pending = await new SignalStore(this.#client, this.#layout).listPending(taskIds, options);
-    const signalsAt = new Map(waiting.map((i, at) => [i, pending[at] ?? []]));
-    return records.map((found, i) => ({ ...found, signals: signalsAt.get(i) ?? [] }));
+  /** Reads the unread records of tasks in bulk. Large specs lose their payloads. */
+  readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
+    return readWaitingTasks({ client: this.#client, layout: this.#layout }, tasks, options);
   }
 
   /** Reads the records of deduplication keys. */
@@ -505,10 +472,6 @@ export class PrimaryStore {
       throw isFence ? new TaskStoreError({ code: 'deposed', epoch: this.epoch }, { cause: error }) : error;
     }
   }
-}
-
-function awaitsSignal({ retry }: TaskRecords = {}): boolean {
-  return retry?.kind === 'found' && (retry.value.suspended?.signals?.length ?? 0) > 0;
 }
 
 type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data: Buffer; readonly version: number };

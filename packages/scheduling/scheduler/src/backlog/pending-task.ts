@@ -234,9 +234,14 @@ export class PendingTask {
     PendingTask.#edit(this).isRetryInherited = true;
   }
 
-  /** When it began to wait for a worker. Its id may be much older, for example that of a child or an outbox row. */
+  /** To the second. Its id may be much older, for example that of a child or an outbox row. */
+  get submittedAt(): number {
+    return this.time + 1_000 * this.#submittedAfterS;
+  }
+
+  /** When it began to wait for a worker. */
   get readySince(): number {
-    return Math.max(this.time + 1_000 * this.#submittedAfterS, this.notBefore);
+    return Math.max(this.submittedAt, this.notBefore);
   }
 
   /** When it is due, in milliseconds since the epoch; 0 without a delay. */

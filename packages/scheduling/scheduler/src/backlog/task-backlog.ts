@@ -55,12 +55,6 @@ export class TaskBacklog {
     this.restoreDelayed(task);
   }
 
-  /** Adds an unread task that was due at `dueAt` when an earlier term of this master ended. */
-  inheritDelayed(task: PendingTask, dueAt: number): void {
-    this.#unread.addDelayed(task, dueAt);
-    this.#gates.serial.add(task);
-  }
-
   /** Sets the timer of a task that is already counted as delayed. */
   restoreDelayed(task: PendingTask): void {
     this.#delayed.push(task, task.notBefore);
@@ -105,6 +99,12 @@ export class TaskBacklog {
   /** Takes the next tasks to read. They stay in the `reading` stage until `enter` or `leave`. */
   takeUnread(countMax: number, pace: ReadPace): readonly PendingTask[] {
     return this.#unread.take(countMax, pace);
+  }
+
+  /** Takes one unread task, like `takeUnread`. */
+  beginReading(task: PendingTask): void {
+    this.#unread.drop(task);
+    task.beginReading();
   }
 
   learnSpec(task: PendingTask, spec: StoredSpec): void {

@@ -1,4 +1,11 @@
-import { type RecordResult, type RetryRecord, type TaskSpec, toTaskProgress, type UniqueRecord } from '@reeve/tasks';
+import {
+  findValue,
+  type RecordResult,
+  type RetryRecord,
+  type TaskSpec,
+  toTaskProgress,
+  type UniqueRecord,
+} from '@reeve/tasks';
 import { ensurePending } from '../cluster/adopted-tasks.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
@@ -7,10 +14,11 @@ import type { Gates } from '../gates/gates.ts';
 import type { Plan } from '../placement/placement.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import type { PlanClock } from '../plan-clock.ts';
-import type { PreloadedSpecs, PreloadedTask } from '../standby/preloaded-specs.ts';
+import type { PreloadedRecords, PreloadedTask } from '../standby/preloaded-records.ts';
 import type { HandlerOutcomes } from '../statistics/handler-outcomes.ts';
 import type { TaskCensus } from '../statistics/task-census.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
+import type { KeptRecords } from './kept-records.ts';
 import type { PendingTask } from './pending-task.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import type { TaskBacklog } from './task-backlog.ts';
@@ -34,7 +42,8 @@ interface TaskReadsOptions {
   readonly readyQueues: ReadyQueues;
   readonly waiting: WaitingTasks;
   readonly specs: TaskSpecs;
-  readonly preloaded: PreloadedSpecs;
+  readonly records: KeptRecords;
+  readonly preloaded: PreloadedRecords;
   readonly workerLoads: WorkerLoads;
   readonly gates: Gates;
   readonly steps: LimitedSteps;
@@ -53,7 +62,8 @@ export class TaskReads {
   readonly #readyQueues: ReadyQueues;
   readonly #waiting: WaitingTasks;
   readonly #specs: TaskSpecs;
-  readonly #preloaded: PreloadedSpecs;
+  readonly #records: KeptRecords;
+  readonly #preloaded: PreloadedRecords;
   readonly #workerLoads: WorkerLoads;
   readonly #gates: Gates;
   readonly #steps: LimitedSteps;
@@ -70,6 +80,7 @@ export class TaskReads {
     this.#readyQueues = options.readyQueues;
     this.#waiting = options.waiting;
     this.#specs = options.specs;
+    this.#records = options.records;
     this.#preloaded = options.preloaded;
     this.#workerLoads = options.workerLoads;
     this.#gates = options.gates;
@@ -111,11 +122,20 @@ export class TaskReads {
     if (retry?.kind === 'found') this.#countRetried(task, retry.value);
     if (retry?.kind === 'found') this.#outcomes.learnRetry(task, retry.value, this.#clock.now);
     if (spec?.kind === 'found') this.#specs.learn(task, spec);
-    if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
-    const view = retry === undefined ? undefined : this.#cluster.task(task.taskId);
+    if (retry === undefined) this.#waiting.enter(task);
+    else this.#applyRetry(task, findValue(retry), found.signals ?? NONE);
+    this.#waiting.checkDeadlines(task);
+    return 'learned';
+  }
+
+  /** Suspends a task in the `reading` stage, or adds it to the backlog. `record` is undefined if it no longer exists. */
+  #applyRetry(task: PendingTask, record: RetryRecord | undefined, signals: readonly string[]): void {
+    this.#records.learnRetry(task, record);
+    task.learnRetry(record);
+    const view = this.#cluster.task(task.taskId);
     if (view !== undefined) this.#gates.concurrency.update(view);
     if (view !== undefined && awaitsCancellation(view)) task.notBefore = 0;
-    const current = retry?.kind === 'found' && !task.retryUnread ? retry.value : undefined;
+    const current = task.retryUnread ? undefined : record;
     if (view !== undefined && current !== undefined) this.#census.offerRetry(view, current, this.#clock.now);
     const suspended = current && toTaskProgress(current).wake;
     if (view !== undefined && !task.retryUnread) this.#steps.learnWaits(view, suspended?.steps);
@@ -124,10 +144,8 @@ export class TaskReads {
       this.#backlog.leave(task);
       // Whether a step gets an offer depends on the workers that can resume its task.
       if (view !== undefined && suspended.steps !== undefined) this.#backlog.requireResumer(task, view);
-      this.#waiting.suspended.add(task, suspended, found.signals ?? []);
+      this.#waiting.suspended.add(task, suspended, signals);
     }
-    this.#waiting.checkDeadlines(task);
-    return 'learned';
   }
 
   /**
@@ -189,7 +207,7 @@ export class TaskReads {
 
   /** Adds the next slice of preloaded tasks to the backlog. Returns whether more are left. */
   adoptPreloaded(): boolean {
-    this.#adoptAll(this.#preloaded.takeSlice());
+    this.#adoptAll(this.#preloaded.takeSlice(this.#clock.now));
     return this.#preloaded.count > 0;
   }
 
@@ -199,11 +217,16 @@ export class TaskReads {
   }
 
   #adoptAll(tasks: readonly PreloadedTask[]): void {
-    for (const { view, spec } of tasks) {
+    for (const { view, spec, retry } of tasks) {
       const task = ensurePending(view);
       if (task.retryUnread) task.inheritRetry();
       this.#specs.learn(task, spec);
       this.#waiting.update(view);
+      // A locked task has its retry record read once it is unlocked.
+      if (retry !== undefined && task.stage === 'unread') {
+        this.#backlog.beginReading(task);
+        this.#applyRetry(task, retry, NONE);
+      }
       this.#waiting.checkDeadlines(task);
       if (view.retried) this.#backlog.updateUsage(view);
     }

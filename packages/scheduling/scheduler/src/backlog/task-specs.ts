@@ -7,9 +7,10 @@ import type { Cancellations } from '../durable/cancellations.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { PlanClock } from '../plan-clock.ts';
 import type { ExpiringTasks } from '../retention/expiring-tasks.ts';
-import type { PreloadedSpecs } from '../standby/preloaded-specs.ts';
+import type { PreloadedRecords } from '../standby/preloaded-records.ts';
 import { QueueTally } from '../statistics/queue-tally.ts';
 import type { TaskCensus } from '../statistics/task-census.ts';
+import type { KeptRecords } from './kept-records.ts';
 import type { PendingTask, StoredSpec } from './pending-task.ts';
 import type { TaskBacklog } from './task-backlog.ts';
 
@@ -19,7 +20,8 @@ interface TaskSpecsOptions {
   readonly backlog: TaskBacklog;
   readonly gates: Gates;
   readonly deadlines: Deadlines;
-  readonly preloaded: PreloadedSpecs;
+  readonly preloaded: PreloadedRecords;
+  readonly records: KeptRecords;
   readonly cancellations: Cancellations;
   readonly expiringTasks: ExpiringTasks;
   readonly census: TaskCensus;
@@ -34,7 +36,8 @@ export class TaskSpecs {
   readonly #backlog: TaskBacklog;
   readonly #gates: Gates;
   readonly #deadlines: Deadlines;
-  readonly #preloaded: PreloadedSpecs;
+  readonly #preloaded: PreloadedRecords;
+  readonly #records: KeptRecords;
   readonly #cancellations: Cancellations;
   readonly #expiringTasks: ExpiringTasks;
   readonly #census: TaskCensus;
@@ -48,6 +51,7 @@ export class TaskSpecs {
     this.#gates = options.gates;
     this.#deadlines = options.deadlines;
     this.#preloaded = options.preloaded;
+    this.#records = options.records;
     this.#cancellations = options.cancellations;
     this.#expiringTasks = options.expiringTasks;
     this.#census = options.census;
@@ -79,6 +83,7 @@ export class TaskSpecs {
 
   apply(task: PendingTask, spec: StoredSpec): void {
     this.#deadlines.learn(task, spec.value);
+    if (task.requirements === undefined) this.#records.learnSpec(task, spec);
     this.#backlog.learnSpec(task, spec);
     this.#preloaded.request(task.keys);
     const earlier =

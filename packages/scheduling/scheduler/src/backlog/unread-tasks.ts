@@ -1,4 +1,4 @@
-import { Heap, TimerHeap } from '@reeve/base';
+import { Heap } from '@reeve/base';
 import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { isOlder, type PendingTask } from './pending-task.ts';
 
@@ -19,7 +19,7 @@ const NEWEST_BYTES_MAX = 16 * 1024 * 1024;
  * that this primary inherited: while both kinds wait, batches alternate between them. Each kind is read oldest first.
  * A bulk submit can outrun the reads. Every other batch of new tasks then holds the latest arrivals, so that a task does
  * not queue behind that backlog either. Likewise, the newest inherited tasks, which include those submitted during the
- * failover, alternate with the oldest. So do the tasks that this master knew to be delayed, in the order of their due times.
+ * failover, alternate with the oldest.
  */
 export class UnreadTasks {
   /** The expected size of a task's records. */
@@ -29,8 +29,6 @@ export class UnreadTasks {
   /** Entries of `#inherited`. */
   #newest = new Heap<PendingTask>(isOlder);
   #inheritedEnd: 'oldest' | 'newest' = 'newest';
-  readonly #delayed = new TimerHeap<PendingTask>(({ stage }) => stage === 'unread');
-  #isDelayedTurn = false;
   #turn: 'fresh' | 'inherited' = 'inherited';
   /** Entries of `#fresh`, in order of arrival. */
   #latest: PendingTask[] = [];
@@ -51,13 +49,6 @@ export class UnreadTasks {
     if (!this.#lags(this.#fresh)) return;
     if (this.#latest.length === 2 * LATEST_MAX) this.#latest = this.#latest.slice(LATEST_MAX);
     this.#latest.push(task);
-  }
-
-  /** Adds an inherited task that was last known to be due at `dueAt`. That decides only when it is read. */
-  addDelayed(task: PendingTask, dueAt: number): void {
-    task.stage = 'unread';
-    this.#count += 1;
-    this.#delayed.push(task, dueAt);
   }
 
   #addInherited(task: PendingTask): void {
@@ -105,17 +96,6 @@ export class UnreadTasks {
 
   #takeInherited(countMax: number): readonly PendingTask[] {
     this.#turn = 'fresh';
-    this.#isDelayedTurn = !this.#isDelayedTurn;
-    const delayed = this.#isDelayedTurn ? this.#takeDelayed(countMax) : [];
-    const taken = delayed.length > 0 ? delayed : this.#takeByAge(countMax);
-    return taken.length > 0 ? taken : this.#takeDelayed(countMax);
-  }
-
-  #takeDelayed(countMax: number): readonly PendingTask[] {
-    return this.#takeFrom({ pop: () => this.#delayed.takeDue(Number.POSITIVE_INFINITY) }, countMax);
-  }
-
-  #takeByAge(countMax: number): readonly PendingTask[] {
     const lags = this.#lags(this.#inherited);
     if (this.#inherited.size === 0 && this.#newest.size > 0) this.#newest = new Heap(isOlder);
     while (lags && this.#newest.size * this.taskBytes > NEWEST_BYTES_MAX) this.#newest.pop();

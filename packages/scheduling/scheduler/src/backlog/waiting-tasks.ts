@@ -10,6 +10,7 @@ import type { Gates } from '../gates/gates.ts';
 import type { PendingRepairs } from '../pending-repairs.ts';
 import type { PlanClock } from '../plan-clock.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
+import type { KeptRecords } from './kept-records.ts';
 import type { PendingTask } from './pending-task.ts';
 import { Successors } from './successors.ts';
 import type { TaskBacklog } from './task-backlog.ts';
@@ -20,6 +21,7 @@ interface WaitingTasksOptions {
   readonly clock: PlanClock;
   readonly backlog: TaskBacklog;
   readonly specs: TaskSpecs;
+  readonly records: KeptRecords;
   readonly gates: Gates;
   readonly steps: LimitedSteps;
   readonly deadlines: Deadlines;
@@ -38,6 +40,7 @@ export class WaitingTasks {
   readonly #clock: PlanClock;
   readonly #backlog: TaskBacklog;
   readonly #specs: TaskSpecs;
+  readonly #records: KeptRecords;
   readonly #gates: Gates;
   readonly #steps: LimitedSteps;
   readonly #deadlines: Deadlines;
@@ -52,6 +55,7 @@ export class WaitingTasks {
     this.#clock = options.clock;
     this.#backlog = options.backlog;
     this.#specs = options.specs;
+    this.#records = options.records;
     this.#gates = options.gates;
     this.#steps = options.steps;
     this.#deadlines = options.deadlines;
@@ -173,6 +177,7 @@ export class WaitingTasks {
     this.#gates.reservations.remove(task);
     this.#backlog.forget(task);
     this.#deadlines.forget(task);
+    this.#records.forget(task);
     view.pending = undefined;
   }
 }

@@ -9,9 +9,7 @@ import {
   type PathKind,
   parseSignalName,
   type TaskId,
-  taskIdTime,
 } from '@reeve/tasks';
-import { toCompactNumber } from '../backlog/compact-number.ts';
 import type { PackedTask } from '../backlog/pending-task.ts';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { PackedTasks } from './packed-tasks.ts';
@@ -29,6 +27,8 @@ export interface ClusterStateListener {
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
   retryWritten(view: TaskView): void;
+  /** A task's spec, retry record or signals may have changed while events were missed. No term spans such a gap. */
+  writesMissed?(view: TaskView): void;
   /** A task was sent a signal. */
   signalSent?(view: TaskView, name: string): void;
   /** A worker joined, updated its record (`written`) or left, or its assignment folder changed. */
@@ -100,6 +100,10 @@ export class ClusterState {
   /** Detaches the listener and drops the batches, at the end of a term. */
   ignore(): void {
     this.listener = noListener;
+    this.forgetBatches();
+  }
+
+  forgetBatches(): void {
     for (const batch of [...this.batches.all()]) this.forget(batch);
   }
 
@@ -210,9 +214,17 @@ export class ClusterState {
       if (!isInOwnBucket(folder, name)) continue;
       const location = toPathKind(folder, name);
       this.#created(location);
-      // The znode may have existed before and been rewritten unnoticed.
-      this.#written(location);
+      // The worker may have been registered before, and have rewritten its record unnoticed.
+      if (location.kind === 'worker') this.#written(location);
       this.#endBatched(location);
+    }
+  }
+
+  /** Takes the tasks whose spec, retry record or signals may have changed while events were missed. */
+  missedWrites(names: readonly string[]): void {
+    for (const name of names) {
+      const view = this.task(name as TaskId);
+      if (view !== undefined) this.listener.writesMissed?.(view);
     }
   }
 
@@ -330,7 +342,6 @@ export class ClusterState {
     }
   }
 
-  /** Only events report this. After missed events, a new term reads all tasks again. */
   #specWritten(taskId: TaskId): void {
     const view = this.task(taskId);
     if (view !== undefined) this.listener.specWritten?.(view);
@@ -430,7 +441,6 @@ export class ClusterState {
   #unpack(packed: PackedTask): TaskView {
     const view = this.#addView(packed.taskId);
     view.setFlag('hasSpec', 'there');
-    view.countedForMs = toCompactNumber(packed.notBefore - taskIdTime(packed.taskId));
     this.listener.taskUnpacked?.(view, packed);
     return view;
   }

@@ -1,4 +1,4 @@
-import { type CountedState, hasBegun, type TaskId, taskIdTime } from '@reeve/tasks';
+import { type CountedState, hasBegun, type TaskId } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 
 /** A task's phase, derived from which of its znodes exist. */
@@ -112,13 +112,6 @@ export class TaskView {
   /** Whether the spec is its only znode, and it has never finished. */
   get hasOnlySpec(): boolean {
     return this.#flags === BITS.hasSpec && this.workerId === undefined && this.finishes === 0;
-  }
-
-  /** The end of the delay that it was last counted with. That may have been changed since, if this master has missed events. */
-  get lastKnownDueAt(): number | undefined {
-    return this.hasOnlySpec && this.countedForMs !== undefined
-      ? taskIdTime(this.taskId) + this.countedForMs
-      : undefined;
   }
 
   get isEmpty(): boolean {

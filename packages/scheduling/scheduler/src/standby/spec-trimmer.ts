@@ -1,8 +1,8 @@
-import { hasDeadline, type TaskSpec, toRequirements, type Work } from '@reeve/tasks';
+import { hasDeadline, type RetryRecord, type TaskSpec, toRequirements, type Work } from '@reeve/tasks';
 import type { StoredSpec } from '../backlog/pending-task.ts';
 
 const SHARED_MAX = 10_000;
-const ANY_COMMAND: Work = { kind: 'command', argv: [] };
+export const ANY_COMMAND: Work = { kind: 'command', argv: [] };
 
 /** Reduces specs to what scheduling needs. Tasks that then have equal specs share one. */
 export class SpecTrimmer {
@@ -32,6 +32,19 @@ export class SpecTrimmer {
     this.#shared.set(key, value);
     return value;
   }
+}
+
+/** Reduces a retry record to what scheduling needs: without the output, the earlier attempts and the error's details. */
+export function trimRetry(record: RetryRecord): RetryRecord {
+  const {
+    log: _log,
+    logSegments: _segments,
+    logged: _logged,
+    progress: _progress,
+    history: _history,
+    ...kept
+  } = record;
+  return kept.lastError === undefined ? kept : { ...kept, lastError: { code: kept.lastError.code, message: '' } };
 }
 
 /** Whether scheduling depends on when the task was submitted or committed. */

@@ -1,15 +1,21 @@
-import type { RecordResult, TaskSpec } from '@reeve/tasks';
+import { findValue, type RetryRecord } from '@reeve/tasks';
+import type { KeptRecords } from '../backlog/kept-records.ts';
+import { type PackedTask, PendingTask } from '../backlog/pending-task.ts';
+import type { TaskRecords } from '../backlog/task-reads.ts';
 import type { ClusterState, ClusterStateListener } from '../cluster/cluster-state.ts';
 import type { TaskView } from '../cluster/task-view.ts';
-import { PreloadedSpecs, sortByAge } from './preloaded-specs.ts';
-import { SpecTrimmer } from './spec-trimmer.ts';
+import { PreloadedRecords, sortByAge } from './preloaded-records.ts';
+import { SpecTrimmer, trimRetry } from './spec-trimmer.ts';
+
+/** Scanning a million tasks at once would block the master for longer than its session timeout. */
+export const SCANNED_PER_SLICE = 5_000;
 
 /**
- * Decides which specs a standby reads in advance: those of tasks that have waited unchanged between two ticks. A task that
- * starts sooner costs no read. The state is valid only while the cluster state misses no event.
+ * Decides which records a standby reads in advance: those of tasks that have waited unchanged between two ticks. A task that
+ * starts sooner costs no read. Any change of a task drops its records.
  */
 export class StandbyState implements ClusterStateListener {
-  readonly preloaded = new PreloadedSpecs();
+  readonly preloaded = new PreloadedRecords();
   readonly #trimmer = new SpecTrimmer();
   /** The waiting tasks that last changed since the latest tick, and in the interval before it. */
   #young = new Set<TaskView>();
@@ -18,23 +24,49 @@ export class StandbyState implements ClusterStateListener {
   #unread: TaskView[] = [];
   readonly #reading = new Set<TaskView>();
   #changes = 0;
+  /** The scan of the tasks that existed at first, and the tasks that it must skip, because they have changed since. */
+  #scan: { readonly steps: Iterator<void>; readonly changed: Set<TaskView> } | undefined;
 
-  constructor(cluster: ClusterState) {
+  /** @param kept the records of the term that has just ended */
+  constructor(cluster: ClusterState, kept?: KeptRecords) {
+    const changed = new Set<TaskView>();
+    this.#scan = { steps: this.#scanTasks(cluster, { kept, changed }), changed };
+    cluster.listener = this;
+    this.scan();
+  }
+
+  /** Scans the next slice of tasks. Returns whether more are left. */
+  scan(): boolean {
+    for (let step = 0; step < SCANNED_PER_SLICE && this.#scan !== undefined; step += 1)
+      if (this.#scan.steps.next().done) this.#scan = undefined;
+    return this.#scan !== undefined;
+  }
+
+  *#scanTasks(
+    cluster: ClusterState,
+    { kept, changed }: { readonly kept: KeptRecords | undefined; readonly changed: ReadonlySet<TaskView> },
+  ): Iterator<void> {
     const waiting: TaskView[] = [];
     for (const view of cluster.tasks()) {
-      // Frees the state of an earlier term.
-      view.pending = undefined;
       if (isWorthReading(view)) waiting.push(view);
+      else view.pending = undefined;
+      yield;
     }
-    this.#enqueue(waiting);
-    cluster.listener = this;
+    for (const view of sortByAge(waiting, (view) => view)) {
+      const records = kept?.find(view);
+      view.pending = undefined;
+      if (changed.has(view)) continue;
+      if (records === undefined) this.#enqueue(view);
+      else this.preloaded.set(view, records);
+      yield;
+    }
   }
 
   /** Returns the number of task changes since the last tick. */
   tick(): number {
     if (this.#unread.length > 2 * this.preloaded.missing)
       this.#unread = [...new Set(this.#unread.filter((view) => this.preloaded.isMissing(view)))];
-    this.#enqueue([...this.#aged]);
+    for (const view of sortByAge([...this.#aged], (view) => view)) this.#enqueue(view);
     this.#aged = this.#young;
     this.#young = new Set();
     const changes = this.#changes;
@@ -51,15 +83,21 @@ export class StandbyState implements ClusterStateListener {
     return [...this.#reading];
   }
 
-  /** Applies a read, unless the task has changed meanwhile. An unreadable task is left to the primary. */
-  learn(view: TaskView, spec: RecordResult<TaskSpec>): void {
-    if (!this.#reading.delete(view)) return;
-    if (spec.kind === 'found') this.preloaded.set(view, this.#trimmer.trim(spec));
+  /** Applies a read, unless the task has changed meanwhile. One without records is taken again, and an unreadable one is left to the primary. */
+  learn(view: TaskView, found: TaskRecords): void {
+    const { spec } = found;
+    if (spec === undefined || !this.#reading.delete(view)) return;
+    if (spec.kind === 'found') this.preloaded.set(view, { spec: this.#trimmer.trim(spec), retry: toKeptRetry(found) });
     else this.preloaded.delete(view);
+  }
+
+  taskUnpacked(view: TaskView, packed: PackedTask): void {
+    view.pending = PendingTask.unpack(packed);
   }
 
   taskChanged(view: TaskView): void {
     this.#changes += 1;
+    this.#scan?.changed.add(view);
     if (!this.#young.delete(view) && !this.#aged.delete(view)) {
       this.#reading.delete(view);
       this.preloaded.delete(view);
@@ -71,16 +109,31 @@ export class StandbyState implements ClusterStateListener {
     this.taskChanged(view);
   }
 
-  retryWritten(): void {}
+  retryWritten(view: TaskView): void {
+    this.taskChanged(view);
+  }
+
+  signalSent(view: TaskView): void {
+    this.taskChanged(view);
+  }
+
+  writesMissed(view: TaskView): void {
+    this.taskChanged(view);
+  }
+
   workerChanged(): void {}
   assignedTwice(): void {}
 
-  #enqueue(views: readonly TaskView[]): void {
-    for (const view of sortByAge(views, (view) => view)) {
-      this.preloaded.reserve(view);
-      this.#unread.push(view);
-    }
+  #enqueue(view: TaskView): void {
+    this.preloaded.reserve(view);
+    this.#unread.push(view);
   }
+}
+
+function toKeptRetry({ retry, signals = [] }: TaskRecords): RetryRecord | undefined {
+  const record = findValue(retry);
+  if (record === undefined || record.suspended?.signals?.some((name) => signals.includes(name))) return undefined;
+  return trimRetry(record);
 }
 
 function isWorthReading(view: TaskView): boolean {

@@ -9,7 +9,7 @@ import type { ResourceLedger } from '../placement/resource-plan.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import type { WorkerRoster } from '../placement/worker-roster.ts';
 import type { FinishedTasks } from '../retention/finished-tasks.ts';
-import type { PreloadedSpecs } from '../standby/preloaded-specs.ts';
+import type { PreloadedRecords } from '../standby/preloaded-records.ts';
 import { countStartable } from './count-startable.ts';
 import { type QueueBacklog, summarizeBacklogs } from './queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './queue-survey.ts';
@@ -30,7 +30,7 @@ interface BacklogStatisticsOptions {
   readonly backlog: TaskBacklog;
   readonly readyQueues: ReadyQueues;
   readonly suspended: SuspendedTasks;
-  readonly preloaded: PreloadedSpecs;
+  readonly preloaded: PreloadedRecords;
   readonly finishedTasks: FinishedTasks;
   readonly workers: WorkerRoster;
   readonly workerLoads: WorkerLoads;

@@ -1,4 +1,4 @@
-import { isSerialKey, taskIdTime } from '@reeve/tasks';
+import { isSerialKey, type RetryRecord, taskIdTime } from '@reeve/tasks';
 import type { StoredSpec } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 
@@ -6,28 +6,37 @@ import type { TaskView } from '../cluster/task-view.ts';
 export const ADOPTED_PER_PASS = 2_000;
 /** The number of tasks that it adopts out of order, because they may have been submitted during the failover. */
 export const NEWEST_ADOPTED = 10_000;
+/** Tasks that cannot start within this time are adopted last. */
+const DUE_SOON_MS = 60_000;
 
-export interface PreloadedTask {
-  readonly view: TaskView;
+/** The records of a waiting task, reduced to what scheduling needs. */
+export interface WaitingRecords {
   readonly spec: StoredSpec;
+  /** Undefined if it is unread, or if a signal that the task waits for may be pending. */
+  readonly retry: RetryRecord | undefined;
+}
+
+export interface PreloadedTask extends WaitingRecords {
+  readonly view: TaskView;
 }
 
 const NONE: readonly never[] = [];
 
 /**
- * The specs that a standby has read. Adding a million tasks to the backlog takes seconds, so a new primary adopts them in
- * slices while it already assigns: the newest first, then the others by age. Tasks that can hold each other back through
+ * The records that a master has read before its term. Adding a million tasks to the backlog takes seconds, so a new primary adopts them in
+ * slices while it already assigns: the newest first, then those that may soon start, by age, and then the others. Tasks that can hold each other back through
  * a key are always adopted together.
  */
-export class PreloadedSpecs {
+export class PreloadedRecords {
   /** Oldest first. Undefined until the spec is read. */
   readonly #specs = new Map<TaskView, StoredSpec | undefined>();
+  readonly #retries = new Map<TaskView, RetryRecord>();
   /** The tasks that may hold back others with the same key. Most keys have one task, and a set would triple its memory. */
   readonly #byKey = new Map<string, TaskView | Set<TaskView>>();
   readonly #requestedKeys = new Set<string>();
   #newest: TaskView[] | undefined;
   /** Kept between slices, because a new iterator would have to skip all deleted entries. */
-  #oldest: MapIterator<TaskView> | undefined;
+  #oldest: Iterator<TaskView> | undefined;
   #count = 0;
 
   /** Number of tasks with a spec. */
@@ -44,6 +53,11 @@ export class PreloadedSpecs {
     return this.#count > 0 && this.#specs.get(view) !== undefined;
   }
 
+  find(view: TaskView): WaitingRecords | undefined {
+    const spec = this.#specs.get(view);
+    return spec && { spec, retry: this.#retries.get(view) };
+  }
+
   isMissing(view: TaskView): boolean {
     return this.#specs.has(view) && !this.has(view);
   }
@@ -53,9 +67,10 @@ export class PreloadedSpecs {
     this.#specs.set(view, undefined);
   }
 
-  /** Stores the spec of a task for which `isMissing` holds. */
-  set(view: TaskView, spec: StoredSpec): void {
+  /** Stores the records of a task for which `has` is false. */
+  set(view: TaskView, { spec, retry }: WaitingRecords): void {
     this.#specs.set(view, spec);
+    if (retry !== undefined) this.#retries.set(view, retry);
     this.#count += 1;
     for (const key of spec.value.keys ?? NONE) {
       // A task that has run before may keep any of its keys while it waits.
@@ -66,19 +81,18 @@ export class PreloadedSpecs {
     }
   }
 
-  /** Removes a task, and returns its spec if it had one. */
-  delete(view: TaskView): StoredSpec | undefined {
-    if (this.#specs.size === 0) return undefined;
+  delete(view: TaskView): void {
+    if (this.#specs.size === 0) return;
     const spec = this.#specs.get(view);
     this.#specs.delete(view);
-    if (spec === undefined) return undefined;
+    if (spec === undefined) return;
+    this.#retries.delete(view);
     this.#count -= 1;
     for (const key of spec.value.keys ?? NONE) {
       const views = this.#byKey.get(key);
       if (views instanceof Set) views.delete(view);
       if (views instanceof Set ? views.size === 0 : views === view) this.#byKey.delete(key);
     }
-    return spec;
   }
 
   /** Has `takeRequested` return the tasks that may hold back a task with these keys. */
@@ -94,7 +108,7 @@ export class PreloadedSpecs {
   }
 
   /** Takes the next slice, oldest first. */
-  takeSlice(): readonly PreloadedTask[] {
+  takeSlice(now: number): readonly PreloadedTask[] {
     if (this.#specs.size === 0) return NONE;
     this.#newest ??= [...this.#specs.keys()].slice(-NEWEST_ADOPTED);
     const taken: PreloadedTask[] = [];
@@ -104,7 +118,7 @@ export class PreloadedSpecs {
     }
     taken.reverse();
     const countMax = taken.length + ADOPTED_PER_PASS;
-    this.#oldest ??= this.#specs.keys();
+    this.#oldest ??= this.#listSoonestFirst(now + DUE_SOON_MS);
     while (this.#specs.size > 0 && taken.length < countMax) {
       this.#move(this.#oldest.next().value as TaskView, taken);
       this.#moveRequested(taken);
@@ -113,10 +127,18 @@ export class PreloadedSpecs {
     return sortByAge(taken, ({ view }) => view);
   }
 
+  /** Yields a task again unless it is removed. */
+  *#listSoonestFirst(soon: number): Iterator<TaskView> {
+    for (const [view, spec] of this.#specs)
+      if (spec === undefined || mayStartBy(soon, { spec, retry: this.#retries.get(view) })) yield view;
+    yield* this.#specs.keys();
+  }
+
   #move(view: TaskView, taken: PreloadedTask[]): void {
-    const spec = this.delete(view);
+    const [spec, retry] = [this.#specs.get(view), this.#retries.get(view)];
+    this.delete(view);
     if (spec === undefined) return;
-    taken.push({ view, spec });
+    taken.push({ view, spec, retry });
     this.request(spec.value.keys ?? NONE);
   }
 
@@ -128,6 +150,12 @@ export class PreloadedSpecs {
       this.#requestedKeys.delete(key);
     }
   }
+}
+
+/** A signal needs no check, because it drops the records of its task. */
+function mayStartBy(time: number, { spec, retry }: WaitingRecords): boolean {
+  const { anyOf, allOf, steps } = retry?.suspended ?? {};
+  return (retry ?? spec.value).notBefore <= time || (anyOf ?? allOf ?? steps) !== undefined;
 }
 
 /** Sorts by submission time, and parses each id only once. */

@@ -2,18 +2,18 @@ import { describe, expect, test } from '@jest/globals';
 import { PendingTask, StandbyState, type TaskView } from '@reeve/scheduler';
 import { type TaskSpec, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import { ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-specs.ts';
+import { ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-records.ts';
 import { SpecTrimmer } from '../src/standby/spec-trimmer.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
 function learn(tree: FakeTree, standby: StandbyState, views: readonly TaskView[]): void {
-  for (const view of views)
-    standby.learn(view, tree.recordsOf(new PendingTask(view.taskId)).spec ?? { kind: 'missing' });
+  for (const view of views) standby.learn(view, tree.recordsOf(new PendingTask(view.taskId)));
 }
 
 /** Starts a term on a standby that has read every waiting task. */
 function failOver(tree: FakeTree): void {
   const standby = new StandbyState(tree.cluster);
+  while (standby.scan());
   learn(tree, standby, standby.takeUnread(Number.POSITIVE_INFINITY));
   tree.takeOver(0, standby.preloaded);
   tree.worker('w', { slots: 10 });

@@ -95,6 +95,12 @@ const DETAILS = Object.entries({
   promises: ['data-2065e32', 'early-examples'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
+/** Slow tests of rare retries and bulk changes. The simulator covers these features in CI, and faster tests cover their wiring. */
+const LIBRARY_DETAILS = [
+  ...['bulk-changes', 'bulk-retry-children', 'retry-signals', 'undo-children'],
+  ...['workflow-families', 'workflow-reruns', 'workflow-standing-steps'],
+].map((name) => `apps/library/test/${name}.test.ts`);
+
 function defineProject(displayName, patterns, excluded = [SOAK]) {
   const testMatch = patterns.map((pattern) => `<rootDir>/${pattern}`);
   return { ...project, displayName, testMatch, testPathIgnorePatterns: ['/node_modules/', ...excluded] };
@@ -129,13 +135,14 @@ export default {
     defineProject(
       'services',
       SERVICES.map((directory) => `${directory}**/*.test.ts`),
+      [SOAK, ...LIBRARY_DETAILS],
     ),
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
     defineProject('promises', ['test/promises/**/*.test.ts'], [SOAK, ...DETAILS]),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),
     defineProject('package', ['test/package/**/*.test.ts'], [SOAK, INSTALLERS]),
     // npm run test:long adds
-    defineProject('details', DETAILS),
+    defineProject('details', [...DETAILS, ...LIBRARY_DETAILS]),
     defineProject('reverts', [REVERTS]),
     defineProject('third-party', THIRD_PARTY),
     defineProject('installers', [INSTALLERS]),

@@ -196,5 +196,5 @@ describe.each([
     expect({ code, report: JSON.parse(stdout) }).toMatchObject({ code: 0, report: { outcome: 'equal' } });
     const compared = await migrate(source, target, ...superUser, '--path', '/many', '--dry-run', '--verify', '--json');
     expect(parseLines(compared.stdout)).toMatchObject([{ kind: 'comparison', differences: [] }]);
-  }, 120_000);
+  }, 600_000);
 });

@@ -46,8 +46,8 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
     await witness.create(`${root}/api`, null);
   });
 
-  async function openSessions(servers = proxy.address): Promise<Sessions> {
-    const sessions = await Sessions.open(() => connectTo(servers));
+  async function openSessions(servers = proxy.address, sessionTimeoutMs = SESSION_MS): Promise<Sessions> {
+    const sessions = await Sessions.open(() => connectTo(servers, sessionTimeoutMs));
     atTestEnd(() => sessions.close());
     return sessions;
   }
@@ -91,7 +91,8 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
   }, 60_000);
 
   test('stopping at any point leaks nothing', async () => {
-    const sessions = await openSessions();
+    // An expiry would remove what has leaked.
+    const sessions = await openSessions(proxy.address, LASTING_MS);
     const before = await tracesIn(service.members, witness);
     const random = seededRandom(TEST_SEED);
     const brief = async (i: number) => {

@@ -12,7 +12,7 @@ const schema = z.strictObject(buildOptionSchemas(z));
 test.each<[object, SubmitOptions]>([
   [{ delay: 1000 / 3 }, { delayMs: 334 }],
   [{ delayMs: 1000 / 3 }, { delayMs: 334 }],
-  [{ runAt: NOW + 0.5 }, { delayMs: 1 }],
+  [{ runAt: NOW + 0.5 }, { runAt: NOW + 1 }],
   [{ delay: -5 }, {}],
   [{ delay: '-5s' }, {}],
   [{ delayMs: -0.5 }, {}],

@@ -25,11 +25,15 @@ describe('buildSpec()', () => {
     [{ once: false }, { repeat: 'repeatable' }],
     [{ retain: '1s' }, { retain: { failed: 1_000, succeeded: '1s', cancelled: '1s', lost: '1s', expired: '1s' } }],
     [{ memory: '2G' }, { memoryMb: 2_048 }],
-    [{ runAt: '2030-01-01T02:00:00+01:00' }, { delayMs: 3_600_000 }],
-    [{ runAt: new Date(NOW + 5) }, { delayMs: 5 }],
+    [{ runAt: '2030-01-01T02:00:00+01:00' }, { runAt: NOW + 3_600_000 }],
+    [{ runAt: new Date(NOW + 5) }, { runAt: NOW + 5 }],
     [{ runAt: NOW - 5 }, {}],
   ])('reads %j as %j', (options, canonical) => {
     expect(build(options)).toEqual(build(canonical));
+  });
+
+  test('tells a start time from a delay', () => {
+    expect(build({ runAt: NOW + 5 })).toEqual({ ...build({ delayMs: 5 }), isAbsolute: true });
   });
 
   test.each([

@@ -129,15 +129,17 @@ export function toCarriedResults(
   };
 }
 
+/** A delay counts from when the spec was stored. A point in time stays, however long storing took. */
 function correctClockSkew(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {
   if (found.kind !== 'found' || found.value.notBefore === 0) return found;
-  const { notBefore, submittedAt, unique } = found.value;
+  const { notBefore, isAbsolute, submittedAt, unique } = found.value;
   const lateMs = found.ctime - submittedAt;
   const isAccurate = lateMs >= 0 && lateMs <= TRANSIT_MS_MAX;
   if (isAccurate && unique?.due === undefined) return found;
   const from = isAccurate ? submittedAt : found.ctime;
   const { delayMs = notBefore - submittedAt, latestAt = Number.POSITIVE_INFINITY } = unique?.due ?? {};
-  return { ...found, value: { ...found.value, notBefore: Math.max(from, Math.min(from + delayMs, latestAt)) } };
+  const dueAt = (isAbsolute ? submittedAt : from) + delayMs;
+  return { ...found, value: { ...found.value, notBefore: Math.max(from, Math.min(dueAt, latestAt)) } };
 }
 
 function refused(record: RecordName, result: ReadResult | undefined): RecordResult<never> {

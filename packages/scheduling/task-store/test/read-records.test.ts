@@ -21,6 +21,15 @@ test.each([
 });
 
 test.each([
+  ['was stored a minute after it was built', { submittedAt: TAKEN - 60_000, runAt: TAKEN + HOUR, dueAt: TAKEN + HOUR }],
+  ['comes from a fast clock', { submittedAt: TAKEN + HOUR, runAt: TAKEN + 2 * HOUR, dueAt: TAKEN + 2 * HOUR }],
+  ['was stored after that time', { submittedAt: TAKEN - 60_000, runAt: TAKEN - 5, dueAt: TAKEN }],
+])('a task keeps its start time although it %s', (_, { submittedAt, runAt, dueAt }) => {
+  const data = encodeSpec(specOf({ submittedAt, notBefore: runAt, isAbsolute: true }));
+  expect(toSpecResult({ ok: true, data, stat })).toMatchObject({ kind: 'found', value: { notBefore: dueAt } });
+});
+
+test.each([
   [500, undefined],
   [200_000, 200_000],
 ])('toSpecResult() reports the size of a spec of %i bytes as %s', (dataLength, bytes) => {

@@ -1,6 +1,7 @@
 /* Joins the stored tasks with what their handlers and clients saw. The checkers of generated tasks read only this view. */
 import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { Call, History } from '../../history.ts';
+import { EPOCH_MS } from '../../runtime/process.ts';
 import type { Job, Observations, Pass } from '../../swarm/observations.ts';
 import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
@@ -154,16 +155,19 @@ export function findDueTime(subject: Subject, evidence: Evidence): Period {
   const { run, args, calls, from } = subject;
   const rewritten = Math.max(from, ...run.specs.map(({ commit }) => commit.atMs));
   const delayMs = args.delayMs ?? args.runInMs ?? args.debounceMs ?? 0;
+  // `runAt` is the submitter's time plus `runInMs`, and holds whenever the task is stored.
+  const runAtMs = args.runInMs ? subject.task.spec.submittedAt + args.runInMs - EPOCH_MS : undefined;
+  const afterDelay = (storedMs: number) => (runAtMs === undefined ? storedMs + delayMs : Math.max(storedMs, runAtMs));
   const started = calls.filter(({ method }) => method === 'start').map(({ start }) => Math.max(from, start.atMs));
   const earlyMs = Math.min(delayMs, SUBMIT_LATENCY_MS);
   const firstReplaced = findFirstReplaced(subject, evidence);
   // `replaceWithinMs` shortens only the delay of a task that has replaced another.
   const maxWaitMs = args.unique === 7 && firstReplaced !== subject ? REPLACE_WITHIN_MS : args.maxWaitMs;
   const capped = maxWaitMs && !run.isRetry ? Math.max(from, firstReplaced.from + maxWaitMs) : NEVER;
-  const restarted = Math.min(rewritten + delayMs, Math.max(rewritten, findStartedMs(subject, from)));
+  const restarted = Math.min(afterDelay(rewritten), Math.max(rewritten, findStartedMs(subject, from)));
   const stamped = Math.min(from, run.start.stampedMs ?? from);
   return {
-    from: Math.min(run.isRetry ? stamped : stamped + delayMs - earlyMs, capped - earlyMs, ...started),
+    from: Math.min(run.isRetry ? stamped : afterDelay(stamped) - earlyMs, capped - earlyMs, ...started),
     to: run.specs.length > 1 ? restarted : Math.min(restarted, capped),
   };
 }

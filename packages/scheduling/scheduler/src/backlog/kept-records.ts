@@ -10,9 +10,10 @@ const HELD = ['work', 'queue', 'priority', 'notBefore', 'submittedAt', 'fairness
 const REQUIRED = ['repeat', 'on', 'memoryMb', 'needs', 'shard'] as const;
 /** The fields that scheduling ignores. */
 const IGNORED = ['timeoutMs', 'retry', 'tags', 'trace', 'notify', 'schedule', 'by', 'sensitive', 'childKey'] as const;
-const HISTORY = ['moved', 'retryOf', 'handlerOnce', 'pinWrite'] as const;
+/** The fields that only readers and writers of the spec use. */
+const BOOKKEEPING = ['isAbsolute', 'moved', 'retryOf', 'handlerOnce', 'pinWrite'] as const;
 /** Every other field is copied, so that a new one cannot be forgotten. */
-const NOT_COPIED: ReadonlySet<string> = new Set<keyof TaskSpec>([...HELD, ...REQUIRED, ...IGNORED, ...HISTORY]);
+const NOT_COPIED: ReadonlySet<string> = new Set<keyof TaskSpec>([...HELD, ...REQUIRED, ...IGNORED, ...BOOKKEEPING]);
 
 /** What a pending task does not hold of its records. */
 interface Copy extends Pick<StoredSpec, 'czxid' | 'ctime' | 'isDue'> {

@@ -567,6 +567,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const given = {
     submittedAt: 0,
     notBefore: 0,
+    isAbsolute: undefined,
     parent: undefined,
     ancestors: undefined,
     childKey: undefined,

@@ -99,7 +99,8 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   };
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
-  const full = Object.assign(plain, parseRareOptions(task, work));
+  const absolute = task.runAt !== undefined && plain.notBefore !== 0 ? ({ isAbsolute: true } as const) : undefined;
+  const full = Object.assign(plain, absolute, parseRareOptions(task, work));
   const spec = withKeepOrder(task.debounce === undefined ? full : withDebounce(full, task), task);
   const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;

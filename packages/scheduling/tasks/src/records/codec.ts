@@ -83,6 +83,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     queue: queue === SPEC_DEFAULTS.queue ? undefined : queue,
     priority: priority === 0 ? undefined : priority,
     notBefore: notBefore === 0 ? undefined : notBefore,
+    isAbsolute: notBefore === 0 ? undefined : spec.isAbsolute,
     timeoutMs: timeoutMs === 0 ? undefined : timeoutMs,
     retry: isDefaultPolicy(retry) ? undefined : retry,
     explicit,

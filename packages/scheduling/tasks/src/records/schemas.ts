@@ -71,6 +71,7 @@ const spec = z.object({
   queue: queueName,
   priority: z.int().min(-PRIORITY_MAX).max(PRIORITY_MAX),
   notBefore: count,
+  isAbsolute: z.literal(true).exactOptional(),
   timeoutMs: count,
   retry: z.object({ attemptsMax: z.int().min(1), backoffMs: count, backoffMaxMs: count }),
   explicit: z.array(z.string()).exactOptional(),

@@ -103,6 +103,8 @@ export interface TaskSpec {
    * matters.
    */
   readonly notBefore: number;
+  /** Set if `notBefore` was given as a point in time, which readers do not convert. */
+  readonly isAbsolute?: true;
   /** The time limit of one attempt in milliseconds, or 0 for none. */
   readonly timeoutMs: number;
   readonly retry: RetryPolicy;

@@ -156,7 +156,7 @@ export function findDueTime(subject: Subject, evidence: Evidence): Period {
   const rewritten = Math.max(from, ...run.specs.map(({ commit }) => commit.atMs));
   const delayMs = args.delayMs ?? args.runInMs ?? args.debounceMs ?? 0;
   // `runAt` is the submitter's time plus `runInMs`, and holds whenever the task is stored.
-  const runAtMs = args.runInMs ? subject.task.spec.submittedAt + args.runInMs - EPOCH_MS : undefined;
+  const runAtMs = args.runInMs ? (subject.task.spec.submittedAt as number) + args.runInMs - EPOCH_MS : undefined;
   const afterDelay = (storedMs: number) => (runAtMs === undefined ? storedMs + delayMs : Math.max(storedMs, runAtMs));
   const started = calls.filter(({ method }) => method === 'start').map(({ start }) => Math.max(from, start.atMs));
   const earlyMs = Math.min(delayMs, SUBMIT_LATENCY_MS);

@@ -120,6 +120,7 @@ describe('formatOverview()', () => {
   });
 
   test('marks estimated counts', () => {
+    expect(formatOverview({ ...overview, areReasonsSampled: true }, output, now)).toContain('waiting  ~200 ×  all 4');
     expect(formatOverview({ ...overview, counts: 'estimated' }, output, now)).toContain(
       '1,200 waiting  4 running  ~7 succeeded  ~1 failed',
     );

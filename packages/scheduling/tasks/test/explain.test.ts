@@ -172,7 +172,7 @@ describe('explainWaiting()', () => {
       'next_in_line',
       { spec: specOf({ keys: ['serial:a'] }) },
       [idle],
-      'starts when the earlier tasks with key serial:a have finished',
+      'starts when any earlier tasks with key serial:a have finished',
     ],
     ['change_not_deployed', suspended({ until: NOW + 1_000, missingChange: 'tax' }), [idle], LACKS_TAX],
     [

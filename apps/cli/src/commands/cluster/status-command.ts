@@ -124,7 +124,13 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
       ['lost', lostLines(overview)],
-      ['waiting', reasonLines(reasons.filter((reason) => !isStranded(reason)))],
+      [
+        'waiting',
+        reasonLines(
+          reasons.filter((reason) => !isStranded(reason)),
+          overview.areReasonsSampled ? '~' : '',
+        ),
+      ],
     ],
     output,
   );
@@ -165,8 +171,8 @@ function isStranded({ code }: Overview['reasons'][number]): boolean {
   return code === 'release_not_served' || code === 'change_not_deployed';
 }
 
-function reasonLines(reasons: Overview['reasons']): string | undefined {
-  const lines = reasons.map(({ tasks, message }) => `${withThousands(tasks)} ×  ${message}`);
+function reasonLines(reasons: Overview['reasons'], prefix = ''): string | undefined {
+  const lines = reasons.map(({ tasks, message }) => `${prefix}${withThousands(tasks)} ×  ${message}`);
   return truncateLines(lines, 'reasons');
 }
 

@@ -59,6 +59,7 @@ export class OverviewReader {
       queues: toQueueSummaries(counted),
       ...(since === undefined ? {} : { oldestWaitingSince: since }),
       reasons: withExactStranded(reasons, counted, workers),
+      ...(waiting.some(({ weight }) => weight !== 1) && { areReasonsSampled: true }),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
       ...(failingHandlers.length > 0 && { failingHandlers }),

@@ -57,6 +57,8 @@ export interface Overview {
   readonly oldestWaitingSince?: number;
   /** Why tasks are waiting, most frequent first. At most 100 reasons. */
   readonly reasons: readonly ReasonSummary[];
+  /** Set if the numbers in `reasons` are extrapolated from a sample. */
+  readonly areReasonsSampled?: true;
   /** The masters of each namespace. Present only in the default namespace, and only if others exist. */
   readonly namespaces?: readonly NamespaceLead[];
   /** Disconnected workers whose tasks the primary has yet to reassign. Absent if there are none. */

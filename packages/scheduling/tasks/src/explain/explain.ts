@@ -392,7 +392,7 @@ function describeCapacity(task: WaitingTask, workers: readonly BusyWorker[]): Wa
   const { keptKeys } = toTaskProgress(retry);
   const serialKey = isBusy ? undefined : spec.keys?.find((key) => isSerialKey(key) && !keptKeys.includes(key));
   if (serialKey !== undefined)
-    return { code: 'next_in_line', message: `starts when the earlier tasks with key ${serialKey} have finished` };
+    return { code: 'next_in_line', message: `starts when any earlier tasks with key ${serialKey} have finished` };
   if (!isBusy) return { code: 'next_in_line', message: freeSlotMessage(spec, retry) };
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;
   const isHeld = accepting.every(({ record, parents = 0 }) => parents >= record.slots);

@@ -367,11 +367,10 @@ export class MasterSession {
     // If the connection was lost meanwhile, the next reconciliation starts the term.
     if (this.#isStopped || !this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
     this.#clock = clock;
-    // A write of an earlier term may have added a batch after that term ended.
-    this.#cluster.forgetBatches();
     // Restart their age, because the coordinator that created them may have had a different clock.
-    for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });
-    const state = new SchedulerState(this.#cluster, clock.now(), this.#stopPreloading());
+    this.#cluster.replaceBatches(batches.map((batch) => ({ ...batch, since: clock.now() })));
+    const records = this.#stopPreloading();
+    const state = new SchedulerState(this.#cluster, clock.now(), records);
     state.outcomes.restore(failures);
     applyLimits(state, this.#limits.limits);
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
@@ -406,9 +405,13 @@ export class MasterSession {
     });
     this.#term = term;
     this.#fleets = fleets;
-    this.#stableTimer = setTimeout(() => this.#termIsStable(), STABLE_TERM_MS);
     const tookMs = this.#settings.clock.now() - startedAt;
-    const facts = { epoch: store.epoch, ...state.statistics.counts, ...retention, tookMs };
+    const counts = { ...state.statistics.counts, preloaded: records?.count ?? 0 };
+    this.#termBegan({ epoch: store.epoch, ...counts, ...retention, tookMs });
+  }
+
+  #termBegan(facts: object): void {
+    this.#stableTimer = setTimeout(() => this.#termIsStable(), STABLE_TERM_MS);
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
     this.#become('primary');
     this.#rebalancer.check();

@@ -123,7 +123,8 @@ describe('the next term of a master', () => {
   test('first adopts a task that comes due, although many older ones wait for days', () => {
     const tree = new FakeTree();
     const soon = ADOPTED_PER_PASS + 1;
-    for (let n = 1; n <= soon + NEWEST_ADOPTED; n += 1) tree.submit(idOf(n), { notBefore: n === soon ? 20_000 : DAY });
+    for (let n = 1; n <= soon + NEWEST_ADOPTED + 1; n += 1)
+      tree.submit(idOf(n), { notBefore: n === soon ? 20_000 : DAY });
     tree.plan(0);
     reconnect(tree);
     tree.worker('w');

@@ -83,10 +83,10 @@ describe('a packed task', () => {
     expect(tree.plan(DUE)).toEqual({});
   });
 
-  test('is read again by a standby, and by the next term', () => {
+  test('is kept by a standby, and read again by a term that starts without its records', () => {
     const tree = delay({}, {});
     tree.cluster.ignore();
-    expect(new StandbyState(tree.cluster).takeUnread(10)).toHaveLength(2);
+    expect(new StandbyState(tree.cluster).preloaded.count).toBe(2);
     for (const now of [1, 2]) {
       tree.takeOver(now);
       tree.worker('w');

@@ -100,11 +100,13 @@ export class ClusterState {
   /** Detaches the listener and drops the batches, at the end of a term. */
   ignore(): void {
     this.listener = noListener;
-    this.forgetBatches();
+    this.replaceBatches([]);
   }
 
-  forgetBatches(): void {
+  /** Sets the open batches at the start of a term. A late reply to an earlier term may have left one. */
+  replaceBatches(batches: readonly GivenBatch[]): void {
     for (const batch of [...this.batches.all()]) this.forget(batch);
+    for (const batch of batches) this.give(batch);
   }
 
   /** Records a batch. Its waiting tasks become assigned to its worker. */

@@ -24,7 +24,7 @@ const NONE: readonly never[] = [];
 
 /**
  * The records that a master has read before its term. Adding a million tasks to the backlog takes seconds, so a new primary adopts them in
- * slices while it already assigns: the newest first, then those that may soon start, by age, and then the others. Tasks that can hold each other back through
+ * slices while it already assigns: first those that may soon start, the newest and then by age, and then the others. Tasks that can hold each other back through
  * a key are always adopted together.
  */
 export class PreloadedRecords {
@@ -110,7 +110,8 @@ export class PreloadedRecords {
   /** Takes the next slice, oldest first. */
   takeSlice(now: number): readonly PreloadedTask[] {
     if (this.#specs.size === 0) return NONE;
-    this.#newest ??= [...this.#specs.keys()].slice(-NEWEST_ADOPTED);
+    const soon = now + DUE_SOON_MS;
+    this.#newest ??= [...this.#specs.keys()].slice(-NEWEST_ADOPTED).filter((view) => this.#mayStartBy(soon, view));
     const taken: PreloadedTask[] = [];
     while (this.#newest.length > 0 && taken.length < NEWEST_ADOPTED) {
       this.#move(this.#newest.pop() as TaskView, taken);
@@ -118,7 +119,7 @@ export class PreloadedRecords {
     }
     taken.reverse();
     const countMax = taken.length + ADOPTED_PER_PASS;
-    this.#oldest ??= this.#listSoonestFirst(now + DUE_SOON_MS);
+    this.#oldest ??= this.#listSoonestFirst(soon);
     while (this.#specs.size > 0 && taken.length < countMax) {
       this.#move(this.#oldest.next().value as TaskView, taken);
       this.#moveRequested(taken);
@@ -129,9 +130,16 @@ export class PreloadedRecords {
 
   /** Yields a task again unless it is removed. */
   *#listSoonestFirst(soon: number): Iterator<TaskView> {
-    for (const [view, spec] of this.#specs)
-      if (spec === undefined || mayStartBy(soon, { spec, retry: this.#retries.get(view) })) yield view;
+    for (const view of this.#specs.keys()) if (this.#mayStartBy(soon, view)) yield view;
     yield* this.#specs.keys();
+  }
+
+  /** A signal needs no check, because it drops the records of its task. */
+  #mayStartBy(time: number, view: TaskView): boolean {
+    const retry = this.#retries.get(view);
+    const { anyOf, allOf, steps } = retry?.suspended ?? {};
+    const { notBefore = 0 } = retry ?? this.#specs.get(view)?.value ?? {};
+    return notBefore <= time || (anyOf ?? allOf ?? steps) !== undefined;
   }
 
   #move(view: TaskView, taken: PreloadedTask[]): void {
@@ -150,12 +158,6 @@ export class PreloadedRecords {
       this.#requestedKeys.delete(key);
     }
   }
-}
-
-/** A signal needs no check, because it drops the records of its task. */
-function mayStartBy(time: number, { spec, retry }: WaitingRecords): boolean {
-  const { anyOf, allOf, steps } = retry?.suspended ?? {};
-  return (retry ?? spec.value).notBefore <= time || (anyOf ?? allOf ?? steps) !== undefined;
 }
 
 /** Sorts by submission time, and parses each id only once. */

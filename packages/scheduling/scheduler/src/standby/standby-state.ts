@@ -1,6 +1,6 @@
 import { findValue, type RetryRecord } from '@reeve/tasks';
-import type { KeptRecords } from '../backlog/kept-records.ts';
-import { type PackedTask, PendingTask } from '../backlog/pending-task.ts';
+import { type KeptRecords, toWaitingRecords } from '../backlog/kept-records.ts';
+import type { PackedTask } from '../backlog/pending-task.ts';
 import type { TaskRecords } from '../backlog/task-reads.ts';
 import type { ClusterState, ClusterStateListener } from '../cluster/cluster-state.ts';
 import type { TaskView } from '../cluster/task-view.ts';
@@ -48,7 +48,7 @@ export class StandbyState implements ClusterStateListener {
   ): Iterator<void> {
     const waiting: TaskView[] = [];
     for (const view of cluster.tasks()) {
-      if (isWorthReading(view)) waiting.push(view);
+      if (isWorthReading(view) && !this.preloaded.has(view)) waiting.push(view);
       else view.pending = undefined;
       yield;
     }
@@ -91,8 +91,9 @@ export class StandbyState implements ClusterStateListener {
     else this.preloaded.delete(view);
   }
 
+  /** Packed tasks are delayed, so their order of adoption does not matter. */
   taskUnpacked(view: TaskView, packed: PackedTask): void {
-    view.pending = PendingTask.unpack(packed);
+    this.preloaded.set(view, toWaitingRecords(packed));
   }
 
   taskChanged(view: TaskView): void {

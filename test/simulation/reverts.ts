@@ -37,6 +37,12 @@ const READS_BY_COUNT: readonly Patch[] = [
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'run-at-slips': {
+    bug: 'a task starts later than its runAt, by the time that its submit took',
+    patches: [{ find: '(isAbsolute ? submittedAt : from)', replace: 'from' }],
+    rules: ['stalled'],
+    plan: 'run-at-during-outage.plan',
+  },
   'rewritten-spec-is-kept': {
     bug: 'a master keeps the old due time of a task that was started while it was disconnected',
     patches: [{ find: "RECORD_FOLDERS = ['tasks', ", replace: 'RECORD_FOLDERS = [' }],

@@ -34,6 +34,7 @@ import { findCallerTrace } from './caller-trace.ts';
 import { DebounceOrder } from './debounce-order.ts';
 import { withRequestIndex } from './invalid-task.ts';
 import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
+import { groupInOrder } from './serial-groups.ts';
 import { type ParsedSignal, parseSubmitSignal, type SubmitSignal, submitSignalled } from './signal-submitter.ts';
 import { newTaskId, taskIdOf } from './task-id.ts';
 import { buildSpec, type TaskRequest } from './task-request.ts';
@@ -397,20 +398,6 @@ type WritableSpec = { -readonly [K in keyof TaskSpec]: TaskSpec[K] };
 
 function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
   return task.spec.unique !== undefined;
-}
-
-/**
- * Numbers the serial tasks, and splits the list where tasks with and without a unique key alternate: the two kinds are
- * written in separate transactions, and commit order decides which serial task runs first.
- */
-function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[] {
-  const groups: OwnTask[][] = [];
-  for (const [position, task] of tasks.entries()) {
-    const previous = tasks[position - 1];
-    if (previous === undefined || isUnique(previous) !== isUnique(task)) groups.push([]);
-    groups.at(-1)?.push(hasSerialKey(task.spec) ? { ...task, spec: { position, ...task.spec } } : task);
-  }
-  return groups;
 }
 
 function newTask(request: TaskRequest): OwnTask {

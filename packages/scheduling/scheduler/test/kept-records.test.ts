@@ -3,7 +3,7 @@ import { PendingTask, StandbyState } from '@reeve/scheduler';
 import type { RetryRecord, TaskSpec } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import { ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-records.ts';
+import { ADOPTED_PER_PASS, LATER_ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-records.ts';
 import { SCANNED_PER_SLICE } from '../src/standby/standby-state.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -129,6 +129,7 @@ describe('the next term of a master', () => {
     reconnect(tree);
     tree.worker('w');
     expect(tree.state.reads.adoptPreloaded()).toBe(true);
+    expect(tree.state.statistics.counts.unread).toBe(soon + NEWEST_ADOPTED - LATER_ADOPTED_PER_PASS);
     expect(tree.plan(20_000)).toEqual({ w: [idOf(soon)] });
   });
 

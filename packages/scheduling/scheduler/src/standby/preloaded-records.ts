@@ -4,6 +4,8 @@ import type { TaskView } from '../cluster/task-view.ts';
 
 /** The number of tasks that a new primary adopts in one pass. Each round trip of an assignment may wait for a pass. */
 export const ADOPTED_PER_PASS = 2_000;
+/** The same for tasks that cannot start soon. Short passes keep tasks with a limited key, which take a round trip each, at full speed. */
+export const LATER_ADOPTED_PER_PASS = 200;
 /** The number of tasks that it adopts out of order, because they may have been submitted during the failover. */
 export const NEWEST_ADOPTED = 10_000;
 /** Tasks that cannot start within this time are adopted last. */
@@ -118,10 +120,12 @@ export class PreloadedRecords {
       this.#moveRequested(taken);
     }
     taken.reverse();
-    const countMax = taken.length + ADOPTED_PER_PASS;
+    let countMax = taken.length + ADOPTED_PER_PASS;
     this.#oldest ??= this.#listSoonestFirst(soon);
     while (this.#specs.size > 0 && taken.length < countMax) {
-      this.#move(this.#oldest.next().value as TaskView, taken);
+      const view = this.#oldest.next().value as TaskView;
+      if (!this.#mayStartBy(soon, view)) countMax = Math.min(countMax, taken.length + LATER_ADOPTED_PER_PASS);
+      this.#move(view, taken);
       this.#moveRequested(taken);
     }
     if (this.#specs.size === 0) this.#oldest = undefined;

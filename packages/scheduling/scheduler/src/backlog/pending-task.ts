@@ -63,7 +63,7 @@ interface AttemptHistory {
   readonly keptKeys: readonly string[];
   readonly isCleaningUp: boolean;
   /** Replaces the cost in its spec. */
-  readonly cost?: TaskSpec['cost'];
+  readonly cost: TaskSpec['cost'];
   /** Retry record writes seen so far, and that count at the start of the last finished read and of the current one. */
   readonly writes: number;
   readonly readAt: number;
@@ -76,6 +76,7 @@ const UNTRIED: AttemptHistory = {
   next: undefined,
   keptKeys: NO_KEYS,
   isCleaningUp: false,
+  cost: undefined,
   writes: 0,
   readAt: 0,
   readingAt: 0,

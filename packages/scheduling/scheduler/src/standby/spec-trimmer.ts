@@ -34,17 +34,21 @@ export class SpecTrimmer {
   }
 }
 
+const UNUSED_IN_RETRY: ReadonlySet<string> = new Set<keyof RetryRecord>([
+  'log',
+  'logSegments',
+  'logged',
+  'progress',
+  'history',
+]);
+
 /** Reduces a retry record to what scheduling needs: without the output, the earlier attempts and the error's details. */
 export function trimRetry(record: RetryRecord): RetryRecord {
-  const {
-    log: _log,
-    logSegments: _segments,
-    logged: _logged,
-    progress: _progress,
-    history: _history,
-    ...kept
-  } = record;
-  return kept.lastError === undefined ? kept : { ...kept, lastError: { code: kept.lastError.code, message: '' } };
+  // A rest pattern is several times slower, and the primary does this for every retry.
+  const kept: Record<string, unknown> = {};
+  for (const name in record) if (!UNUSED_IN_RETRY.has(name)) kept[name] = record[name as keyof RetryRecord];
+  if (record.lastError !== undefined) kept.lastError = { code: record.lastError.code, message: '' };
+  return kept as unknown as RetryRecord;
 }
 
 /** Whether scheduling depends on when the task was submitted or committed. */

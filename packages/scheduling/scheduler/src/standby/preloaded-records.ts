@@ -4,7 +4,7 @@ import type { TaskView } from '../cluster/task-view.ts';
 
 /** The number of tasks that a new primary adopts in one pass. Each round trip of an assignment may wait for a pass. */
 export const ADOPTED_PER_PASS = 2_000;
-/** The same for tasks that cannot start soon. Short passes keep tasks with a limited key, which take a round trip each, at full speed. */
+/** Tasks that are not due soon are adopted in smaller slices, so that those round trips stay short. */
 export const LATER_ADOPTED_PER_PASS = 200;
 /** The number of tasks that it adopts out of order, because they may have been submitted during the failover. */
 export const NEWEST_ADOPTED = 10_000;
@@ -25,9 +25,9 @@ export interface PreloadedTask extends WaitingRecords {
 const NONE: readonly never[] = [];
 
 /**
- * The records that a master has read before its term. Adding a million tasks to the backlog takes seconds, so a new primary adopts them in
- * slices while it already assigns: first those that may soon start, the newest and then by age, and then the others. Tasks that can hold each other back through
- * a key are always adopted together.
+ * The records that a master has read before its term. Adding a million tasks to the backlog takes seconds, so a new primary
+ * adopts them in slices while it already assigns. Tasks that may start soon come first: the newest of them, and then the rest
+ * by age. Tasks that can hold each other back through a key are always adopted together.
  */
 export class PreloadedRecords {
   /** Oldest first. Undefined until the spec is read. */
@@ -132,7 +132,7 @@ export class PreloadedRecords {
     return sortByAge(taken, ({ view }) => view);
   }
 
-  /** Yields a task again unless it is removed. */
+  /** The caller must remove each task that it gets, or the task is yielded twice. */
   *#listSoonestFirst(soon: number): Iterator<TaskView> {
     for (const view of this.#specs.keys()) if (this.#mayStartBy(soon, view)) yield view;
     yield* this.#specs.keys();

@@ -605,4 +605,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'resumption-pays-nothing.plan',
     rules: ['stalled'],
   },
+  'added-step-counts-as-progress': {
+    bug: 'changed() is true for a task that has passed it, because a step that was added further up has a new outcome',
+    patches: [
+      remove('if (order !== UNNUMBERED && place.order < this.lastDelivered) this.retrace(this.lastDelivered);'),
+    ],
+    plan: 'added-step-before-change.plan',
+    rules: ['change-passed'],
+  },
+  'added-step-before-child-counts-as-progress': {
+    bug: 'the same, if only a child lies between the added step and changed()',
+    patches: [remove('this.#replay.order.retrace(calledAfter)')],
+    plan: 'added-step-before-change.plan',
+    rules: ['change-passed'],
+  },
 };

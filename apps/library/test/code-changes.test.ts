@@ -66,6 +66,7 @@ describe('changed()', () => {
     expect((await run(sequence(quote, ask), { steps })).result).toBe(false);
     const asleep: JournalEntry = { name: 'nap', kind: 'sleep', state: 'pending', startedAt: 2, wakeAt: 9 };
     expect((await run(sequence(quote, nap, ask), { steps: [...steps, asleep] })).result).toBe(true);
+    expect((await run(sequence(nap, quote, ask), { steps })).result).toBe(false);
   });
 
   test('tells a removed step before the call from a recorded step after it', async () => {
@@ -83,6 +84,28 @@ describe('changed()', () => {
   ])('is false behind %s that the same deployment adds to a place that the task has passed', async (_, added) => {
     const { result } = await deploy(sequence(quote, nap), sequence(added, ask), { children: { pack: () => 1 } });
     expect(result).toBe(false);
+  });
+
+  describe.each<[string, Flow]>([
+    ['a step', ({ step }) => step('audit', () => 0)],
+    ['a sleep', rest],
+    ['a child', ({ submit }) => submit('pack', null, { childKey: 'audit' })],
+  ])('behind %s that the same deployment adds further up', (_, added) => {
+    const children = { pack: () => 1 };
+
+    test.each<[string, Flow]>([
+      ['a step', ({ step }) => step('pay', () => 2)],
+      ['a sleep', ({ sleep }) => sleep('short', '1m')],
+      ['a signal wait', ({ waitForSignal }) => waitForSignal('go', { timeout: '1m' })],
+    ])('is false if the task had passed %s in between, so that the next step may have run', async (_, passed) => {
+      const { steps } = await run(sequence(quote, passed), { children });
+      expect((await run(sequence(quote, added, passed, ask), { steps, children })).result).toBe(false);
+      expect((await run(sequence(quote, added, passed, ask), { steps, children, crashTest: true })).result).toBe(false);
+    });
+
+    test('is true if the task was in a wait in between', async () => {
+      expect((await deploy(sequence(quote, nap), sequence(added, quote, nap, ask), { children })).result).toBe(true);
+    });
   });
 
   test('is true behind a later wait, if the task was in a wait that followed a removed step', async () => {

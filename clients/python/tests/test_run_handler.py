@@ -151,6 +151,20 @@ def test_continues_a_task_on_new_code() -> None:
     assert ran == ["charge", "taxed"]
 
 
+def test_takes_an_added_step_before_a_recorded_one_for_no_progress() -> None:
+    @durable_handler
+    async def before(_: None, context: DurableContext) -> None:
+        await context.step("charge", lambda: None)
+
+    @durable_handler
+    async def after(_: None, context: DurableContext) -> bool:
+        await context.step("audit", lambda: None)
+        await context.step("charge", lambda: None)
+        return await context.changed("dispatch")
+
+    assert run_handler(after, steps=run_handler(before).steps).result is False
+
+
 def test_logs_a_resumption_as_the_same_attempt(caplog: pytest.LogCaptureFixture) -> None:
     @durable_handler
     async def fails_late(_: None, context: DurableContext) -> None:

@@ -175,7 +175,10 @@ class Journal:
             return False
         if self._inherited[-1] not in self._calls:
             return True
-        return all(name in self._inherited_outcomes for name in self._calls)
+        if any(name in self._inherited and name not in self._inherited_outcomes for name in self._calls):
+            return False
+        # A call without a record that precedes a recorded one was added, so it does not show how far the task had got.
+        return next(reversed(self._calls)) in self._inherited_outcomes
 
     def _require_changes(self) -> None:
         if self._inherited and (missing := self.records.required_changes - self._asked_changes):

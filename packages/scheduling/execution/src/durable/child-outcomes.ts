@@ -48,7 +48,7 @@ export interface ChildCall<T> {
   readonly fetch: (known: KnownOutcome) => Promise<Fetched<T> | undefined>;
 }
 
-/** How far the handler has got with its children in this pass. */
+/** How far the handler has got with its children in this pass, since `OutcomeOrder.retracedAt`. */
 export interface ChildProgress {
   /** Whether a submit has created a child. */
   hasSubmitted?: boolean;
@@ -89,12 +89,12 @@ const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
  * which it does unless the handler has built on that failure. If there is no room for it, its summary is stored.
  */
 export class ChildOutcomes {
-  readonly progress: ChildProgress = {};
   readonly #replay: Replay;
   readonly #counts = new Map<string, number>();
   /** A summary is null once it is forgotten. */
   readonly #summaries: OutcomeLog<FailureSummary | null>;
   #storedBytes = 0;
+  #progress: ChildProgress & { readonly since: number } = { since: 0 };
   /** The failure that the handler has received last. */
   #lastFailure: { readonly key: string; readonly order: number } | undefined;
 
@@ -106,8 +106,15 @@ export class ChildOutcomes {
     }
   }
 
+  get progress(): ChildProgress {
+    const since = this.#replay.order.retracedAt;
+    if (since !== this.#progress.since) this.#progress = { since };
+    return this.#progress;
+  }
+
   async settle<T>(call: Call, child: ChildCall<T>): Promise<T> {
     const { entries, order, orderLog, interruption } = this.#replay;
+    const calledAfter = order.lastDelivered;
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = `${count} ${child.subject}`;
@@ -135,7 +142,7 @@ export class ChildOutcomes {
     if (summary && !isRestored && this.#needsSummary(key))
       await this.#replay.suspender.work(() => this.#summaries.add(key, summary));
     await turn.wait();
-    this.#noteProgress(outcome, child);
+    this.#noteProgress(outcome, child, calledAfter);
     if (outcome.at !== undefined)
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
     if (summary !== undefined) this.#onFailure({ key, order: turn.order }, child);
@@ -166,10 +173,11 @@ export class ChildOutcomes {
     );
   }
 
-  #noteProgress({ stored, at }: Outcome, { kind }: ChildCall<unknown>): void {
+  #noteProgress({ stored, at }: Outcome, { kind }: ChildCall<unknown>, calledAfter: number): void {
+    const placed = kind === 'submit' && 'value' in stored ? (stored.value as ChildPlacement) : undefined;
+    if (placed?.how === 'found' || placed?.isReplayed === true) this.#replay.order.retrace(calledAfter);
     const { progress } = this;
     if (at !== undefined) progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
-    const placed = kind === 'submit' && 'value' in stored ? (stored.value as ChildPlacement) : undefined;
     progress.hasSubmitted ||= placed?.how === 'submitted' && placed.isReplayed !== true;
   }
 

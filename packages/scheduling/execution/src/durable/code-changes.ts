@@ -129,14 +129,16 @@ export class CodeChanges {
    * the answer.
    */
   async #mayHavePassed(name: string): Promise<boolean> {
-    const { loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
+    const { replay, loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
     if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
     const before = new Map(loaded.entries.map((entry) => [entry.name, entry]));
     const received = this.#listReceived();
     const { keys = [], progress: { hasSubmitted = false, lastFinishedAt } = {} } = findChildren() ?? {};
-    const hasNewOutcome = hasSubmitted || received.some((entry) => before.get(entry.name)?.order !== entry.order);
-    if (hasNewOutcome && identity.hadCall(loaded.author, name)) return false;
+    const isNew = (entry: JournalEntry) => before.get(entry.name)?.order !== entry.order;
+    if ((hasSubmitted || received.some(isNew)) && identity.hadCall(loaded.author, name)) return false;
+    const latest = received.filter(({ order = Number.POSITIVE_INFINITY }) => order > replay.order.retracedAt);
+    const hasNewOutcome = hasSubmitted || latest.some(isNew);
     const position = this.#findPosition(received, name);
     if (this.#hasRecordAfter(position)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
@@ -145,7 +147,7 @@ export class CodeChanges {
     ]);
     if (lastSubmitAt !== undefined && lastSubmitAt >= position.at) return true;
     if (hasNewOutcome || (lastFinishedAt !== undefined && lastFinishedAt >= lastAttemptEndedAt)) return false;
-    const last = received.at(-1);
+    const last = latest.at(-1);
     const isChildLast = lastFinishedAt !== undefined && lastFinishedAt > (last?.finishedAt ?? 0);
     return !identity.hadCall(loaded.author, name) && (isChildLast || !identity.hadCall(last, name));
   }

@@ -92,6 +92,7 @@ export class OutcomeOrder {
   #lastTaken: number;
   /** The highest number or position that has been delivered. */
   #position = 0;
+  #retracedAt = 0;
   /** The loose outcome whose position is being recorded. */
   #placing: Place | undefined;
   #ready = 0;
@@ -116,6 +117,19 @@ export class OutcomeOrder {
 
   get lastDelivered(): number {
     return Math.floor(this.#position);
+  }
+
+  /**
+   * The last outcome that was delivered before a call that an earlier attempt had got past. Outcomes up to this one may
+   * come from calls that changed code has added, so they do not show how far that attempt got.
+   */
+  get retracedAt(): number {
+    return this.#retracedAt;
+  }
+
+  /** Notes that an earlier attempt had got past a call that the handler made after the outcome `order`. */
+  retrace(order: number): void {
+    this.#retracedAt = Math.max(this.#retracedAt, order);
   }
 
   /** The number of outcomes that have a place and wait for their turn. */
@@ -154,6 +168,7 @@ export class OutcomeOrder {
   claim(order: number, rank = 0): Turn {
     const place = this.#toPlace(order, rank);
     if (place.loose === undefined && this.#unreached.delete(place.order)) this.#endPause();
+    if (order !== UNNUMBERED && place.order < this.lastDelivered) this.retrace(this.lastDelivered);
     this.#places.push(place);
     return {
       order,
@@ -177,6 +192,7 @@ export class OutcomeOrder {
 
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
   replay({ order = UNNUMBERED, finishedAt }: JournalEntry): Promise<void> {
+    if (order === UNNUMBERED) this.retrace(this.lastDelivered);
     return this.claim(order, finishedAt).wait();
   }
 

@@ -153,6 +153,11 @@ test('summarize() counts states, and the time of parallel steps once', () => {
   expect(summarize(mixed)).toEqual({ status: 'failed', counts, period: { from: 0, to: undefined }, workMs: 50 });
 });
 
+test('summarize() does not count an undone step as cancelled', () => {
+  const items = [toItem('reserve', { status: 'cancelled', isUndone: true }), toItem('ship', { status: 'cancelled' })];
+  expect(Object.fromEntries(summarize(items).counts)).toEqual({ cancelled: 1, undone: 1 });
+});
+
 test.each([
   [{ text: ' mODEL ' }, ['Model 1']],
   [{ text: '"search tool" *' }, ['tool search a']],

@@ -44,7 +44,8 @@ function toEventItem(event: RunEvent): RunItem {
   const isStep = kind !== 'wait' && kind !== 'attempt';
   const isWait = kind !== 'attempt' && (kind !== 'step' || event.limitKeys !== undefined);
   const failedTries = tries.filter(({ failure }) => failure !== undefined).length;
-  return { kind: 'event', event, key, name, status, period: event, isStep, isWait, failedTries };
+  const isUndone = event.word === 'undone';
+  return { kind: 'event', event, key, name, status, period: event, isStep, isWait, isUndone, failedTries };
 }
 
 export function toChildItem(child: Child, now: number): RunItem & { readonly kind: 'child' } {
@@ -92,6 +93,7 @@ function toStepItem(step: WorkflowStep, taskFinishedAt: number | undefined): Run
     period: startedAt === undefined ? undefined : { from: startedAt, to: isOver ? finishedAt : undefined },
     isStep: true,
     isWait: isWaitStep(step),
+    isUndone: step.undone === true,
     failedTries: Math.max(0, attempts - 1),
   };
 }

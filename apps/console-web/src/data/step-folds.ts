@@ -13,6 +13,7 @@ export interface Item {
   /** Whether it is a step, a wait of the handler or a child. Other rows, such as attempts, are never folded. */
   readonly isStep: boolean;
   readonly isWait: boolean;
+  readonly isUndone?: boolean;
   readonly failedTries: number;
 }
 
@@ -126,6 +127,7 @@ const STEP_STATES = [
   'waiting',
   'pending',
   'cancelled',
+  'undone',
   'timed out',
   'skipped',
   'succeeded',
@@ -151,7 +153,8 @@ const STATES: Readonly<Record<Status, StepState>> = {
   succeeded: 'succeeded',
 };
 
-function stateOf({ status, isWait, period }: Item): StepState {
+function stateOf({ status, isWait, isUndone, period }: Item): StepState {
+  if (isUndone && STATES[status] !== 'failed') return 'undone';
   // A timeout is a normal end of a wait, and a workflow step that waits for others has not begun.
   if (status === 'expired' && isWait) return 'timed out';
   return status === 'waiting' && period === undefined ? 'pending' : STATES[status];
@@ -188,7 +191,7 @@ export interface FoldSummary {
 export function summarize(items: readonly Item[]): FoldSummary {
   const counts = countStates(items);
   // A loop with a few timeouts or skipped steps has still succeeded.
-  const order: readonly StepState[] = ['failed', 'running', 'waiting', 'pending', 'cancelled', 'succeeded'];
+  const order: readonly StepState[] = ['failed', 'running', 'waiting', 'pending', 'cancelled', 'undone', 'succeeded'];
   const state = order.find((one) => counts.has(one));
   const { status = 'succeeded' } = items.find((item) => state === undefined || hasState(item, state)) ?? {};
   const periods = items.flatMap(({ period }) => period ?? []);

@@ -54,6 +54,15 @@ async function isLetIn(link: string, cookie: string): Promise<boolean> {
 }
 
 describe('reeve console', () => {
+  test('exits with 0 when it is stopped while no coordinator is reachable', async () => {
+    const coordinator = await startReeveCoordinator();
+    const argv = reeve('console', '--connect', coordinator.address, '--port', '0', '--json');
+    const running = await startProcess(argv, { ready: /"console":.*\n/, readyDeadlineMs: 60_000 });
+    await coordinator.kill();
+    await running.line(/"event":"connection_lost"/);
+    expect(await running.stop(30_000)).toEqual({ code: 0, signal: null });
+  });
+
   test('keeps sessions across restarts only with a key file, which only its owner can read', async () => {
     const file = join(temporaryDirectory(), 'key');
     const cookie = await during(['--key-file', file], enter);

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { type Logger, messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import { setInterval } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { type AuditReport, type AuditRequest, readAudit } from '@reeve/sdk/audit';
@@ -79,7 +80,9 @@ export class Audit {
   /** Stores the remaining entries. If it cannot, the mark stays, and becomes a gap. Never rejects. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
-    if (await this.#writer.close()) await this.#changeMark((marks) => marks.clear(this.#writer.id));
+    if (!(await this.#writer.close())) return;
+    const clearing = this.#changeMark((marks) => marks.clear(this.#writer.id));
+    await withTimeout(clearing, STOP_MS_MAX);
   }
 
   #mark(): Promise<void> {
@@ -100,7 +103,7 @@ export class Audit {
   async #changeMark(change: (marks: ConsoleMarks) => Promise<void>): Promise<void> {
     const { connection, layout } = getSession(this.#reeve);
     await connection
-      .run((client) => change(new ConsoleMarks(client, layout)), { timeoutMs: STOP_MS_MAX })
+      .run((client) => change(new ConsoleMarks(client, layout)), { timeoutMs: WRITE_MS_MAX })
       .catch((error: unknown) => this.#logger.debug({ reason: messageOf(error) }, 'cannot update the audit mark'));
   }
 }

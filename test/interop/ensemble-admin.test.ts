@@ -99,12 +99,14 @@ describe.each(ROLES)('admin commands on the %s', (role) => {
     }
   });
 
-  test('srvr has the same lines as in ZooKeeper', async () => {
+  test("srvr has ZooKeeper's lines, followed by Reeve's own", async () => {
     const lines = async ({ members }: Side) =>
       (await fourLetterWord(members[role].port, 'srvr'))
         .replace(/version: .*/, '')
         .replace(/0x\w+|-?\d+(\.\d+)?/g, '#');
-    expect(await lines(ours)).toBe(await lines(apache));
+    const [own, real] = [await lines(ours), await lines(apache)];
+    expect(own.slice(0, real.length)).toBe(real);
+    expect(own.slice(real.length)).toMatch(role === 'leader' ? /^Comparisons: #\nMembers: .+\n$/ : /^Members: .+\n$/);
   });
 });
 

@@ -92,7 +92,7 @@ describe('masters and workers', () => {
     const rows = page.split('\n').filter((line) => line.startsWith('| `reeve_'));
     const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/reeve_(?!coordinator|history)\w+/g) ?? []);
     const texts = await Promise.all([master, worker].map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
-    const console = await startConsole(engine.address);
+    const console = await startConsole(engine.address, { readCertificates: () => [] });
     const { body } = await console.send('/metrics', { headers: { authorization: `Bearer ${console.readOnlyKey}` } });
     const told = [...[...texts, body].join('\n').matchAll(/^# TYPE (reeve_\S+) /gm)].map(([, name]) => name);
     // The process that finishes a task counts it.

@@ -1,8 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
+import { connect as openSession } from '@reeve/client';
 import { runMaster } from '@reeve/master';
 import { connect as connectTo, durableHandler } from '@reeve/sdk';
 import { coordinatorConfig, createServer } from '@reeve/server';
+import { Layout } from '@reeve/tasks';
 import { atTestEnd, collectGarbage, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import { runWorker } from '../src/worker.ts';
 
@@ -33,10 +35,18 @@ test(
     });
     const coordinator = await createServer(config, { logger: silent });
     const connect = `127.0.0.1:${coordinator.port}`;
+    const client = await openSession({ servers: connect });
+    /** The audit log has an entry for each signal, and a limit of its own that this test does not reach. */
+    const measureAuditLog = async (): Promise<number> => {
+      const { pages, page } = new Layout().auditLog;
+      const names = (await client.exists(pages)) === undefined ? [] : await client.getChildren(pages);
+      const stats = await Promise.all(names.map((name) => client.exists(page(name))));
+      return stats.reduce((sum, stat) => sum + (stat?.dataLength ?? 0), 0);
+    };
     const measure = async (): Promise<Size> => {
       const text = await fourLetterWord(coordinator.port, 'mntr');
       const read = (name: string) => Number(new RegExp(`^zk_${name}\\t(\\d+)$`, 'm').exec(text)?.[1]);
-      return { znodes: read('znode_count'), bytes: read('approximate_data_size') };
+      return { znodes: read('znode_count'), bytes: read('approximate_data_size') - (await measureAuditLog()) };
     };
     const sizes: Size[] = [];
     /** Of the coordinator, the master, the worker and the client together. */
@@ -66,7 +76,7 @@ test(
     const worker = await runWorker({ connect, handlers: { loop, child: () => 'x'.repeat(1_000) }, signals: [] });
     const reeve = await connectTo({ connect });
     atTestEnd(async () => {
-      await Promise.all([reeve.close(), worker.stop(), master.stop()]);
+      await Promise.all([reeve.close(), client.close(), worker.stop(), master.stop()]);
       await coordinator.stop();
     });
 

@@ -10,7 +10,7 @@ import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { maskIdentity, type Role } from './roles.ts';
 
 const UPDATES_IN_FLIGHT = 16;
-const FOLDERS_PER_READ = 100;
+const FOLDERS_PER_READ = 500;
 /** Nested namespaces have their own roles. */
 const NAMESPACES = 'namespaces';
 
@@ -365,12 +365,11 @@ async function* walkZnodes(
       some.map((path) => ({ op: 'getChildren', path })),
       options,
     );
-    for (const [at, result] of found.entries()) {
-      if (!('children' in result) || result.children.length === 0) continue;
-      const folder = some[at] as string;
-      const inside = result.children.map((name) => `${folder}/${name}`);
-      yield inside;
-      for (const path of inside) if (path !== `${root}/${NAMESPACES}`) folders.push(path);
-    }
+    // Most folders have few children, and each batch costs the caller round trips.
+    const inside = found.flatMap((result, at) =>
+      'children' in result ? result.children.map((name) => `${some[at]}/${name}`) : [],
+    );
+    if (inside.length > 0) yield inside;
+    for (const path of inside) if (path !== `${root}/${NAMESPACES}`) folders.push(path);
   }
 }

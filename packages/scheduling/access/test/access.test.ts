@@ -224,6 +224,20 @@ describe('roles', () => {
     expect(await (clients.get('viewer') as Client).getData(root)).toMatchObject({ data: null });
   });
 
+  test('are applied to the children of many folders in one batch', async () => {
+    const root = '/sparse';
+    const operator = clients.get('operator') as Client;
+    const paths = Array.from({ length: 200 }, (_, at) => [`${root}/${at}`, `${root}/${at}/only`]).flat();
+    await operator.multi([root, ...paths].map((path) => ({ op: 'create', path, data: null })));
+    const store = new AccessStore(operator, root);
+    await store.grant('operator', [holderOf('operator')]);
+    let batches = 0;
+    const { changed } = await store.apply({ onProgress: () => (batches += 1) });
+    expect(changed).toBeGreaterThan(paths.length);
+    // Three levels in each of two passes.
+    expect(batches).toBe(6);
+  });
+
   test('are applied despite inaccessible znodes, which are reported', async () => {
     const operators = new AccessStore(clients.get('operator') as Client, ROOT);
     const refused = async () => (await operators.apply()).refused?.znodes ?? 0;

@@ -7,6 +7,7 @@ import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
+import { barStream, showProgress } from '../../output/progress.ts';
 import { renderTable } from '../../output/table.ts';
 
 /** Maximum number of znodes that `access check` inspects. */
@@ -25,7 +26,7 @@ export async function changeAccess(
 ): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store[how](role, identities, { signal });
-    if (record.state === 'in effect') warnAboutSkipped(context, await store.apply({ signal }));
+    if (record.state === 'in effect') warnAboutSkipped(context, await applyRoles(context, store, signal));
     await context.output.show({ role, identities: record.roles[role] ?? [], state: record.state }, () => {
       const holders = (record.roles[role] ?? []).join(', ') || 'none';
       return `${role}: ${holders}`;
@@ -71,12 +72,22 @@ export async function applyAccess(context: Context, { roles }: { readonly roles?
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   return withAccess(context, async (store, signal) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
-    const closing: Closing = await store.apply({ signal });
+    const closing = await applyRoles(context, store, signal);
     const text = `Updated the ACLs of ${closing.changed} of ${closing.looked} znodes`;
     await context.output.show(closing, () => text);
     warnAboutSkipped(context, closing);
     return EXIT_CODES.ok;
   });
+}
+
+function applyRoles({ output }: Context, store: Store, signal: AbortSignal): Promise<Closing> {
+  const progress = showProgress({ label: 'znodes checked', total: 0, stream: barStream(output) });
+  let shown = 0;
+  const onProgress = ({ looked }: Closing) => {
+    progress.advance(looked - shown);
+    shown = looked;
+  };
+  return store.apply({ signal, onProgress }).finally(() => progress.stop());
 }
 
 /** Reads role assignments from a JSON file: `{ "submitter": ["sasl:ada"] }`. @throws CliError `usage` */

@@ -28,6 +28,7 @@ const ADMIN = 16;
 
 /** The progress of applying roles to a tree. */
 export interface Closing {
+  /** A znode counts once in each pass. */
   readonly looked: number;
   readonly changed: number;
   /** Znodes whose ACLs do not let an operator change them. They are left unchanged. */

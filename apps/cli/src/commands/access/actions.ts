@@ -73,7 +73,7 @@ export async function applyAccess(context: Context, { roles }: { readonly roles?
   return withAccess(context, async (store, signal) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
     const closing = await applyRoles(context, store, signal);
-    const text = `Updated the ACLs of ${closing.changed} of ${closing.looked} znodes`;
+    const text = `Updated the ACLs of ${closing.changed} znodes`;
     await context.output.show(closing, () => text);
     warnAboutSkipped(context, closing);
     return EXIT_CODES.ok;

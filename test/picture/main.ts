@@ -29,7 +29,7 @@ try {
   const page = await (await browser.newContext({ viewport: SIZE })).newPage();
   await page.goto(link.replace('/#', `/tasks/${taskId}#`));
   await page.getByRole('heading', { name: /^Waiting for the signal/ }).waitFor();
-  await page.getByRole('button', { name: 'Details of sendEmail' }).last().click();
+  await page.getByRole('button', { name: 'Details of billing' }).click();
   await page.getByRole('rowheader', { name: /^Attempt 2/ }).waitFor();
   await page.mouse.move(0, 0);
   for (const colorScheme of ['light', 'dark'] as const) await takePicture(page, colorScheme);

@@ -96,6 +96,32 @@ describe('step()', () => {
     expect(ended).toMatchObject({ result: 'ok', deferrals: [{ delayMs: 30_000 }] });
   });
 
+  test.each<[string, Flow, unknown]>([
+    ['signal', ({ waitForSignal }) => waitForSignal('stop'), { name: 'stop' }],
+    ['timer', ({ sleep }) => sleep('patience', 0), undefined],
+  ])('a step that outlasts a deferral loses its race to an earlier %s', async (_, wait, result) => {
+    const call = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter('30s')).mockResolvedValue();
+    const slow = jest.fn(async () => {
+      for (let turn = 0; turn < 100; turn += 1) await nextTurn();
+      return 'slow';
+    });
+    const next = jest.fn(() => call.mock.calls.length);
+    const ended = await run(
+      async (context) => {
+        const called = context.step('call', call);
+        const winner = await Promise.race([context.step('slow', slow), wait(context)]);
+        await Promise.all([context.step('next', next), called]);
+        return winner;
+      },
+      { signals: [{ name: 'stop' }] },
+    );
+    expect(ended).toMatchObject({ outcome: 'succeeded', deferrals: [{ delayMs: 30_000 }] });
+    expect(ended.result).toEqual(result);
+    expect(slow).toHaveBeenCalledTimes(1);
+    // No step has started while the task was being deferred.
+    expect(next.mock.results).toEqual([{ type: 'return', value: 2 }]);
+  });
+
   test('records a parallel step before a suspension or a failure ends the attempt', async () => {
     const slow = jest.fn(() => nextTurn().then(nextTurn));
     await run(({ step, sleep }) => Promise.all([sleep('long', '1d'), step('slow', slow)]));

@@ -388,7 +388,7 @@ export class DurableSteps {
       });
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
-      replay.fail(thrown);
+      replay.defer(thrown);
       return { entry: before === entry ? entry : await replay.entries.record(before) };
     }
     const now = replay.journal.now();
@@ -413,7 +413,7 @@ export class DurableSteps {
     this.#openTries.delete(entry.name);
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
-    if (failure.holdKey !== undefined) replay.fail(new AttemptError(toDeferral(failure)));
+    if (failure.holdKey !== undefined) replay.defer(new AttemptError(toDeferral(failure)));
     return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }

@@ -118,6 +118,7 @@ export class Replay {
   #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
+  #deferral: ReplayEnd | undefined;
   #unsupportedChange: string | undefined;
   #isCancelled = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
@@ -191,7 +192,7 @@ export class Replay {
     return this.#handlerEnd === undefined ? this.#betweenCallsSince : undefined;
   }
 
-  /** Whether the worker is draining, so that no further step may start here. */
+  /** Whether the worker is draining or the task is being deferred, so that no further step may start here. */
   get isHandingOver(): boolean {
     return this.#isHandingOver;
   }
@@ -382,6 +383,7 @@ export class Replay {
     runningSteps.delete(execution);
     this.reportLimits();
     if (end.kind === 'abandoned') this.host.onAbandon(execution.name);
+    this.#endIfDeferred();
     return end;
   }
 
@@ -437,6 +439,20 @@ export class Replay {
   /** Ends the pass with an error that the handler does not get to catch. */
   fail(error: unknown): void {
     this.#finish({ kind: 'failed', error });
+  }
+
+  /**
+   * Ends the pass with a deferral as soon as no step is running. Until then no step starts, but waits still end. A
+   * running step would otherwise win a race against a signal or timer that came first.
+   */
+  defer(error: unknown): void {
+    this.#deferral ??= { kind: 'failed', error };
+    this.#endIfDeferred();
+    if (!this.over.aborted) this.handOver();
+  }
+
+  #endIfDeferred(): void {
+    if (this.#deferral !== undefined && this.runningSteps.size === 0) this.#finish(this.#deferral);
   }
 
   /** Ends the pass, and leaves the handler where it is. Another pass may continue at `until`. */
@@ -505,7 +521,7 @@ export class Replay {
   }
 
   #finish(end: ReplayEnd): void {
-    this.#end.resolve(end);
+    this.#end.resolve(end.kind === 'suspended' ? (this.#deferral ?? end) : end);
     this.#over.abort();
     this.#overOrCancelled.abort();
     this.order.close();

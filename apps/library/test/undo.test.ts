@@ -182,6 +182,27 @@ describe('the undo of a step', () => {
     expect([ended.attempts, cleanUpOf(ended)]).toEqual([2, ['undo charge']]);
   });
 
+  test('that has failed for a step without an outcome does not lead the replay past a clean-up', async () => {
+    const { act, undo, take } = createService('refund(undefined)');
+    const flow =
+      (reserve: (step: StepContext) => string | Promise<string>): Flow =>
+      async ({ step }) => {
+        try {
+          await step<Promise<string>>('reserve', async (context) => reserve(context), undo('release'));
+        } catch (error) {
+          await step('warn', act('warn'), undo('retract'));
+          throw error;
+        }
+        await step<Promise<string>>('charge', hang, { ...undo('refund'), timeout: '1ms' });
+      };
+    const first = await run(flow(act('reserve')));
+    expect(take()).toEqual(['reserve', 'release(reserve 1)']);
+    const ended = await retry(flow(hang), first, { cancelAfter: 10 });
+    expect(take()).toEqual(['warn', 'release(undefined)', 'retract(warn 1)']);
+    expect(ended.error?.message).toMatch(/the undo of step "charge" did not complete: that step belongs to an earlier/);
+    expect(ended.attempts).toBe(2);
+  });
+
   test('that a replay cannot reach is named, and the others still run', async () => {
     const { act, undo, effects } = createService();
     let passes = 0;

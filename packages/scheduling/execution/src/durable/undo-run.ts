@@ -5,6 +5,7 @@
 import { messageOf } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
 import {
+  findEarlierRuns,
   INTERRUPTION_ENTRY,
   isHandlerStep,
   isInherited,
@@ -47,7 +48,11 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   const targets = listStepsToUndo(entries);
   const readOnly = toUncancelled(journal, { record: async () => {}, receive: async () => undefined });
   const interruptedAt = entries.find(({ name }) => name === INTERRUPTION_ENTRY)?.order ?? Number.POSITIVE_INFINITY;
-  const work = targets.filter(({ order = 0 }) => order < interruptedAt);
+  const earlier = findEarlierRuns(entries);
+  // This run may have ended before a step that an earlier run left unfinished. Skipping calls to reach that step would
+  // lead the replay past this run's clean-up.
+  const isLeftUnfinished = (entry: JournalEntry) => entry.state === 'pending' && isInherited(entry, earlier);
+  const work = targets.filter((entry) => (entry.order ?? 0) < interruptedAt && !isLeftUnfinished(entry));
   const isComplete = () =>
     first.replay.missingChange === undefined && targets.every(({ name }) => first.steps.hasUndo(name));
   const isPastWork = () =>

@@ -2,11 +2,14 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
 import { BLOB_STATUS, HistoryStore, hashBlob } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
+import { BlobPolicy } from '../../task-store/src/blobs/blob-policy.ts';
 import { BlobTransport } from '../../task-store/src/blobs/blob-transport.ts';
 import { Call, type CallOptions } from '../src/connection/call.ts';
+import { newTaskId } from '../src/index.ts';
 import { LargeValues } from '../src/values/large-values.ts';
 
 const BLOB = { id: 'id', bytes: 1, sha256: hashBlob('7'), preview: '7' };
+const SETTINGS = { hasStore: true, inlineMax: 1 };
 
 beforeEach(() => {
   jest.useFakeTimers();
@@ -48,6 +51,25 @@ test("a call's own timeout or signal ends a slow transfer", async () => {
   const caller = new AbortController();
   void sleep(50_000).then(() => caller.abort());
   expect(await load(100, { signal: caller.signal })).toBe('aborted');
+});
+
+test('the default timeout lets an upload wait for a coordinator that answers slowly', async () => {
+  jest
+    .spyOn(HistoryStore.prototype, 'read')
+    .mockResolvedValue({ servers: [{ address: 'a', blobs: 'files' }] } as never);
+  jest.spyOn(BlobPolicy.prototype, 'read').mockImplementation(() => connection.run(() => SETTINGS) as never);
+  jest.spyOn(BlobTransport.prototype, 'send').mockResolvedValue({ status: BLOB_STATUS.ok, body: Buffer.from('id') });
+  const connection = {
+    timeoutMs: 30_000,
+    call: (given: CallOptions) => new Call(given, new AbortController().signal),
+    run: (work: (client: object) => unknown) => sleep(14_000).then(() => work({ create: async () => {} })),
+  };
+  const values = LargeValues.of({ connection: connection as never, layout: new Layout() });
+  const outcome = values
+    .store('large', { taskId: newTaskId(), what: 'payload', inlineMax: 1 }, {})
+    .catch(({ code }) => code);
+  await jest.advanceTimersByTimeAsync(60_000);
+  expect(await outcome).toMatchObject({ id: 'id' });
 });
 
 test.each([

@@ -8,6 +8,7 @@ import { HistoryStore } from '../src/history-store.ts';
 const DOWNLOAD = { do: 'get', id: 'id', bytes: 1, sha256: '', preview: '' } as const;
 
 afterEach(() => {
+  jest.useRealTimers();
   jest.restoreAllMocks();
 });
 
@@ -46,6 +47,20 @@ test('BlobEndpoint knows a process that has joined since its last call', async (
     await endpoint.send(DOWNLOAD, undefined);
   }
   expect(send.mock.calls.map(([, , { silenceMsMax }]) => silenceMsMax)).toEqual([15_000, 15_000, 5_000]);
+});
+
+test('BlobEndpoint uses the processes that it knows while one slow read of the list is under way', async () => {
+  jest.useFakeTimers();
+  const read = jest.spyOn(HistoryStore.prototype, 'read').mockReturnValue(new Promise(() => {}));
+  read.mockResolvedValueOnce({ servers: [{ address: 'known', blobs: 'files' }] } as never);
+  const send = jest.spyOn(BlobTransport.prototype, 'send');
+  send.mockResolvedValue({ status: BLOB_STATUS.ok, body: Buffer.alloc(1) });
+  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
+  for (const _ of ['first', 'waits for the read', 'finds it overdue']) {
+    void endpoint.send(DOWNLOAD, undefined);
+    await jest.advanceTimersByTimeAsync(1_000);
+  }
+  expect([send.mock.calls.length, read.mock.calls.length]).toEqual([3, 2]);
 });
 
 test("BlobEndpoint starts elsewhere after a caller's timeout that was too short to show a silence", async () => {

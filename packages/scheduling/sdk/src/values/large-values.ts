@@ -9,6 +9,7 @@ import { ReeveError } from '../reeve-error.ts';
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 /** How often a call notes whether it is connected, so that a timeout can name what took the time. */
 const SAMPLE_MS = 500;
+const SLOW_ANSWER_MS = 1_000;
 
 interface Place {
   readonly connection: ReconnectingClient;
@@ -44,7 +45,14 @@ export class LargeValues {
       this.#progressAt = performance.now();
     };
     this.blobs = new BlobClient({
-      run: (work) => connection.run(work),
+      // A transfer begins with a few requests to the coordinator, and each may wait behind this client's own backlog.
+      // Only a slow answer counts as progress, or the retries against a frozen store would extend the timeout.
+      run: async (work) => {
+        const startedAt = performance.now();
+        const answer = await connection.run(work);
+        if (performance.now() - startedAt >= SLOW_ANSWER_MS) onProgress();
+        return answer;
+      },
       layout,
       tls: connection.tls,
       onProgress,

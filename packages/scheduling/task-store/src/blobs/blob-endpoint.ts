@@ -1,4 +1,5 @@
 import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { type HistoryState, HistoryStore } from '../history-store.ts';
@@ -18,6 +19,8 @@ import { hashInSlices } from './slices.ts';
 const REST_MS = 200;
 /** The list of processes is read again at this age, so that a call knows those that have joined since. */
 const STATE_FRESH_MS = 1_000;
+/** A call that has an older list does not wait longer for the new one, because it holds a place among the transfers. */
+const REFRESH_WAIT_MS_MAX = 1_000;
 const SILENCE = {
   lastMsMax: 15_000,
   /** While another process is left to try, so that a call reaches it within the default timeout of 30 seconds. */
@@ -52,6 +55,7 @@ export class BlobEndpoint {
   readonly #outages = new Map<Direction, { readonly error: BlobError; until: number }>();
   #state: HistoryState | undefined;
   #stateFreshUntil = 0;
+  #refreshing: Promise<void> | undefined;
   #permit: Promise<string> | undefined;
   readonly #silence: typeof SILENCE;
   /** By address, the least recent first. */
@@ -88,14 +92,27 @@ export class BlobEndpoint {
     this.#permit = undefined;
   }
 
-  async #tryServers(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
+  async #read(): Promise<HistoryState | undefined> {
     const { run, layout } = this.#options;
+    this.#state = await run((client) => new HistoryStore(client, layout.root).read());
+    this.#stateFreshUntil = performance.now() + STATE_FRESH_MS;
+    return this.#state;
+  }
+
+  /** If the read fails, the older list stays in use. */
+  #refresh(): Promise<void> {
+    const end = () => {
+      this.#refreshing = undefined;
+    };
+    this.#refreshing ??= withTimeout(this.#read().then(end, end), REFRESH_WAIT_MS_MAX).then(() => {});
+    return this.#refreshing;
+  }
+
+  async #tryServers(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
+    const { layout } = this.#options;
     const cached = this.#state;
-    if (cached === undefined || performance.now() >= this.#stateFreshUntil) {
-      this.#state = await run((client) => new HistoryStore(client, layout.root).read());
-      this.#stateFreshUntil = performance.now() + STATE_FRESH_MS;
-    }
-    const { servers = [], token = '' } = this.#state ?? {};
+    if (cached !== undefined && performance.now() >= this.#stateFreshUntil) await this.#refresh();
+    const { servers = [], token = '' } = this.#state ?? (await this.#read()) ?? {};
     const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
     // During a rolling upgrade, any process may be the only one that works.
     if (call.do === 'putAll' && candidates.some(({ takesBlobBatches }) => takesBlobBatches !== true))

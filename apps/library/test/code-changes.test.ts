@@ -1,9 +1,10 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { type DurableHandlerContext, durableHandler, type JournalEntry } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
 import { rewindJournal, toResumedJournal } from '@reeve/tasks/journal';
+import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { VirtualTask } from '../src/testing/virtual-task.ts';
-import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
@@ -405,3 +406,23 @@ test.each([
   expect(first.elapsedMs).toBeLessThanOrEqual(2_000);
   expect(await run(flow(after), { steps: first.steps })).toMatchObject({ outcome: 'succeeded', elapsedMs: 0 });
 });
+
+test('changed() is false behind an added step if only the result of a child lies in between', async () => {
+  const audit: Flow = ({ step }) => step('audit', () => 0);
+  const additions: readonly Flow[] = [audit, ({ submit }) => submit('pack', null, { childKey: 'audit' })];
+  const deployed = new Set<number>();
+  const order = durableHandler({
+    async run(addition: number, context) {
+      const child = await context.submit('pack', null, { childKey: 'pack' });
+      if (deployed.has(addition)) return sequence(additions[addition] as Flow, () => child.result(), ask)(context);
+      await child.result();
+      deployed.add(addition);
+      // Like a crash, this leaves no record of the step.
+      return context.step('charge', () => Promise.reject(new RetryAfter(1)));
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { order, pack: () => 1 } });
+  atTestEnd(stop);
+  const tasks = await Promise.all(additions.map((_, addition) => reeve.submit('order', addition)));
+  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual([false, false]);
+}, 60_000);

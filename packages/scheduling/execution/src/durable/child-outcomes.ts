@@ -50,8 +50,10 @@ export interface ChildCall<T> {
 
 /** How far the handler has got with its children in this pass, since `OutcomeOrder.retracedAt`. */
 export interface ChildProgress {
-  /** Whether a submit has created a child. */
-  hasSubmitted?: boolean;
+  /** The order of the last submit that has created a child. */
+  submitOrder?: number;
+  /** The order of the last result. */
+  resultOrder?: number;
   /** The latest end of a child whose outcome the handler has received. */
   lastFinishedAt?: number;
 }
@@ -177,8 +179,11 @@ export class ChildOutcomes {
     const placed = kind === 'submit' && 'value' in stored ? (stored.value as ChildPlacement) : undefined;
     if (placed?.how === 'found' || placed?.isReplayed === true) this.#replay.order.retrace(calledAfter);
     const { progress } = this;
-    if (at !== undefined) progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
-    progress.hasSubmitted ||= placed?.how === 'submitted' && placed.isReplayed !== true;
+    const { lastDelivered } = this.#replay.order;
+    if (placed?.how === 'submitted' && placed.isReplayed !== true) progress.submitOrder = lastDelivered;
+    if (at === undefined) return;
+    progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
+    progress.resultOrder = lastDelivered;
   }
 
   #onFailure(failure: { readonly key: string; readonly order: number }, { taskIds = [] }: ChildCall<unknown>): void {

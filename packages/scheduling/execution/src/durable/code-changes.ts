@@ -134,11 +134,16 @@ export class CodeChanges {
     if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
     const before = new Map(loaded.entries.map((entry) => [entry.name, entry]));
     const received = this.#listReceived();
-    const { keys = [], progress: { hasSubmitted = false, lastFinishedAt } = {} } = findChildren() ?? {};
+    const { keys = [], progress: { submitOrder = 0, resultOrder = 0, lastFinishedAt } = {} } = findChildren() ?? {};
     const isNew = (entry: JournalEntry) => before.get(entry.name)?.order !== entry.order;
-    if ((hasSubmitted || received.some(isNew)) && identity.hadCall(loaded.author, name)) return false;
-    const latest = received.filter(({ order = Number.POSITIVE_INFINITY }) => order > replay.order.retracedAt);
-    const hasNewOutcome = hasSubmitted || latest.some(isNew);
+    if ((submitOrder > 0 || received.some(isNew)) && identity.hadCall(loaded.author, name)) return false;
+    // Receiving a child's result leaves no record, so older code may have got past it. A call that only this code has
+    // recorded may then be an added one.
+    const latest = received.filter(
+      ({ name: call, order = Number.POSITIVE_INFINITY }) =>
+        order > replay.order.retracedAt && (order > resultOrder || this.#isOfOlderCode(before.get(call), name)),
+    );
+    const hasNewOutcome = submitOrder > resultOrder || latest.some(isNew);
     const position = this.#findPosition(received, name);
     if (this.#hasRecordAfter(position)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
@@ -150,6 +155,10 @@ export class CodeChanges {
     const last = latest.at(-1);
     const isChildLast = lastFinishedAt !== undefined && lastFinishedAt > (last?.finishedAt ?? 0);
     return !identity.hadCall(loaded.author, name) && (isChildLast || !identity.hadCall(last, name));
+  }
+
+  #isOfOlderCode(stored: JournalEntry | undefined, change: string): boolean {
+    return stored !== undefined && (stored.takenOver === true || !this.#options.identity.hadCall(stored, change));
   }
 
   /** The entries whose outcomes the handler has received, in that order. */
@@ -170,12 +179,11 @@ export class CodeChanges {
    * beyond any of them.
    */
   #findPosition(received: readonly JournalEntry[], change: string): Position {
-    const { loaded, identity } = this.#options;
+    const { loaded } = this.#options;
     const indexes = new Map(loaded.entries.map(({ name }, index) => [name, index]));
     const last = received.findLast(({ name }) => {
       const stored = loaded.entries[indexes.get(name) ?? -1];
-      if (stored === undefined || stored.generation !== undefined) return false;
-      return stored.takenOver === true || !identity.hadCall(stored, change);
+      return stored?.generation === undefined && this.#isOfOlderCode(stored, change);
     });
     if (last === undefined) return { index: -1, at: Number.NEGATIVE_INFINITY };
     const index = indexes.get(last.name) as number;

@@ -2,9 +2,10 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
 import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { VirtualTime } from '../src/testing/virtual-time.ts';
-import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
@@ -630,3 +631,18 @@ test('a failed step without a clean-up leaves no record for a retry to heed', as
   const ended = await run(({ step }) => step('reserve', act('reserve')).then(() => step('charge', act('charge'))));
   expect(listAllEntries(ended.steps).map(({ name }) => name)).toEqual(['reserve', 'charge']);
 });
+
+test('a retry does not ask to reverse a step that it keeps, and that a later failure undoes', async () => {
+  const service = createService('ship', 'refund(charge 3)');
+  const order = durableHandler({ run: (_: null, context) => book(service)(context) });
+  const { reeve, stop } = await startReeve({ handlers: { order } });
+  atTestEnd(stop);
+  const task = await reeve.submit('order');
+  await task.finished();
+  service.down = ['ship'];
+  const { notUndone, warning } = await task.retry();
+  await task.finished();
+  expect([notUndone, service.effects]).toMatchObject([[{ step: 'charge' }], expect.arrayContaining([UNDONE[0]])]);
+  expect(warning).toContain('step charge is still in place');
+  expect(warning).not.toContain('undoes only the new work');
+}, 60_000);

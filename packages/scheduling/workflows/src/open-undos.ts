@@ -64,6 +64,8 @@ export interface OpenUndo {
   readonly startsOver?: boolean;
   /** Whether even a retry that resumes the task may repeat the work or leave it behind, without its undo. */
   readonly mayRunAgain?: boolean;
+  /** Whether that is so only if the handler takes another branch. Otherwise the step is kept, and still has its undo. */
+  readonly isKeptIfReached?: boolean;
 }
 
 /** A child workflow or durable task. Work that it has left in place counts as its parent's. */
@@ -205,7 +207,9 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
     )
       return [];
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
-    return [{ step, undo, mayRunAgain: child?.left === 'interrupted' || (firstUndone !== -1 && firstUndone < at) }];
+    if (child?.left === 'interrupted') return [{ step, undo, mayRunAgain: true }];
+    const followsUndone = firstUndone !== -1 && firstUndone < at;
+    return [{ step, undo, mayRunAgain: followsUndone, ...(followsUndone && { isKeptIfReached: true }) }];
   });
 }
 

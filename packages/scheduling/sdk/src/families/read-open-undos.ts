@@ -79,7 +79,7 @@ export async function readOpenUndos(
     await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line, ...above }]) => {
       const records = await readRecords(target, task, request);
       const { own, unproven, inside } = findOpenUndos(records);
-      const inherited = { isDue: above.isDue, ...(above.mayRunAgain && { mayRunAgain: true }) };
+      const inherited = { isDue: above.isDue, ...(above.mayRunAgain && { mayRunAgain: true, isKeptIfReached: false }) };
       // These concern only retries. A deletion must not change the branch that a replay takes.
       const doubts =
         succeeded === undefined

@@ -49,13 +49,15 @@ export interface RetryUndos {
   readonly open: readonly FoundUndo[];
   /** The work in place that the retry repeats or drops, also that of succeeded tasks. Any other is kept, undone first, or stops the retry. */
   readonly passed: readonly FoundUndo[];
+  /** The part of `passed` that is left behind only if its handler takes another branch. */
+  readonly keptIfReached: readonly FoundUndo[];
   /** The steps in place that this retry, or an earlier one, starts over. A run that fails has to name them. */
   readonly leftovers: readonly string[];
   /** For a workflow, those of earlier retries. */
   readonly earlier: readonly string[];
 }
 
-export const NO_UNDOS: RetryUndos = { open: [], passed: [], leftovers: [], earlier: [] };
+export const NO_UNDOS: RetryUndos = { open: [], passed: [], keptIfReached: [], leftovers: [], earlier: [] };
 
 export async function findRetryUndos(
   target: AdoptionTarget,
@@ -90,6 +92,7 @@ export async function findRetryUndos(
   return {
     open: found.filter(({ isDue }) => isDue),
     passed: found.filter((one) => one.mayRunAgain || startsOver(one)),
+    keptIfReached: found.filter((one) => one.isKeptIfReached && !startsOver(one)),
     leftovers: [...new Set([...earlier, ...restarted.map(toOwnStep)])],
     earlier,
   };
@@ -148,8 +151,18 @@ function nameOpenUndos(error: TaskError, taskId: TaskId, open: readonly FoundUnd
   return { ...error, message, undoFailed: true };
 }
 
-export function describeNotUndone(root: TaskId, steps: readonly UnreversedStep[]): string {
-  return `This retry does not undo the earlier work of ${formatSteps(root, steps)}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself.`;
+/** Returns an empty string if no work is in place. */
+export function describeNotUndone(root: TaskId, { passed, keptIfReached, earlier }: RetryUndos): string {
+  const others = passed.filter((one) => !keptIfReached.includes(one));
+  const left = toUnreversedSteps([...others, ...earlier.map((step) => ({ taskId: root, step }))]);
+  const kept = toUnreversedSteps(keptIfReached);
+  const sentences = [
+    left.length > 0 &&
+      `This retry does not undo the earlier work of ${formatSteps(root, left)}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself.`,
+    kept.length > 0 &&
+      `The earlier work of ${formatSteps(root, kept)} is still in place. If the handler gets there again, a later failure undoes it, so do not reverse it yourself yet. If the handler takes another branch, it stays.`,
+  ];
+  return sentences.filter(Boolean).join(' ');
 }
 
 function formatSteps(root: TaskId, steps: readonly UnreversedStep[]): string {

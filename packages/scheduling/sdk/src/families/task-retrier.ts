@@ -27,7 +27,7 @@ import {
   RetryInspector,
 } from './retry-inspector.ts';
 import { listStartNames, requireUnblocked, unknownStartError, workflowReleaseError } from './retry-start.ts';
-import { NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
+import { describeNotUndone, NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 import type { SignalsAtRisk } from './signals-at-risk.ts';
 import { isSupersededError } from './superseded.ts';
@@ -59,6 +59,8 @@ interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps'> {
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
   readonly notUndone: readonly UnreversedStep[];
+  /** Empty without `notUndone`. */
+  readonly notUndoneWarning: string;
 }
 
 /**
@@ -133,7 +135,8 @@ export class TaskRetrier {
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
     const notUndone = toUnreversedSteps([...undos.passed, ...undos.earlier.map((step) => ({ taskId, step }))]);
-    return { cleanUps, kept, awaitedAgain, notUndone, superseded, reusedWarning: warning };
+    const notUndoneWarning = describeNotUndone(taskId, undos);
+    return { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning: warning };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */

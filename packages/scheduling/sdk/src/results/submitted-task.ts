@@ -26,7 +26,6 @@ import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../dur
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
 import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
-import { describeNotUndone } from '../families/retry-undos.ts';
 import { describeSuperseded } from '../families/superseded.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
@@ -274,15 +273,16 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, notUndone, superseded, reusedWarning } = await retrier.retry(this.taskId, {
-        ...options,
-        retried,
-        start,
-        change,
-        isById: true,
-      });
+      const { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning } =
+        await retrier.retry(this.taskId, {
+          ...options,
+          retried,
+          start,
+          change,
+          isById: true,
+        });
       const warning = [
-        notUndone.length > 0 && describeNotUndone(this.taskId, notUndone),
+        notUndoneWarning,
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),

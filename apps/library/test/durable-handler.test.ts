@@ -105,12 +105,12 @@ describe('step()', () => {
       for (let turn = 0; turn < 100; turn += 1) await nextTurn();
       return 'slow';
     });
-    const next = jest.fn(() => call.mock.calls.length);
+    const next = jest.fn();
     const ended = await run(
       async (context) => {
         const called = context.step('call', call);
         const winner = await Promise.race([context.step('slow', slow), wait(context)]);
-        await Promise.all([context.step('next', next), called]);
+        await Promise.all([context.step('next', () => next(context.attempt)), called]);
         return winner;
       },
       { signals: [{ name: 'stop' }] },
@@ -119,7 +119,16 @@ describe('step()', () => {
     expect(ended.result).toEqual(result);
     expect(slow).toHaveBeenCalledTimes(1);
     // No step has started while the task was being deferred.
-    expect(next.mock.results).toEqual([{ type: 'return', value: 2 }]);
+    expect(next.mock.calls).toEqual([[2]]);
+  });
+
+  test('each of two parallel steps waits for its own RetryAfter', async () => {
+    const refuseOnce = (delay: string) =>
+      jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter(delay)).mockResolvedValue();
+    const [pay, tax] = [refuseOnce('1s'), refuseOnce('1h')];
+    const ended = await run(({ step }) => Promise.all([step('pay', pay), step('tax', tax)]));
+    expect(ended).toMatchObject({ outcome: 'succeeded', elapsedMs: HOUR, deferrals: [{ delayMs: 1_000 }] });
+    expect(ended.steps.map(({ failures }) => failures)).toEqual([undefined, undefined]);
   });
 
   test('records a parallel step before a suspension or a failure ends the attempt', async () => {

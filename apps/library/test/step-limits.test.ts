@@ -93,6 +93,32 @@ test('a step waits for its limit with a reason, and RetryAfter holds the steps o
   expect(await held.finished()).toMatchObject({ outcome: 'cancelled' });
 });
 
+test("RetryAfter holds a key of the task while the task's other steps are still running", async () => {
+  const packed = deferred();
+  const order = durableHandler({
+    run: (_: null, { step }) =>
+      Promise.all([
+        step('pack', () => packed.promise),
+        step('pay', () => Promise.reject(new RetryAfter('1h', { key: 'bank' }))),
+      ]),
+  });
+  const probe = durableHandler({ run: (_: null, { step }) => step('pay', () => 1, { keys: ['bank:a'] }) });
+  const { reeve, stop } = await startReeve({ handlers: { order, probe } });
+  atTestEnd(() => {
+    packed.resolve();
+    return stop();
+  });
+  const task = await reeve.submit('order', null, { keys: ['bank:a'] });
+  const isRecorded = async () => (await task.steps()).entries.some(({ name, wakeAt }) => name === 'pay' && wakeAt);
+  await eventually(isRecorded, { what: 'the step has its delay' });
+  const held = await reeve.submit('probe');
+  const readOutcome = async () => {
+    const { reason, status } = await held.describe();
+    return status?.outcome ?? (reason?.code === 'step_limited' && reason.message);
+  };
+  expect(await eventually(readOutcome, { what: 'the step waits', deadlineMs: 30_000 })).toContain('bank:a is held');
+});
+
 test('describe() lists a step while it runs for long', async () => {
   const answer = deferred();
   const ask = durableHandler({

@@ -158,6 +158,7 @@ export class VirtualTask implements ReplayHooks {
         }),
         pause: async () => undefined,
         resume: () => {},
+        hold: () => {},
       },
       prepareRestart: async (payload) => {
         this.#next = { payload };

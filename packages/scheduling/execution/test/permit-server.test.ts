@@ -32,6 +32,7 @@ function open(resumed?: readonly StepWait[]) {
     taskId: idOf(1),
     workerId: 'w',
     fence: 7,
+    taskKeys: undefined,
     resumed,
     layout: new Layout(),
     store: store as PermitStore,

@@ -97,7 +97,11 @@ export class PermitStore {
 
   /** Deletes a permit. The holds are written first, so that no other step gets the room that it frees. */
   async delete(taskId: TaskId, { path, holds }: { path: string; holds: readonly KeyHold[] }): Promise<void> {
-    if (holds.length > 0) await writeHolds(this.#client, { layout: this.#layout, completions: [{ taskId, holds }] });
+    if (holds.length > 0) await this.hold(taskId, holds);
     await writeOne(this.#client, [{ op: 'delete', path }]);
+  }
+
+  hold(taskId: TaskId, holds: readonly KeyHold[]): Promise<void> {
+    return writeHolds(this.#client, { layout: this.#layout, completions: [{ taskId, holds }] });
   }
 }

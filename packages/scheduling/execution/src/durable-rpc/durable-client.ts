@@ -47,6 +47,7 @@ export class DurableClient implements Journal {
     pause: (waiting) =>
       this.#call({ do: 'pause_permits', ids: waiting.map(({ id }) => id) }) as Promise<readonly StepWait[] | undefined>,
     resume: () => void this.#options.ask({ do: 'resume_permits' }),
+    hold: (hold) => void this.#options.ask({ do: 'hold', hold }),
   };
 
   constructor(options: DurableClientOptions) {

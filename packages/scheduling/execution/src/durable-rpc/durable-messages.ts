@@ -18,6 +18,7 @@ export type DurableRequest =
   /** See `Permits`. */
   | { readonly do: 'pause_permits'; readonly ids: readonly number[] }
   | { readonly do: 'resume_permits' }
+  | { readonly do: 'hold'; readonly hold: StepHold }
   /** Replaces the steps that are shown as running. */
   | { readonly do: 'show_running'; readonly steps: readonly RunningStep[] }
   | { readonly do: 'clean_up'; readonly step?: CleanUpStep | undefined }

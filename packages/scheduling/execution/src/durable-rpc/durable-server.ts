@@ -112,6 +112,11 @@ export class DurableServer {
       case 'resume_permits':
         this.#permits?.resume();
         return Promise.resolve(DONE);
+      case 'hold':
+        if (this.#closed.aborted) return Promise.resolve(TAKEN);
+        this.#permits ??= new PermitServer(this.#options.toPermitOptions());
+        this.#permits.hold(request.hold);
+        return Promise.resolve(DONE);
       case 'show_running':
         if (!this.#closed.aborted) this.#options.onRunningSteps(request.steps);
         return Promise.resolve(DONE);

@@ -1,8 +1,17 @@
 import { type Deferred, deferred } from '@reeve/base';
-import { DEFERRAL_MS_MAX, findNamedKeys, type Layout, type StepLimits, type StepWait } from '@reeve/tasks';
+import { retry } from '@reeve/base/async';
+import {
+  DEFERRAL_MS_MAX,
+  findNamedKeys,
+  type KeyHold,
+  type Layout,
+  type StepLimits,
+  type StepWait,
+} from '@reeve/tasks';
 import { toStepLimits } from '../durable/arguments.ts';
 import type { StepHold } from '../durable/journal.ts';
 import { MisuseError } from '../durable/misuse-error.ts';
+import { retryBackoff } from '../retry-backoff.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
 import { PermitRequest, type PermitRequestOptions } from './permit-request.ts';
 
@@ -14,6 +23,7 @@ export interface PermitServerOptions extends PermitRequestOptions {
   readonly layout: Layout;
   /** The fencing token of the attempt. */
   readonly fence: number;
+  readonly taskKeys: readonly string[] | undefined;
   /** The steps for which the task was suspended. */
   readonly resumed: readonly StepWait[] | undefined;
 }
@@ -66,12 +76,24 @@ export class PermitServer {
     const ticket = this.#tickets.get(id);
     if (ticket === undefined) return;
     this.#tickets.delete(id);
-    const keys = hold === undefined ? [] : findNamedKeys(hold.key, ticket.limits.keys);
-    const until = Math.ceil(this.#options.clock.now() + Math.min(hold?.delayMs ?? 0, DEFERRAL_MS_MAX));
-    for (const key of keys) this.heldKeys.add(key);
-    ticket.request?.release(keys.map((key) => ({ key, until })));
+    const holds = hold === undefined ? [] : this.#toHolds(hold, ticket.limits.keys);
+    for (const { key } of holds) this.heldKeys.add(key);
+    ticket.request?.release(holds);
     ticket.answer.resolve({ kind: 'taken' });
     if (ticket.request?.isGranted === false) this.#fillLines();
+  }
+
+  /** See `Permits`. */
+  hold(hold: StepHold): void {
+    const { store, taskId, taskKeys = [], sessionOver: signal } = this.#options;
+    const holds = this.#toHolds(hold, taskKeys);
+    // It rejects only when the session is over.
+    if (holds.length > 0) retry(() => store.hold(taskId, holds), { backoff: retryBackoff, signal }).catch(() => {});
+  }
+
+  #toHolds({ key: name, delayMs }: StepHold, keys: readonly string[]): readonly KeyHold[] {
+    const until = Math.ceil(this.#options.clock.now() + Math.min(delayMs, DEFERRAL_MS_MAX));
+    return findNamedKeys(name, keys).map((key) => ({ key, until }));
   }
 
   /** See `Permits`. */

@@ -5,7 +5,7 @@ import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
 import { type RewoundSteps, toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
-import { limitDeferral, toBackoff } from '@reeve/tasks/retry';
+import { DEFERRAL_MS_MAX, limitDeferral, toBackoff } from '@reeve/tasks/retry';
 import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
 import { readErrorProperties } from '../attempt/task-error.ts';
@@ -216,7 +216,10 @@ export class DurableSteps {
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
       if ((entry.wakeAt ?? 0) > journal.now())
-        await replay.waits.idle({ until: entry.wakeAt, retriesStep: true }, stop.signal);
+        await replay.waits.idle(
+          { until: entry.wakeAt, ...(entry.failures !== undefined && { retriesStep: true }) },
+          stop.signal,
+        );
       else if (replay.isHandingOver)
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
       else if (limits === undefined) tried = await suspender.work(() => this.#advance(step, entry));
@@ -255,10 +258,15 @@ export class DurableSteps {
     }
   }
 
-  /**
-   * Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. The task's deferral holds
-   * the key too, but only once its other running steps have ended.
-   */
+  /** Returns whether the task is deferred at once. If not, the hold on a key of the task does not wait for that. */
+  #defer(deferral: unknown, thrown: unknown): boolean {
+    if (this.#replay.defer(deferral)) return true;
+    const hold = this.#findHold(thrown);
+    if (hold !== undefined) this.#replay.journal.permits?.hold(hold);
+    return false;
+  }
+
+  /** Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. */
   #findHold(thrown: unknown): StepHold | undefined {
     const { holdKey: key, tryAfterMs } = toHandlerFailure(thrown);
     const { retry, attempt } = this.#options;
@@ -388,8 +396,14 @@ export class DurableSteps {
       });
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
-      replay.defer(thrown);
-      return { entry: before === entry ? entry : await replay.entries.record(before) };
+      const isImmediate = this.#defer(thrown, thrown);
+      // Otherwise another step's deferral, an error or a crash may end the attempt instead, so the step keeps its own time.
+      const delayMs = isImmediate ? undefined : failure.tryAfterMs;
+      const idle =
+        delayMs === undefined
+          ? before
+          : { ...before, wakeAt: replay.journal.now() + Math.min(delayMs, DEFERRAL_MS_MAX) };
+      return { entry: idle === entry ? entry : await replay.entries.record(idle) };
     }
     const now = replay.journal.now();
     const failures = (entry.failures ?? 0) + 1;
@@ -413,7 +427,7 @@ export class DurableSteps {
     this.#openTries.delete(entry.name);
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
-    if (failure.holdKey !== undefined) replay.defer(new AttemptError(toDeferral(failure)));
+    if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
     return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }

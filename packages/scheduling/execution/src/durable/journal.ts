@@ -60,6 +60,8 @@ export interface Permits {
    */
   pause(waiting: readonly Permit[]): Promise<readonly StepWait[] | undefined>;
   resume(): void;
+  /** Holds a key of the task. */
+  hold(hold: StepHold): void;
 }
 
 /**

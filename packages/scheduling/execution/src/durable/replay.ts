@@ -444,11 +444,15 @@ export class Replay {
   /**
    * Ends the pass with a deferral as soon as no step is running. Until then no step starts, but waits still end. A
    * running step would otherwise win a race against a signal or timer that came first.
+   *
+   * @returns whether this deferral has ended the pass
    */
-  defer(error: unknown): void {
+  defer(error: unknown): boolean {
+    if (this.over.aborted) return false;
     this.#deferral ??= { kind: 'failed', error };
     this.#endIfDeferred();
     if (!this.over.aborted) this.handOver();
+    return this.over.aborted;
   }
 
   #endIfDeferred(): void {

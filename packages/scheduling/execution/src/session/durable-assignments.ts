@@ -300,6 +300,7 @@ export class DurableAssignments {
         ...this.#options,
         taskId,
         fence: active.fence,
+        taskKeys: active.keys,
         resumed: active.resumed?.steps,
         store: new PermitStore(client, layout),
         lateness: this.#lateGrants,

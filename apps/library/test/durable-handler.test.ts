@@ -122,12 +122,12 @@ describe('step()', () => {
     expect(next.mock.calls).toEqual([[2]]);
   });
 
-  test('each of two parallel steps waits for its own RetryAfter', async () => {
+  test('the longer RetryAfter of two parallel steps defers the task', async () => {
     const refuseOnce = (delay: string) =>
       jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter(delay)).mockResolvedValue();
     const [pay, tax] = [refuseOnce('1s'), refuseOnce('1h')];
     const ended = await run(({ step }) => Promise.all([step('pay', pay), step('tax', tax)]));
-    expect(ended).toMatchObject({ outcome: 'succeeded', elapsedMs: HOUR, deferrals: [{ delayMs: 1_000 }] });
+    expect(ended).toMatchObject({ outcome: 'succeeded', elapsedMs: 0, deferrals: [{ delayMs: HOUR }] });
     expect(ended.steps.map(({ failures }) => failures)).toEqual([undefined, undefined]);
   });
 

@@ -117,6 +117,10 @@ test("RetryAfter holds a key of the task while the task's other steps are still 
     return status?.outcome ?? (reason?.code === 'step_limited' && reason.message);
   };
   expect(await eventually(readOutcome, { what: 'the step waits', deadlineMs: 30_000 })).toContain('bank:a is held');
+  // Once the task is deferred, start() can skip the delay.
+  packed.resolve();
+  await eventually(async () => (await task.describe()).retry?.deferrals, { what: 'the deferral' });
+  expect(await isRecorded()).toBe(false);
 });
 
 test('describe() lists a step while it runs for long', async () => {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { backoffMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
@@ -258,12 +259,26 @@ export class DurableSteps {
     }
   }
 
-  /** Returns whether the task is deferred at once. If not, the hold on a key of the task does not wait for that. */
-  #defer(deferral: unknown, thrown: unknown): boolean {
-    if (this.#replay.defer(deferral)) return true;
+  /** Defers the task, which may have to wait for other steps. Returns when the delay ends, if `thrown` has one. */
+  #defer(deferral: unknown, thrown: unknown): number | undefined {
+    const { journal } = this.#replay;
+    const { tryAfterMs } = toHandlerFailure(thrown);
+    const dueAt = tryAfterMs === undefined ? undefined : journal.now() + Math.min(tryAfterMs, DEFERRAL_MS_MAX);
     const hold = this.#findHold(thrown);
-    if (hold !== undefined) this.#replay.journal.permits?.hold(hold);
-    return false;
+    if (hold !== undefined) journal.permits?.hold(hold);
+    this.#replay.defer(deferral, dueAt);
+    return dueAt;
+  }
+
+  /**
+   * Keeps the delay of a step in its entry, in case a crash or an error ends the attempt instead of the deferral. The
+   * deferral takes the delay over, so that `start()` can skip it.
+   */
+  async #keepDelay(entry: JournalEntry, wakeAt: number): Promise<JournalEntry> {
+    const { entries, over } = this.#replay;
+    const delayed = await entries.record({ ...entry, wakeAt });
+    if (!over.aborted) await once(over.signal, 'abort');
+    return this.#replay.isDeferred ? entries.record(entry) : delayed;
   }
 
   /** Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. */
@@ -396,14 +411,9 @@ export class DurableSteps {
       });
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
-      const isImmediate = this.#defer(thrown, thrown);
-      // Otherwise another step's deferral, an error or a crash may end the attempt instead, so the step keeps its own time.
-      const delayMs = isImmediate ? undefined : failure.tryAfterMs;
-      const idle =
-        delayMs === undefined
-          ? before
-          : { ...before, wakeAt: replay.journal.now() + Math.min(delayMs, DEFERRAL_MS_MAX) };
-      return { entry: idle === entry ? entry : await replay.entries.record(idle) };
+      const dueAt = this.#defer(thrown, thrown);
+      if (dueAt !== undefined && !replay.isDeferred) return { entry: await this.#keepDelay(before, dueAt) };
+      return { entry: before === entry ? entry : await replay.entries.record(before) };
     }
     const now = replay.journal.now();
     const failures = (entry.failures ?? 0) + 1;

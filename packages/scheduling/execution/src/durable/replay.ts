@@ -118,7 +118,8 @@ export class Replay {
   #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
-  #deferral: ReplayEnd | undefined;
+  #deferral: { readonly end: ReplayEnd; readonly dueAt: number } | undefined;
+  #isDeferred = false;
   #unsupportedChange: string | undefined;
   #isCancelled = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
@@ -197,6 +198,11 @@ export class Replay {
     return this.#isHandingOver;
   }
 
+  /** Whether the pass has ended with a deferral. */
+  get isDeferred(): boolean {
+    return this.#isDeferred;
+  }
+
   /** Whether the task is cancelled or has reached a limit. */
   get isCancelled(): boolean {
     return this.#isCancelled;
@@ -259,7 +265,7 @@ export class Replay {
     // The handler threw while a step with `cancellable: false` was unfinished, and the task has been cancelled since.
     // No retry will follow, so run another pass to let that step use its remaining tries.
     if (leavesProtectedStep && cancellation.aborted) return this.#toDueSuspension();
-    return end;
+    return this.#isDeferred ? (this.#deferral?.end ?? end) : end;
   }
 
   #cancel(): void {
@@ -445,18 +451,17 @@ export class Replay {
    * Ends the pass with a deferral as soon as no step is running. Until then no step starts, but waits still end. A
    * running step would otherwise win a race against a signal or timer that came first.
    *
-   * @returns whether this deferral has ended the pass
+   * @param dueAt of several deferrals, the latest one counts
    */
-  defer(error: unknown): boolean {
-    if (this.over.aborted) return false;
-    this.#deferral ??= { kind: 'failed', error };
+  defer(error: unknown, dueAt = Number.NEGATIVE_INFINITY): void {
+    if (this.#deferral === undefined || dueAt > this.#deferral.dueAt)
+      this.#deferral = { end: { kind: 'failed', error }, dueAt };
     this.#endIfDeferred();
     if (!this.over.aborted) this.handOver();
-    return this.over.aborted;
   }
 
   #endIfDeferred(): void {
-    if (this.#deferral !== undefined && this.runningSteps.size === 0) this.#finish(this.#deferral);
+    if (this.#deferral !== undefined && this.runningSteps.size === 0) this.stop();
   }
 
   /** Ends the pass, and leaves the handler where it is. Another pass may continue at `until`. */
@@ -525,7 +530,8 @@ export class Replay {
   }
 
   #finish(end: ReplayEnd): void {
-    this.#end.resolve(end.kind === 'suspended' ? (this.#deferral ?? end) : end);
+    if (!this.over.aborted) this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;
+    this.#end.resolve(end);
     this.#over.abort();
     this.#overOrCancelled.abort();
     this.order.close();

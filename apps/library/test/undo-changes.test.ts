@@ -1,8 +1,16 @@
+import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
-import { type DurableHandlerContext, durableHandler, type JournalEntry, RetryAfter } from '@reeve/sdk';
+import {
+  type DurableHandlerContext,
+  durableHandler,
+  type JournalEntry,
+  RetryAfter,
+  type StepContext,
+} from '@reeve/sdk';
 import { isStepEntry, listKeptOutcomes, toResumedJournal } from '@reeve/tasks/journal';
+import { atTestEnd, eventually } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
-import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
@@ -54,6 +62,33 @@ describe('a cancellation after a deployment', () => {
     await cancelAfterDeployment(before, (context) => added(context).then(() => before(context)));
     expect(effects).toEqual(['reserve', 'release(RESERVE)']);
   });
+
+  test('undoes a step behind a new one and a child, whose outcomes have no record', async () => {
+    const refunded: string[] = [];
+    let isDeployed = false;
+    const order = durableHandler({
+      async run(added: string, { step, submit }) {
+        const audit = isDeployed && step('audit', () => 0);
+        if (added === 'awaited') await audit;
+        await (await submit('pack', null, { childKey: 'pack' })).result();
+        // The first try is cut off, so the step has no outcome either, and the deferral ends the attempt.
+        const charge = ({ attempt, signal }: StepContext) =>
+          attempt === 1 ? once(signal, 'abort') : Promise.reject(new RetryAfter('1h'));
+        await step('charge', charge, { timeout: 1, retries: 1, backoff: 1, undo: () => refunded.push(added) });
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order, pack: () => 1 } });
+    atTestEnd(stop);
+    const tasks = await Promise.all(['awaited', 'parallel'].map((added) => reeve.submit('order', added)));
+    for (const task of tasks)
+      await eventually(async () => (await task.describe()).retry?.deferrals, {
+        what: 'the deferral',
+        deadlineMs: 30_000,
+      });
+    isDeployed = true;
+    await Promise.all(tasks.map((task) => task.cancel().then(() => task.finished())));
+    expect(refunded.sort()).toEqual(['awaited', 'parallel']);
+  }, 60_000);
 
   test('names a step to undo that an endless loop of new steps has replaced', async () => {
     const { effects, act, undo } = createLog();

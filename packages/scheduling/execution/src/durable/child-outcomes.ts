@@ -232,7 +232,9 @@ export class ChildOutcomes {
       mustBeInferred: isInterruptible && interruption.isRecorded,
       withdraw: isInterruptible ? interruption.delivered.signal : undefined,
     });
-    if (admission === undefined) return undefined;
+    // A cancellation that has interrupted an added call also catches the waits that older code had got past.
+    if (admission === undefined)
+      return (await replay.gate?.skipsCall?.()) ? order.claim(UNNUMBERED, call.index) : undefined;
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(outcome);
     if (replay.over.aborted) return undefined;

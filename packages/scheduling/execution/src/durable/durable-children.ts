@@ -118,7 +118,7 @@ export class DurableChildren {
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || replay.gate?.isOpen !== false
         ? place()
-        : admitSubmit(replay, call, entry).then((isAdmitted) => (isAdmitted ? place() : undefined));
+        : admitSubmit(this.#parent, { call, entry, key }).then((isAdmitted) => (isAdmitted ? place() : undefined));
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry })
       .then((placement) => new DurableChild(this.#parent, key, placement));
@@ -364,13 +364,24 @@ function readStatuses(
  * Waits until the gate allows a submit. Resolves to false if a cancellation comes first. A submit that may be a replay
  * passes at once: one that was the only open call left no record, only a gap in the numbers of the outcomes.
  */
-async function admitSubmit(replay: Replay, call: Call, entry: SubmitEntry | undefined): Promise<boolean> {
+async function admitSubmit(
+  parent: Parent,
+  { call, entry, key }: { readonly call: Call; readonly entry: SubmitEntry | undefined; readonly key: string },
+): Promise<boolean> {
+  const { replay } = parent;
   const { order, gate } = replay;
   await order.until(() => order.isCaughtUp);
   const mayBeReplayed = entry?.isStored !== true && replay.openCalls <= 1 && order.isNextFree;
   if (gate === undefined || (mayBeReplayed && gate.hasDiverged !== true)) return true;
+  // An added call or its interruption hides that gap. Then the child itself shows that the submit is a replay.
+  if ((await gate.skipsCall?.()) && (await request(replay, () => hasChild(parent, key)))) return true;
   await gate.enter(call);
   return gate.isOpen;
+}
+
+async function hasChild(parent: Parent, key: string): Promise<boolean> {
+  const taskId = await findChildId(parent, key);
+  return (await parent.submitter.call({ do: 'describe', taskId }).catch(ignoreCodes('task_unknown'))) !== undefined;
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

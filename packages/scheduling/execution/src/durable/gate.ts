@@ -13,7 +13,7 @@ export interface Gate {
    * with the gate still closed, because the call has to be interrupted.
    */
   enter(call?: { readonly isCancellable: boolean }): Promise<void>;
-  /** Resolves to true if a step or wait without an outcome has to end at once, so that the replay gets past it. */
+  /** Resolves to true if the replay has to get past a call without a recorded outcome. A step or wait then ends at once. */
   readonly skipsCall?: (() => Promise<boolean>) | undefined;
   /** A `changed()` call that has chosen the new branch for the task, and that the pass has not made yet. */
   readonly missingChange?: string | undefined;

@@ -608,14 +608,14 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'added-step-counts-as-progress': {
     bug: 'changed() is true for a task that has passed it, because a step that was added further up has a new outcome',
     patches: [
-      remove('if (order !== UNNUMBERED && place.order < this.lastDelivered) this.retrace(this.lastDelivered);'),
+      remove('if (order !== UNNUMBERED && place.order < this.lastDelivered) this.#retracedAt = this.lastDelivered;'),
     ],
     plan: 'added-step-before-change.plan',
     rules: ['change-passed'],
   },
   'added-step-before-child-counts-as-progress': {
     bug: 'the same, if only a child lies between the added step and changed()',
-    patches: [remove('this.#replay.order.retrace(calledAfter)')],
+    patches: [{ find: 'order >= lastDelivered ||', replace: 'true ||' }],
     plan: 'added-step-before-change.plan',
     rules: ['change-passed'],
   },

@@ -407,22 +407,26 @@ test.each([
   expect(await run(flow(after), { steps: first.steps })).toMatchObject({ outcome: 'succeeded', elapsedMs: 0 });
 });
 
-test('changed() is false behind an added step if only the result of a child lies in between', async () => {
+test('changed() is false behind an added call if a submit or its result, which leave no record, lie in between', async () => {
   const audit: Flow = ({ step }) => step('audit', () => 0);
-  const additions: readonly Flow[] = [audit, ({ submit }) => submit('pack', null, { childKey: 'audit' })];
+  const auditChild: Flow = async ({ submit }) => (await submit('pack', null, { childKey: 'audit' })).result();
+  const cases = [audit, auditChild].flatMap((added) => ['submit', 'result'].map((before) => ({ added, before })));
   const deployed = new Set<number>();
   const order = durableHandler({
-    async run(addition: number, context) {
+    async run(index: number, context) {
+      const { added, before } = cases[index] as (typeof cases)[number];
+      const isDeployed = deployed.has(index);
+      const addition = isDeployed && added(context);
       const child = await context.submit('pack', null, { childKey: 'pack' });
-      if (deployed.has(addition)) return sequence(additions[addition] as Flow, () => child.result(), ask)(context);
-      await child.result();
-      deployed.add(addition);
+      if (before === 'result') await Promise.resolve(addition).then(() => child.result());
+      if (isDeployed) return ask(context);
+      deployed.add(index);
       // Like a crash, this leaves no record of the step.
       return context.step('charge', () => Promise.reject(new RetryAfter(1)));
     },
   });
   const { reeve, stop } = await startReeve({ handlers: { order, pack: () => 1 } });
   atTestEnd(stop);
-  const tasks = await Promise.all(additions.map((_, addition) => reeve.submit('order', addition)));
-  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual([false, false]);
+  const tasks = await Promise.all(cases.map((_, index) => reeve.submit('order', index)));
+  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual(cases.map(() => false));
 }, 60_000);

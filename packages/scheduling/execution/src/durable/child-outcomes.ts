@@ -50,11 +50,9 @@ export interface ChildCall<T> {
 
 /** How far the handler has got with its children in this pass, since `OutcomeOrder.retracedAt`. */
 export interface ChildProgress {
-  /** The order of the last submit that has created a child. */
-  submitOrder?: number;
-  /** The order of the last result. */
-  resultOrder?: number;
-  /** The latest end of a child whose outcome the handler has received. */
+  /** The order of the last submit that has created a child, or of the last result of such a child. */
+  newOrder?: number;
+  /** The latest end of a child that an earlier pass has created, and whose outcome the handler has received. */
   lastFinishedAt?: number;
 }
 
@@ -99,6 +97,8 @@ export class ChildOutcomes {
   #progress: ChildProgress & { readonly since: number } = { since: 0 };
   /** The failure that the handler has received last. */
   #lastFailure: { readonly key: string; readonly order: number } | undefined;
+  /** The children that this pass has created. */
+  readonly #created = new Set<TaskId>();
 
   constructor(replay: Replay) {
     this.#replay = replay;
@@ -116,7 +116,6 @@ export class ChildOutcomes {
 
   async settle<T>(call: Call, child: ChildCall<T>): Promise<T> {
     const { entries, order, orderLog, interruption } = this.#replay;
-    const calledAfter = order.lastDelivered;
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = `${count} ${child.subject}`;
@@ -144,7 +143,7 @@ export class ChildOutcomes {
     if (summary && !isRestored && this.#needsSummary(key))
       await this.#replay.suspender.work(() => this.#summaries.add(key, summary));
     await turn.wait();
-    this.#noteProgress(outcome, child, calledAfter);
+    this.#noteProgress(outcome, child);
     if (outcome.at !== undefined)
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
     if (summary !== undefined) this.#onFailure({ key, order: turn.order }, child);
@@ -175,15 +174,14 @@ export class ChildOutcomes {
     );
   }
 
-  #noteProgress({ stored, at }: Outcome, { kind }: ChildCall<unknown>, calledAfter: number): void {
+  #noteProgress({ stored, at }: Outcome, { kind, taskIds = [] }: ChildCall<unknown>): void {
     const placed = kind === 'submit' && 'value' in stored ? (stored.value as ChildPlacement) : undefined;
-    if (placed?.how === 'found' || placed?.isReplayed === true) this.#replay.order.retrace(calledAfter);
     const { progress } = this;
-    const { lastDelivered } = this.#replay.order;
-    if (placed?.how === 'submitted' && placed.isReplayed !== true) progress.submitOrder = lastDelivered;
-    if (at === undefined) return;
-    progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
-    progress.resultOrder = lastDelivered;
+    const isCreated = placed?.how === 'submitted' && placed.isReplayed !== true;
+    if (isCreated) this.#created.add(placed.taskId);
+    if (isCreated || (at !== undefined && taskIds.some((taskId) => this.#created.has(taskId))))
+      progress.newOrder = this.#replay.order.lastDelivered;
+    else if (at !== undefined) progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
   }
 
   #onFailure(failure: { readonly key: string; readonly order: number }, { taskIds = [] }: ChildCall<unknown>): void {

@@ -134,16 +134,17 @@ export class CodeChanges {
     if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
     const before = new Map(loaded.entries.map((entry) => [entry.name, entry]));
     const received = this.#listReceived();
-    const { keys = [], progress: { submitOrder = 0, resultOrder = 0, lastFinishedAt } = {} } = findChildren() ?? {};
+    const { keys = [], progress: { newOrder, lastFinishedAt } = {} } = findChildren() ?? {};
     const isNew = (entry: JournalEntry) => before.get(entry.name)?.order !== entry.order;
-    if ((submitOrder > 0 || received.some(isNew)) && identity.hadCall(loaded.author, name)) return false;
-    // Receiving a child's result leaves no record, so older code may have got past it. A call that only this code has
-    // recorded may then be an added one.
+    if ((newOrder !== undefined || received.some(isNew)) && identity.hadCall(loaded.author, name)) return false;
+    // A call that older code has not recorded may be an added one, which says nothing about how far that code got. So its
+    // outcome counts only if it is the one that has led the handler here.
+    const { lastDelivered, retracedAt } = replay.order;
     const latest = received.filter(
       ({ name: call, order = Number.POSITIVE_INFINITY }) =>
-        order > replay.order.retracedAt && (order > resultOrder || this.#isOfOlderCode(before.get(call), name)),
+        order > retracedAt && (order >= lastDelivered || this.#isOfOlderCode(before.get(call), name)),
     );
-    const hasNewOutcome = submitOrder > resultOrder || latest.some(isNew);
+    const hasNewOutcome = newOrder === lastDelivered || latest.some(isNew);
     const position = this.#findPosition(received, name);
     if (this.#hasRecordAfter(position)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([

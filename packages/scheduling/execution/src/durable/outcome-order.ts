@@ -127,11 +127,6 @@ export class OutcomeOrder {
     return this.#retracedAt;
   }
 
-  /** Notes that an earlier attempt had got past a call that the handler made after the outcome `order`. */
-  retrace(order: number): void {
-    this.#retracedAt = Math.max(this.#retracedAt, order);
-  }
-
   /** The number of outcomes that have a place and wait for their turn. */
   get ready(): number {
     return this.#ready;
@@ -168,7 +163,7 @@ export class OutcomeOrder {
   claim(order: number, rank = 0): Turn {
     const place = this.#toPlace(order, rank);
     if (place.loose === undefined && this.#unreached.delete(place.order)) this.#endPause();
-    if (order !== UNNUMBERED && place.order < this.lastDelivered) this.retrace(this.lastDelivered);
+    if (order !== UNNUMBERED && place.order < this.lastDelivered) this.#retracedAt = this.lastDelivered;
     this.#places.push(place);
     return {
       order,
@@ -192,7 +187,7 @@ export class OutcomeOrder {
 
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
   replay({ order = UNNUMBERED, finishedAt }: JournalEntry): Promise<void> {
-    if (order === UNNUMBERED) this.retrace(this.lastDelivered);
+    if (order === UNNUMBERED) this.#retracedAt = this.lastDelivered;
     return this.claim(order, finishedAt).wait();
   }
 

@@ -595,7 +595,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'step-holds-no-key': {
     bug: 'RetryAfter in a step does not hold the keys of that step',
-    patches: [{ find: 'hold === undefined ? [] : findNamedKeys', replace: 'true ? [] : findNamedKeys' }],
+    patches: [{ find: 'hold === undefined ? [] : this.#toHolds', replace: 'true ? [] : this.#toHolds' }],
     profile: 'steps',
     rules: ['step-held'],
   },

@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { durableHandler, RetryAfter, type StepOptions } from '@reeve/sdk/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
+import { runWorker } from '../src/index.ts';
 import { runHandler } from '../src/testing/run-handler.ts';
 import { startReeve } from '../src/testing/start-reeve.ts';
 
@@ -121,6 +123,24 @@ test("RetryAfter holds a key of the task while the task's other steps are still 
   packed.resolve();
   await eventually(async () => (await task.describe()).retry?.deferrals, { what: 'the deferral' });
   expect(await isRecorded()).toBe(false);
+});
+
+test('a step keeps its RetryAfter if a drain cuts off the other steps before the task is deferred', async () => {
+  const order = durableHandler({
+    run: (_: null, { step }) =>
+      Promise.all([
+        step('pack', ({ signal }) => once(signal, 'abort')),
+        step('pay', () => Promise.reject(new RetryAfter('1h'))),
+      ]),
+  });
+  const { reeve, connect, stop } = await startReeve();
+  atTestEnd(stop);
+  const worker = await runWorker({ connect, handlers: { order }, signals: [], drainMs: 1 });
+  const task = await reeve.submit('order');
+  const readDelay = async () => (await task.steps()).entries.find(({ name }) => name === 'pay')?.wakeAt;
+  const wakeAt = await eventually(readDelay, { what: 'the step has its delay' });
+  await worker.drain();
+  expect(await readDelay()).toBe(wakeAt);
 });
 
 test('describe() lists a step while it runs for long', async () => {

@@ -530,7 +530,9 @@ export class Replay {
   }
 
   #finish(end: ReplayEnd): void {
-    if (!this.over.aborted) this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;
+    // An aborted attempt ends with the reason for that, whatever the pass returns.
+    if (!this.over.aborted && !this.#options.attemptSignal.aborted)
+      this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;
     this.#end.resolve(end);
     this.#over.abort();
     this.#overOrCancelled.abort();

@@ -580,6 +580,30 @@ describe('a task that reaches a limit', () => {
 });
 
 describe('a cancellation', () => {
+  test('undoes a step that throws only if it has interrupted that step', async () => {
+    const seen = new Set<string>();
+    for (let ticks = 0; ticks < 12; ticks += 1) {
+      const cancellation = new AbortController();
+      const undo = jest.fn();
+      let signal: AbortSignal | undefined;
+      const flow: Flow = ({ step, stream }) => {
+        const pay = (context: StepContext) => {
+          signal = context.signal;
+          void stream('log').write('paying');
+          void (async () => {
+            for (let tick = 0; tick < ticks; tick += 1) await null;
+            cancellation.abort();
+          })();
+          throw new Error('declined');
+        };
+        return step('pay', pay, { undo });
+      };
+      await run(flow, { signal: cancellation.signal });
+      seen.add(`interrupted ${signal?.aborted}, undone ${undo.mock.calls.length}`);
+    }
+    expect([...seen]).toEqual(['interrupted true, undone 1', 'interrupted false, undone 0']);
+  });
+
   test.each<[string, Flow]>([
     ['', async () => {}],
     [' beside a wait that has lost a race', ({ step, sleep }) => Promise.race([step('a', () => 1), sleep('b', '1d')])],

@@ -334,8 +334,10 @@ export class DurableSteps {
     if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
     // If the task was cancelled meanwhile, discard the outcome so that this step rejects. Otherwise the cancellation
     // would hit the next step, which may be the clean-up in a `finally` block.
-    if (step.isCancellable && replay.isCancelled) return { entry };
     const { stopError } = execution;
+    // A step that threw before that, while its chunks were still being stored, has nothing to undo.
+    if (step.isCancellable && replay.isCancelled)
+      return { entry: end.kind === 'threw' && stopError === undefined ? before : entry };
     if (stopError?.code === 'timed_out')
       return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, execution, begun, before });
     // Discard the result of a step that was told to stop: a streaming client returns partial output when its signal

@@ -150,16 +150,16 @@ function explainWait(
     to: Math.min(atMs + delayMs, findStartedMs(subject, atMs)),
   });
   const count = (wanted: Wait['cause']) => earlier.filter(({ cause }) => cause === wanted).length + 1;
-  // A handler that has thrown has failed, even if a step that was still running defers afterwards.
+  // A handler that has thrown has failed, even if a step defers: that ends the attempt only with the last step.
   const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
   const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
   const failedAt = isFailure ? positionOf(pass.end) : NEVER;
   // A step ends only when its chunks are stored, and the handler can throw meanwhile.
   const isOvertaken = ({ instruction, end }: Execution) =>
     isFailure && code === 'handler_failed' && instruction.args.chunks && timeOf(pass.end) - timeOf(end) < SLACK_MS;
-  const deferred = (pass?.executions ?? []).filter(
-    (one) => one.outcome === 'deferred' && positionOf(one.end) < failedAt && !isOvertaken(one),
-  );
+  const executions = pass?.executions ?? [];
+  const hasFailedFirst = executions.some(({ end }) => positionOf(end) > failedAt);
+  const deferred = hasFailedFirst ? [] : executions.filter((one) => one.outcome === 'deferred' && !isOvertaken(one));
   if (deferred.length > 0 && code !== 'timed_out' && code !== 'step_failed') {
     const delayOf = ({
       instruction: {

@@ -105,6 +105,17 @@ test('StoreGuard adopts a store without an identity only on evidence, also after
   }
 });
 
+test('StoreGuard searches the tasks only once after a first upload has failed, unless version 1.2 takes one', async () => {
+  const { layout, open, submit, readRecord } = await createCluster();
+  await client.create(`${layout.blobs}/permit`, null);
+  await open().guard.verify();
+  // Only a search would find this task, and refuse the store.
+  await submit(1, { driver: await createDatabase(), objects: new Map(), bucket: null });
+  await open().guard.verify();
+  await client.setData(layout.blobs, encodeHistoryRecord({ ...(await readRecord()), tree: TREE, bytes: 4 }));
+  await expect(open().guard.verify()).rejects.toMatchObject(WRONG);
+});
+
 test('StoreGuard lets blobs move to a bucket and to a copy of it, and stops the processes of the old place', async () => {
   const { right, open, submit } = await createCluster();
   const [local, first] = [open(), open({ bucket: 's3://first' })];

@@ -191,7 +191,7 @@ export class StoreGuard {
       await this.mark();
       const identity = (await this.#listUsers()).length > 0 ? this.#toIdentity(database) : undefined;
       this.#isBound = identity !== undefined;
-      await updateBlobRecord(client, this.#layout, () => ({ store: identity, accepted: 'blobs' }));
+      await updateBlobRecord(client, this.#layout, () => ({ store: identity, isUnused: undefined, accepted: 'blobs' }));
     } else if (store === undefined ? await this.#holdsBlobs() : store.description !== place.description) {
       await this.#bind(database);
     }
@@ -252,24 +252,34 @@ export class StoreGuard {
 
   async #sampleLiveBlobs(): Promise<readonly NeededBlob[]> {
     if (this.#sample !== undefined && performance.now() < this.#sample.until) return this.#sample.blobs;
+    const { client } = this.#options;
+    const users = await this.#listUsers();
+    const stored = await readBlobRecord(client, this.#layout, REQUEST);
+    // An upload binds the cluster first. One to version 1.2 does not, but counts towards the bytes of its namespace.
+    if (stored?.record.isUnused === true && users.every(({ bytes }) => bytes === 0)) return [];
     const blobs: NeededBlob[] = [];
-    for (const namespace of await this.#listUsers()) {
+    for (const { namespace } of users) {
       for await (const page of blobs.length < SAMPLE_MAX ? listLiveBlobs(this.#options, namespace) : []) {
         if (blobs.push(...page.slice(0, SAMPLE_MAX - blobs.length)) === SAMPLE_MAX) break;
       }
     }
+    if (users.length > 0 && blobs.length === 0)
+      await updateBlobRecord(client, this.#layout, ({ store }) => (store === undefined ? { isUnused: true } : {}));
     this.#sample = { blobs, until: performance.now() + SAMPLE_KEEP_MS };
     return blobs;
   }
 
   /** Lists the namespaces that may have used the store. */
-  async #listUsers(): Promise<readonly string[]> {
+  async #listUsers(): Promise<readonly { readonly namespace: string; readonly bytes: number }[]> {
     const { client, root } = this.#options;
     const names = await new NamespaceStore(client, root).names();
     const records = await Promise.all(
       names.map((namespace) => readBlobRecord(client, new Layout(namespaceRoot({ root, namespace })), REQUEST)),
     );
-    return names.filter((_, at) => records[at]?.mayHaveBlobs === true);
+    return names.flatMap((namespace, at) => {
+      const stored = records[at];
+      return stored?.mayHaveBlobs === true ? { namespace, bytes: stored.record.bytes } : [];
+    });
   }
 
   /** Whether the store has any blobs of this cluster. If not, it can be replaced without harm. */
@@ -281,7 +291,7 @@ export class StoreGuard {
   async #bind(database: DatabaseRow): Promise<void> {
     await updateBlobRecord(this.#options.client, this.#layout, ({ store }) => {
       this.#compare(store, database);
-      return { store: this.#toIdentity(database) };
+      return { store: this.#toIdentity(database), isUnused: undefined };
     });
     this.#isBound = true;
   }

@@ -92,6 +92,8 @@ export interface BlobStoreRecord {
   readonly bytes: number;
   /** Only at the cluster root, from the first upload on. History of version 1.2 drops it and the fields below. */
   readonly store?: BlobStoreIdentity | undefined;
+  /** Set while there is no `store`, once a search of all tasks has found no blob. */
+  readonly isUnused?: true | undefined;
   readonly lost?: LostBlobs | undefined;
   /** An operator's request to give up the lost blobs, and with `store` the identity too. History removes it. */
   readonly accepted?: 'blobs' | 'store' | undefined;
@@ -217,6 +219,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       guard: text.optional(),
       bytes: number,
       store: z.object({ databaseId: text, description: text }).optional(),
+      isUnused: z.literal(true).optional(),
       lost: z.object({ tasks: number, taskIds: z.array(text) }).optional(),
       accepted: z.enum(['blobs', 'store']).optional().catch(undefined),
     }),

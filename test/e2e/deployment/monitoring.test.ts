@@ -167,7 +167,9 @@ async function inThePast<T>(issue: () => Promise<T>): Promise<T> {
       await eventually(hasSuccessor, { what: 'another master is primary', deadlineMs: 60_000 });
       const components = await prometheus.query('reeve_component_up{reeve_component="master"}');
       expect(components).toHaveLength(kind === 'reeve serve' ? 3 : 0);
-      expect(await prometheus.query('reeve_handler_failing')).toMatchObject([{ handler: 'mail' }]);
+      // Prometheus may still have the last sample of the killed primary.
+      const ofSuccessor = `reeve_handler_failing and on(instance) reeve_master_epoch > ${primary?.epoch}`;
+      expect(await prometheus.query(ofSuccessor)).toMatchObject([{ handler: 'mail' }]);
       await Promise.all([prometheus.awaitFiring('ReeveHandlerFails'), cluster.awaitProblems(failing)]);
 
       await cluster.run('handlers', 'set', 'mail', '--max-failure-rate', '100%');

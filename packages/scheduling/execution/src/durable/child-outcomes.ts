@@ -230,7 +230,7 @@ export class ChildOutcomes {
       mustBeInferred: isInterruptible && interruption.isRecorded,
       withdraw: isInterruptible ? interruption.delivered.signal : undefined,
     });
-    // A cancellation that has interrupted an added call also catches the waits that older code had got past.
+    // Older code may have received this result before the cancellation. The replay for the undos then has to get past it.
     if (admission === undefined)
       return (await replay.gate?.skipsCall?.()) ? order.claim(UNNUMBERED, call.index) : undefined;
     const { turn, isInferred } = admission;

@@ -335,7 +335,7 @@ export class DurableSteps {
     // If the task was cancelled meanwhile, discard the outcome so that this step rejects. Otherwise the cancellation
     // would hit the next step, which may be the clean-up in a `finally` block.
     const { stopError } = execution;
-    // A step that threw before that, while its chunks were still being stored, has nothing to undo.
+    // A step that had already thrown when the cancellation came has nothing to undo, so it loses its `undoable` mark.
     if (step.isCancellable && replay.isCancelled)
       return { entry: end.kind === 'threw' && stopError === undefined ? before : entry };
     if (stopError?.code === 'timed_out')

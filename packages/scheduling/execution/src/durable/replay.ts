@@ -530,7 +530,7 @@ export class Replay {
   }
 
   #finish(end: ReplayEnd): void {
-    // An aborted attempt ends with the reason for that, whatever the pass returns.
+    // An aborted attempt reports the abort, so its deferral never takes effect.
     if (!this.over.aborted && !this.#options.attemptSignal.aborted)
       this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;
     this.#end.resolve(end);

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import type { Logger } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { JournalEntry } from '@reeve/tasks';
-import { UNDOING_ENTRY } from '@reeve/tasks/journal';
+import { RUN_END_ENTRY, UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import type { DurableAnswer, DurableRequest } from '../src/durable-rpc/durable-messages.ts';
@@ -28,6 +28,7 @@ class Cluster {
   timeoutMs = 0;
   /** The console dies at this write. */
   crash: { readonly write: number; readonly when: 'before' | 'after' } | undefined;
+  onWrite: ((entry: JournalEntry) => void) | undefined;
   host: HostedAttempt;
   result: AttemptResult | undefined;
 
@@ -80,6 +81,7 @@ class Cluster {
     this.writes += 1;
     const when = this.crash?.write === this.writes ? this.crash.when : undefined;
     const { entry } = request;
+    this.onWrite?.(entry);
     const receive = () => ({ state: 'succeeded', signal: { name: entry.name, payload: this.signals.shift() } });
     if (when !== 'before')
       this.entries.set(entry.name, { ...entry, ...(request.do === 'receive' && receive()) } as JournalEntry);
@@ -228,12 +230,27 @@ test('HostedAttempt fails for good if the handler passes on the failure of a ste
   expect(cluster.result).toMatchObject({ kind: 'failed', retry: 'never', error });
 });
 
-test('HostedAttempt holds back a retry that no longer reaches the step of a reported finally block', async () => {
-  function* cleansUp(): Script {
-    yield [step('lock')];
-    yield [step('unlock', { site: { place: 'clean-up' } })];
-    yield [{ do: 'end', end: { error: { message: 'A passing fault' } } }];
+function* cleansUp(): Script {
+  yield [step('lock')];
+  yield [step('unlock', { site: { place: 'clean-up' } })];
+  yield [{ do: 'end', end: { error: { message: 'A passing fault' } } }];
+}
+
+test("HostedAttempt keeps the handler's error if recording its end takes longer than the timeout", async () => {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'], advanceTimers: true });
+  try {
+    const cluster = Object.assign(new Cluster(), { timeoutMs: 3_600_000 });
+    cluster.onWrite = ({ name }) => jest.advanceTimersByTime(name === RUN_END_ENTRY ? cluster.timeoutMs : 0);
+    cluster.handOver();
+    await run(cleansUp(), cluster);
+    expect(cluster.entries.has(RUN_END_ENTRY)).toBe(true);
+    expect(cluster.result).toMatchObject({ error: { code: 'handler_failed', message: 'A passing fault' } });
+  } finally {
+    jest.useRealTimers();
   }
+});
+
+test('HostedAttempt holds back a retry that no longer reaches the step of a reported finally block', async () => {
   function* continues(): Script {
     yield [step('lock')];
     yield [step('work')];

@@ -170,7 +170,8 @@ export class DurableAttempt {
   async resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
     const { payload: input, message } = this.#attempt;
     const warn = (text: string) => this.#attempt.logger.warn(text);
-    const journal = { now: () => this.#journal.now(), record: (entry: JournalEntry) => this.#recordPayload(entry) };
+    const record = (entry: JournalEntry) => this.#writeOutsideTimeout(() => this.#journal.record(entry));
+    const journal = { now: () => this.#journal.now(), record };
     const loaded = this.#loaded;
     try {
       return await resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
@@ -181,16 +182,20 @@ export class DurableAttempt {
     }
   }
 
-  /** The handler has not started, so a slow write does not count towards its timeout. */
-  async #recordPayload(entry: JournalEntry): Promise<void> {
+  /** Pauses the timeout for a write before or after the handler runs, so that a slow one cannot change the outcome. */
+  async #writeOutsideTimeout<T>(write: () => Promise<T>): Promise<T> {
     const [attempt, journal] = [this.#attempt, this.#journal];
-    const remainingMs = this.#timeoutAt && Math.max(0, this.#timeoutAt - journal.now());
+    // Stop waiting on abort, because journal writes never settle once the attempt has lost its task.
+    const run = () => withCallLimits(write, { signal: attempt.signal });
+    const remainingMs = this.#timeoutAt === undefined ? 0 : this.#timeoutAt - journal.now();
+    // After the timeout has fired, the attempt's timer counts the grace period.
+    if (remainingMs <= 0) return run();
     attempt.stopTimeout();
     try {
-      await withCallLimits(() => journal.record(entry), { signal: attempt.signal });
+      return await run();
     } finally {
       attempt.startTimeout(remainingMs);
-      if (remainingMs !== undefined) this.#timeoutAt = journal.now() + remainingMs;
+      this.#timeoutAt = journal.now() + remainingMs;
     }
   }
 
@@ -241,17 +246,16 @@ export class DurableAttempt {
   /** Returns a suspension instead of `end` if the last pass has shown that this code cannot continue the task. */
   async #handBack(end: ReplayEnd): Promise<ReplayEnd | undefined> {
     const { missingChange, isHandingOver, warn } = this.#replay as Replay;
-    const { isAborted, signal } = this.#attempt;
     const isCutOff = isHandingOver && end.kind === 'suspended';
     const isWorkerError = end.kind === 'failed' && !(end.error instanceof MisuseError);
-    if (missingChange === undefined || isAborted || isCutOff || isWorkerError) return undefined;
+    if (missingChange === undefined || this.#attempt.isAborted || isCutOff || isWorkerError) return undefined;
     const record = () => handBack(missingChange, { journal: this.#journal, entries: this.#entries, warn });
-    return { kind: 'suspended', conditions: await withCallLimits(record, { signal }) };
+    return { kind: 'suspended', conditions: await this.#writeOutsideTimeout(record) };
   }
 
   /** Records what a retry has to know. Returns a suspension instead of `end` if another pass can get further. */
   async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
-    const { isAborted, signal } = this.#attempt;
+    const { isAborted } = this.#attempt;
     if (isAborted || end.kind === 'suspended' || (end.kind === 'failed' && !(end.error instanceof MisuseError)))
       return end;
     const mayBeRetried = end.kind === 'threw' && !replay.isCancelled && !this.#journal.cancellation.aborted;
@@ -266,8 +270,7 @@ export class DurableAttempt {
       await recordRunEnd(replay, { roles, isRequired: isGuarded && this.#isFromOldWorker });
       return end;
     };
-    // Stop waiting on abort, because journal writes never settle once the attempt has lost its task.
-    return withCallLimits(record, { signal });
+    return this.#writeOutsideTimeout(record);
   }
 
   /**

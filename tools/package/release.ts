@@ -7,9 +7,9 @@ import { ROOT } from './entries.ts';
 import { pack } from './pack.ts';
 import { PackageError } from './package-error.ts';
 
-/** The steps of a release, in order. */
+/** The steps of a release, in order. `REEVE_SEED` repeats a run of the long test, so CI keeps its fixed seed. */
 const CHECKS = [
-  ['bash', '.ci/run'],
+  ['env', '-u', 'REEVE_SEED', 'bash', '.ci/run'],
   ['npm', 'run', 'test:long'],
   ['npm', 'run', 'build'],
 ] as const;

@@ -1,6 +1,6 @@
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import pg from 'pg';
-import { startLoad } from '../e2e/backup/load.ts';
+import { startLoad, verifyRestoredBlobs } from '../e2e/backup/load.ts';
 import { largePayload, Site } from '../e2e/backup/site.ts';
 import { describeWith } from './foreign-cases.ts';
 import { POSTGRES, startPostgres } from './postgres.ts';
@@ -52,8 +52,7 @@ describeWith(
       expect(await restored.task(waiting.taskId).result()).toBe(payload.text.length);
       const { gaps } = await site.archived(backup.runs);
       expect(gaps.map(({ cause }: { cause: string }) => cause)).toEqual(['coordinators_restored']);
-      expect(await site.succeed('history', 'verify')).toMatchObject({ failed: 0 });
-      expect(await site.succeed('status')).not.toHaveProperty('blobProblems');
+      await verifyRestoredBlobs(site, backup);
       const { code } = await site.run('tasks', 'get', later.taskId, '--payload');
       await site.lose();
       return { hasLaterRun: code === 0 };

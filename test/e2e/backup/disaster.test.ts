@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import { eventually, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
-import { startLoad } from './load.ts';
+import { startLoad, verifyRestoredBlobs } from './load.ts';
 import { largePayload, run, Site, succeed } from './site.ts';
 
 jest.setTimeout(300_000);
@@ -70,12 +70,7 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   );
   const history = await fresh.archived(second.runs + 1);
   expect(history.gaps.map(({ cause }: { cause: string }) => cause)).toEqual(['coordinators_restored']);
-  // The load can delete a task between the last snapshot and the copy of its payload. The backup counts those.
-  const [verified] = (await fresh.run('history', 'verify')).json;
-  expect(verified.failed).toBeLessThanOrEqual(second.deletedBlobs);
-  for (const { taskId } of verified.problems)
-    expect(await fresh.succeed('tasks', 'get', taskId)).toMatchObject({ spec: { tags: { fate: 'deleted' } } });
-  expect(await fresh.succeed('status')).not.toHaveProperty('blobProblems');
+  await verifyRestoredBlobs(fresh, second);
   expect(await fresh.succeed('backup', '--to', backups)).toMatchObject({ state: 'complete' });
 
   // The old machine returns.

@@ -1,6 +1,7 @@
+import { expect } from '@jest/globals';
 import type { Reeve } from '@reeve/sdk';
 import { eventuallyPasses } from '@reeve/testkit';
-import { largePayload } from './site.ts';
+import { largePayload, type Site } from './site.ts';
 
 /** Runs tasks with large payloads, and deletes those of one loop, so that blobs come and go during a backup. */
 export function startLoad(app: Reeve) {
@@ -37,4 +38,13 @@ export function startLoad(app: Reeve) {
       await loops;
     },
   };
+}
+
+/** A restored site may lack only the payloads that the load deleted during the backup, which the backup has counted. */
+export async function verifyRestoredBlobs(site: Site, backup: { readonly deletedBlobs: number }): Promise<void> {
+  const [verified] = (await site.run('history', 'verify')).json;
+  expect(verified.failed).toBeLessThanOrEqual(backup.deletedBlobs);
+  for (const { taskId } of verified.problems)
+    expect(await site.succeed('tasks', 'get', taskId)).toMatchObject({ spec: { tags: { fate: 'deleted' } } });
+  expect(await site.succeed('status')).not.toHaveProperty('blobProblems');
 }

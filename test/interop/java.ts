@@ -33,7 +33,7 @@ const GROUP_BY_FILE_PREFIX: Readonly<Record<string, CaseGroup>> = {
 export function casesOf(chapter: CaseGroup): readonly string[] {
   const chapters = chapter === 'ensemble' ? ['faults', 'ensemble'] : [chapter];
   const texts = sources.filter((file) => chapters.includes(chapterOf(file))).map((file) => readFileSync(file, 'utf8'));
-  return texts.flatMap((text) => [...text.matchAll(/cases\.add\("([^"]+)"/g)].map(([, name = '']) => name));
+  return texts.flatMap((text) => [...text.matchAll(/cases\.add(?:Flood)?\("([^"]+)"/g)].map(([, name = '']) => name));
 }
 
 function chapterOf(file: string): CaseGroup {

@@ -24,14 +24,21 @@ final class Cases {
   }
 
   private final Map<String, Body> bodies = new LinkedHashMap<>();
+  private final Map<String, Body> floods = new LinkedHashMap<>();
   private final AtomicInteger roots = new AtomicInteger();
 
   void add(String name, Body body) {
     if (bodies.put(name, body) != null) throw new IllegalArgumentException("two cases are called " + name);
   }
 
+  /** Adds a case that runs alone, because its backlog could delay the responses of other cases beyond their timeouts. */
+  void addFlood(String name, Body body) {
+    if (floods.put(name, body) != null) throw new IllegalArgumentException("two cases are called " + name);
+  }
+
   /** The addresses are assigned to the cases round-robin. */
   void run(List<String> addresses, int atATime) throws InterruptedException {
+    floods.forEach((name, body) -> report(name, why(addresses, body)));
     ExecutorService running = Executors.newFixedThreadPool(atATime);
     bodies.forEach((name, body) -> running.execute(() -> report(name, why(addresses, body))));
     running.shutdown();

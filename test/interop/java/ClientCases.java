@@ -185,7 +185,7 @@ final class ClientCases {
   }
 
   private static void listings(Cases cases) {
-    cases.add("client: thousands of children are listed", stage -> {
+    cases.addFlood("client: thousands of children are listed", stage -> {
       ZooKeeper zk = stage.client();
       CountDownLatch created = new CountDownLatch(3_000);
       AsyncCallback.StringCallback noted = (code, path, context, name) -> created.countDown();

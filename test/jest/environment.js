@@ -4,6 +4,7 @@ import vm, { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
+import './code-cache.js';
 
 /** Node's APIs return these types, so tests must see the same constructors. */
 const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];

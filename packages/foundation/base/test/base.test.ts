@@ -45,21 +45,20 @@ describe('BoundedQueue', () => {
   test('keeps the order while growing from any head position, and when emptied', () => {
     const queue = new BoundedQueue<number>(100_000);
     let next = 0;
-    let due = 0;
+    const taken: (number | undefined)[] = [];
     for (const count of [10, 100, 20_000, 5]) {
       for (let i = 0; i < count; i += 1) queue.offer(next++);
-      while (queue.length > count / 2) expect(queue.take()).toBe(due++);
+      while (queue.length > count / 2) taken.push(queue.take());
     }
-    while (queue.length > 0) expect(queue.take()).toBe(due++);
-    expect([due, queue.peek()]).toEqual([next, undefined]);
+    while (queue.length > 0) taken.push(queue.take());
+    expect(taken).toEqual([...Array(next).keys()]);
+    expect(queue.peek()).toBeUndefined();
   });
 
   test('reuses its slots indefinitely', () => {
     const queue = new BoundedQueue<number>(10);
-    for (let i = 0; i < 10_000; i += 1) {
-      expect(queue.offer(i)).toBe(true);
-      expect(queue.take()).toBe(i);
-    }
+    const elements = [...Array(10_000).keys()];
+    expect(elements.map((element) => queue.offer(element) && queue.take())).toEqual(elements);
     expect(queue.length).toBe(0);
   });
 });

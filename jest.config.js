@@ -44,8 +44,8 @@ const REVERTS = 'test/simulation/reverts.test.ts';
 /** Floods an ensemble whose links are slow. It needs both cores, so it runs alone. */
 const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
 
-/** Installs with pnpm and from git, which builds the project again each time. */
-const INSTALLERS = 'test/package/other-ways.test.ts';
+/** These install with pnpm, from git and by the Dockerfile, which builds the project again each time. */
+const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.test.ts'];
 
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
@@ -62,9 +62,9 @@ const DETAILS = Object.entries({
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
-    ...['long-runs', 'rights-pages', 'sensitive-details'],
+    ...['http-contract', 'long-runs', 'rights-pages', 'sensitive-details'],
   ],
-  'e2e/coordinator': ['membership', 'memory-full', 'restore-ensemble'],
+  'e2e/coordinator': ['backup', 'membership', 'memory-full', 'migrate-tasks', 'restore-ensemble'],
   'e2e/deployment': [
     'alerts',
     'cluster-shapes',
@@ -74,15 +74,23 @@ const DETAILS = Object.entries({
     'process-metrics',
     'three-machines',
   ],
+  'e2e/documentation': ['manual'],
   'e2e/fleets': ['fleet-durable-releases', 'fleet-hosts', 'fleet-interruptions', 'fleet-releases', 'fleet-scaling'],
-  'e2e/history': ['archived-tasks', 'audit-details', 'history-process'],
+  'e2e/history': ['archived-tasks', 'audit-details', 'audit-log', 'history-process'],
   'e2e/http': ['task-tokens', 'token-targets'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
-  'e2e/roles': ['namespaces'],
+  'e2e/roles': ['namespaces', 'roles'],
   'e2e/schedules': ['shell-schedules'],
   'e2e/tasks': [
     ...['changed-tasks', 'children', 'demands', 'drained-hosts', 'limited-keys', 'long-tasks', 'parents'],
-    ...['paused-handlers', 'paused-queues'],
+    ...[
+      'check-release',
+      'child-tasks',
+      'deadlines-resources-shards',
+      'paused-handlers',
+      'paused-queues',
+      'rate-limits',
+    ],
   ],
   'e2e/workers': ['ordinary-project', 'stopping', 'worker'],
   interop: [
@@ -90,16 +98,23 @@ const DETAILS = Object.entries({
     ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
-    'released-postgres',
+    ...['durable', 'history-postgres', 'large-values', 'nginx', 'python-guides', 'released-postgres'],
   ],
-  promises: ['data-2065e32', 'early-examples'],
+  promises: ['data-2065e32', 'data-a84e5ab', 'early-examples', 'examples'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
-/** Slow tests of rare retries and bulk changes. The simulator covers these features in CI, and faster tests cover their wiring. */
-const LIBRARY_DETAILS = [
-  ...['bulk-changes', 'bulk-retry-children', 'retry-signals', 'undo-children'],
-  ...['workflow-families', 'workflow-reruns', 'workflow-standing-steps'],
-].map((name) => `apps/library/test/${name}.test.ts`);
+/** Slow tests of rare cases and large sizes. In CI, the simulator and faster tests cover these features. */
+const SERVICE_DETAILS = Object.entries({
+  'apps/history': ['completeness'],
+  'apps/library': [
+    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from', 'retry-signals'],
+    ...['start-reeve', 'step-limits', 'undo-children', 'web/chat-interruptions', 'workflow-branching'],
+    ...['workflow-families', 'workflow-reruns', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],
+  ],
+  'apps/master': ['fleet-controller', 'key-sweeper'],
+  'apps/worker': ['pool-recycling', 'pool-uncaught'],
+  'packages/scheduling/sdk': ['large-records'],
+}).flatMap(([directory, names]) => names.map((name) => `${directory}/test/${name}.test.ts`));
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {
   const testMatch = patterns.map((pattern) => `<rootDir>/${pattern}`);
@@ -135,17 +150,17 @@ export default {
     defineProject(
       'services',
       SERVICES.map((directory) => `${directory}**/*.test.ts`),
-      [SOAK, ...LIBRARY_DETAILS],
+      [SOAK, ...SERVICE_DETAILS],
     ),
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
     defineProject('promises', ['test/promises/**/*.test.ts'], [SOAK, ...DETAILS]),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),
-    defineProject('package', ['test/package/**/*.test.ts'], [SOAK, INSTALLERS]),
+    defineProject('package', ['test/package/**/*.test.ts'], [SOAK, ...INSTALLERS]),
     // npm run test:long adds
-    defineProject('details', [...DETAILS, ...LIBRARY_DETAILS]),
+    defineProject('details', [...DETAILS, ...SERVICE_DETAILS]),
     defineProject('reverts', [REVERTS]),
     defineProject('third-party', THIRD_PARTY),
-    defineProject('installers', [INSTALLERS]),
+    defineProject('installers', INSTALLERS),
     defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], [SLOW_LINKS]),
     defineProject('slow-links', [SLOW_LINKS], []),
   ],

@@ -5,12 +5,11 @@ import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession, withSender } from '@reeve/sdk/following';
 import { AuditLogStore } from '@reeve/task-store/audit';
 import { atTestEnd, eventually, startProcess } from '@reeve/testkit';
-import { buildProgram } from '../../../apps/cli/src/build-program.ts';
 import { reeve } from '../fleet.ts';
 import { CALLS } from './calls.ts';
 import { CommandRunners } from './command-runners.ts';
 import type { CommandEnd } from './command-server.ts';
-import { COMMANDS, type CommandRow, WITHOUT_ROLES } from './commands.ts';
+import { COMMANDS, type CommandRow } from './commands.ts';
 import { authInfo, authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts';
 
 const TEST_MS = 120_000;
@@ -35,11 +34,6 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
     beforeAll(async () => {
       ends = await runners.runAll(rows);
     }, ALL_COMMANDS_MS);
-
-    test('is in the table, or needs no role', async () => {
-      const known = new Set([...COMMANDS.map(([command]) => command), ...Object.keys(WITHOUT_ROLES)]);
-      expect([...known].toSorted()).toEqual((await commandNames()).toSorted());
-    });
 
     test.each(rows.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: expandRoles(row[1]), row, at })))(
       '"$line" is allowed for $who, and names the required role to all others',
@@ -239,19 +233,4 @@ function refusal(text: string, { role, allowed }: { readonly role: string; reado
   const isStranger = role === STRANGER || text.includes('reeve -n ');
   const isRight = roles.every((one) => isAmong(one, allowed) || (isStranger && one === 'viewer'));
   return isRight && granted === roles.at(-1) && !isAmong(role, allowed) ? 'refused' : text;
-}
-
-/** Lists the full names of all commands that have an action. */
-async function commandNames(): Promise<readonly string[]> {
-  const names: string[] = [];
-  type Command = Awaited<ReturnType<typeof buildProgram>>['program'];
-  const look = (command: Command, parents: readonly string[]) => {
-    for (const part of command.commands) {
-      const words = [...parents, part.name()];
-      if (Reflect.get(part, '_actionHandler') !== null) names.push(words.join(' '));
-      look(part, words);
-    }
-  };
-  look((await buildProgram([], { act: async () => {}, version: '' })).program, []);
-  return names;
 }

@@ -26,16 +26,21 @@ export async function runStages(stages: readonly Stage[], runner: Runner): Promi
   return results;
 }
 
+/** Formats a line for each result, with its outcome and duration. */
+export function formatResults(results: readonly StageResult[]): string {
+  const width = Math.max(...results.map(({ name }) => name.length));
+  const lines = results.map(({ name, hasPassed, durationMs }) => {
+    const seconds = `${Math.round(durationMs / 1_000)}`.padStart(5);
+    return `${name.padEnd(width)}  ${hasPassed ? 'passed' : 'FAILED'} ${seconds} s`;
+  });
+  return lines.join('\n');
+}
+
 /** Formats a table of the stages, the seed, and the command that repeats the failed stages. */
 export function formatSummary(results: readonly StageResult[], seed: number): string {
   const failed = results.filter(({ hasPassed }) => !hasPassed).map(({ name }) => name);
   const durationMs = results.reduce((sum, result) => sum + result.durationMs, 0);
-  const rows = [...results, { name: 'total', hasPassed: failed.length === 0, durationMs }];
-  const width = Math.max(...rows.map(({ name }) => name.length));
-  const lines = rows.map((row) => {
-    const seconds = `${Math.round(row.durationMs / 1_000)}`.padStart(5);
-    return `${row.name.padEnd(width)}  ${row.hasPassed ? 'passed' : 'FAILED'} ${seconds} s`;
-  });
+  const table = formatResults([...results, { name: 'total', hasPassed: failed.length === 0, durationMs }]);
   const repeat = failed.length > 0 ? [`To repeat: REEVE_SEED=${seed} npm run test:long -- ${failed.join(' ')}`] : [];
-  return [...lines, `Seed: ${seed}`, ...repeat].join('\n');
+  return [table, `Seed: ${seed}`, ...repeat].join('\n');
 }

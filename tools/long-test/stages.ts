@@ -12,9 +12,19 @@ interface StageOptions {
   readonly releases: readonly string[];
 }
 
+/** The stages need this to run first. */
+export const SETUP: Stage = {
+  name: 'setup',
+  description: 'Install third-party programs, and build',
+  commands: [
+    ['bash', '.ci/install-peers'],
+    ['npm', 'run', '-s', 'compile'],
+  ],
+};
+
 const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '-s', 'jest', '--', ...args];
 
-/** Returns the stages in the order in which they run. */
+/** Returns the stages in the order in which they run. Those with real processes fail most often, so they come first. */
 export function listStages({ seed, runs, releases }: StageOptions): readonly Stage[] {
   const simulate = (simulator: string, count = runs, first = seed): readonly string[] => [
     ...['npm', 'run', '-s', 'sim', '--', simulator],
@@ -22,6 +32,44 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
   ];
   const quarter = Math.ceil(runs / 4);
   return [
+    {
+      name: 'details',
+      description: 'The slow end-to-end tests: browser pages, fleets, deployments and recipes',
+      commands: [jest('--selectProjects', 'details')],
+    },
+    {
+      name: 'upgrade',
+      description: 'Upgrade and rollback of a loaded cluster from each release',
+      // One after another, because three clusters and their builds overload two cores.
+      commands: [['node', 'test/dist/upgrade/main.js', ...releases.flatMap((commit) => ['--from', commit])]],
+    },
+    {
+      name: 'slow-links',
+      description:
+        'Large payloads on slow links between real coordinators, with pauses, then a comparison of the replicas',
+      commands: [jest('--selectProjects', 'slow-links')],
+    },
+    {
+      name: 'third-party',
+      description: "Other projects' clients and test suites, on Reeve and on Apache ZooKeeper",
+      commands: [jest('--selectProjects', 'third-party')],
+    },
+    {
+      name: 'soak',
+      description: 'Fuzzing, chaos and operating procedures with real processes',
+      commands: [jest('--selectProjects', 'soak')],
+    },
+    {
+      name: 'installers',
+      description:
+        'Installation with pnpm, from a git URL, by the Dockerfile, and on the newest LTS release of Node.js',
+      commands: [jest('--selectProjects', 'installers'), ['bash', '.ci/test-node-lts']],
+    },
+    {
+      name: 'python',
+      description: 'All tests of the Python SDK, on the oldest and the newest Python that it supports',
+      commands: [['bash', '.ci/check-python', 'long']],
+    },
     {
       name: 'properties',
       description: 'The unit tests that use the seed, with five times as many cases for each property',
@@ -37,43 +85,6 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
         [...simulate('tasks', Math.ceil(runs / 10)), '--profile', 'blobs'],
         jest('--selectProjects', 'reverts'),
       ],
-    },
-    {
-      name: 'details',
-      description: 'The slow end-to-end tests: browser pages, fleets, deployments and recipes',
-      commands: [jest('--selectProjects', 'details')],
-    },
-    {
-      name: 'third-party',
-      description: "Other projects' clients and test suites, on Reeve and on Apache ZooKeeper",
-      commands: [jest('--selectProjects', 'third-party')],
-    },
-    {
-      name: 'python',
-      description: 'All tests of the Python SDK, on the oldest and the newest Python that it supports',
-      commands: [['bash', '.ci/check-python', 'long']],
-    },
-    {
-      name: 'installers',
-      description: 'Installation with pnpm, from a git URL, and on the newest LTS release of Node.js',
-      commands: [jest('--selectProjects', 'installers'), ['bash', '.ci/test-node-lts']],
-    },
-    {
-      name: 'soak',
-      description: 'Fuzzing, chaos and operating procedures with real processes',
-      commands: [jest('--selectProjects', 'soak')],
-    },
-    {
-      name: 'slow-links',
-      description:
-        'Large payloads on slow links between real coordinators, with pauses, then a comparison of the replicas',
-      commands: [jest('--selectProjects', 'slow-links')],
-    },
-    {
-      name: 'upgrade',
-      description: 'Upgrade and rollback of a loaded cluster from each release',
-      // One after another, because three clusters and their builds overload two cores.
-      commands: [['node', 'test/dist/upgrade/main.js', ...releases.flatMap((commit) => ['--from', commit])]],
     },
   ];
 }

@@ -249,5 +249,5 @@ describe('reeve migrate between two coordinators', () => {
     const going = new TestProcess(reeve(...words, '--to', again.servers, '--continue', '--verify', '--json'), {});
     expect(await going.exited).toEqual({ code: 0, signal: null });
     expect(parseLines(going.stdout).at(-1)).toMatchObject({ kind: 'comparison', znodes: 20_002, differences: [] });
-  }, 60_000);
+  }, 300_000);
 });

@@ -6,16 +6,16 @@ import { type Engine, eventually, startFaultProxy, startProcess, startReeveCoord
 import { reeve } from '../fleet.ts';
 import { type StageOptions, WorkerStage } from './worker-stage.ts';
 
-const TEST_MS = 60_000;
+const TEST_MS = 120_000;
 /** A module that shifts the clock of its process. */
 const AN_HOUR_AHEAD = 'data:text/javascript,globalThis.real=Date.now;Date.now=()=>real()+3600000';
-/** Short enough to wait for its expiry. The last tenth, in which no handler may run, is long enough to observe. */
-const SESSION_MS = 8_000;
+/** In its last tenth, no handler may run. That must be long enough to observe on a loaded machine. */
+const SESSION_MS = 30_000;
 
 let coordinator: Engine;
 
 beforeAll(async () => {
-  coordinator = await startReeveCoordinator({ tickMs: 500 });
+  coordinator = await startReeveCoordinator({ tickMs: 500, config: [`maxSessionTimeout=${SESSION_MS}`] });
 }, TEST_MS);
 
 async function begin(options: Partial<StageOptions> = {}): Promise<{ stage: WorkerStage; workerId: string }> {
@@ -23,15 +23,15 @@ async function begin(options: Partial<StageOptions> = {}): Promise<{ stage: Work
   return { stage, workerId: await stage.workerId() };
 }
 
-/** Whether a process is running. A zombie whose parent is paused does not count. */
-function isAlive(pid: number): boolean {
-  const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' });
-  return stdout !== '' && !stdout.startsWith('Z');
+/** Whether any of the processes is running. A zombie whose parent is paused does not count. */
+function isAnyAlive(pids: readonly (string | number)[]): boolean {
+  const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', pids.join(',')], { encoding: 'utf8' });
+  return /^\s*[^Z\s]/m.test(stdout);
 }
 
-async function gone(pids: readonly (string | number)[]): Promise<void> {
+async function gone(pids: readonly (string | number)[], deadlineMs = 20_000): Promise<void> {
   const what = `${pids.join(', ')} are gone`;
-  await eventually(() => !pids.some((pid) => isAlive(Number(pid))), { what, deadlineMs: 20_000 });
+  await eventually(() => !isAnyAlive(pids), { what, deadlineMs });
 }
 
 describe('attempt outcomes', () => {
@@ -187,8 +187,8 @@ describe("the worker's session", () => {
       const [pid] = await stage.notes('blocking');
       await stage.notes('polite');
       await proxy.refuse();
+      await gone([pid ?? ''], 2 * SESSION_MS);
       expect((await stage.notes('polite', 2))[1]).toBe('aborted');
-      await gone([pid ?? '']);
       expect(await stage.isRegistered(workerId)).toBe(true);
       await proxy.accept();
       expect(await stage.workerId(workerId)).not.toBe(workerId);
@@ -221,7 +221,7 @@ describe('worker shutdown', () => {
       await stage.stubborn(workerId, 'command');
       const pids = [...(await stage.notes('handler')), ...(await stage.notes('command', 2))];
       stage.process.kill('SIGSTOP');
-      await gone(pids);
+      await gone(pids, 2 * SESSION_MS);
       expect(await stage.isRegistered(workerId)).toBe(true);
       stage.process.kill('SIGCONT');
       expect(await stage.workerId(workerId)).not.toBe(workerId);

@@ -36,6 +36,8 @@ export interface RetryStartOptions {
   /** No attempt starts after this time. 0 means no limit. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
+  /** The codes of further errors that pass by themselves for this process. */
+  readonly transientCodes?: readonly string[];
   readonly onRetry: (error: unknown, waitMs: number) => void;
 }
 
@@ -45,19 +47,21 @@ export interface RetryStartOptions {
  *
  * @throws the first permanent error, or the last error before the timeout
  */
-export function retryStart<T>(start: () => Promise<T>, { timeoutMs, signal, onRetry }: RetryStartOptions): Promise<T> {
+export function retryStart<T>(start: () => Promise<T>, options: RetryStartOptions): Promise<T> {
+  const { timeoutMs, signal, transientCodes = [], onRetry } = options;
+  const codes = new Set([...TRANSIENT_CODES, ...transientCodes]);
   const giveUpAt = performance.now() + (timeoutMs || Number.POSITIVE_INFINITY);
   return retry(start, {
     backoff: START_BACKOFF,
     signal,
     onError: (error, { waitMs }) => {
-      if (!isTransient(error) || performance.now() + waitMs > giveUpAt) throw error;
+      if (!hasCode(error, codes) || performance.now() + waitMs > giveUpAt) throw error;
       onRetry(error, waitMs);
     },
   });
 }
 
-function isTransient(error: unknown): boolean {
-  if (TRANSIENT_CODES.has(codeOf(error))) return true;
-  return typeof error === 'object' && error !== null && 'cause' in error && isTransient(error.cause);
+function hasCode(error: unknown, codes: ReadonlySet<string | undefined>): boolean {
+  if (codes.has(codeOf(error))) return true;
+  return typeof error === 'object' && error !== null && 'cause' in error && hasCode(error.cause, codes);
 }

@@ -15,6 +15,24 @@ export async function initialise(client: Coordination, layout: Layout, options?:
   await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
 }
 
+/**
+ * Like `initialise`. Under roles, a worker may not create the folders.
+ *
+ * @throws TaskStoreError `not_initialised` until a master has created them
+ */
+export async function initialiseForWorker(client: Coordination, layout: Layout): Promise<void> {
+  try {
+    await initialise(client, layout);
+  } catch (error) {
+    const facts = error instanceof TaskStoreError ? error.facts : undefined;
+    const isDenied = facts?.code === 'not_initialisable' && facts.reason === 'no_auth';
+    // Roles protect only the znodes below the root.
+    if (!isDenied || !facts.path.startsWith(`${layout.root}/`)) throw error;
+    if ((await client.exists(layout.primary)) !== undefined) return initialise(client, layout);
+    throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
+  }
+}
+
 /** Lists the folders of a new root, parents first. */
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress, layout.sensitive];

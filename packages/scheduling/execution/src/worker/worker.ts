@@ -4,7 +4,7 @@ import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
-import { BlobWaits, initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { BlobWaits, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
@@ -114,6 +114,7 @@ class Worker implements RunningWorker {
       await this.#check?.run(this.#pool);
       await retryStart(() => this.#open(), {
         timeoutMs: this.#settings.startTimeoutMs,
+        transientCodes: ['not_initialised'],
         onRetry: (error, waitMs) => this.#logRegistrationFailure(error, waitMs),
       });
     } catch (error) {
@@ -149,7 +150,7 @@ class Worker implements RunningWorker {
       await client.connected();
       await access.follow(client, root);
       const layout = new Layout(root);
-      await initialise(client, layout);
+      await initialiseForWorker(client, layout);
       await requireRoomForWorker(client, layout);
       await requirePinningMasters(client, this.#settings, this.#pool);
       this.#workerId = `${name}-${randomBytes(5).toString('hex')}`;

@@ -127,7 +127,9 @@ export class Interruption {
   async #abortSignal(): Promise<void> {
     const { entries, order } = this.#replay;
     const recorded = entries.find(ABORT)?.order;
-    if (recorded !== undefined) await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked);
+    // An unrecorded number before it belongs to an inferred outcome, which comes first, or to a write that was lost.
+    if (recorded !== undefined)
+      await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked || order.isHeldUpBy(recorded));
     await this.#takeTurn(ABORT);
     this.#replay.abortHandler(this.#reason);
   }

@@ -154,6 +154,12 @@ export class OutcomeOrder {
     return Math.max(this.#lastTaken, this.#lastRecorded, this.#position) > order;
   }
 
+  /** Whether outcomes wait for this recorded one alone, and no request may reveal an earlier one. */
+  isHeldUpBy(order: number): boolean {
+    const next = this.#places.peek()?.order ?? Number.POSITIVE_INFINITY;
+    return this.#findUnreached() === order && next > order && this.#requests === 0 && this.#ready + this.arrived > 0;
+  }
+
   /** Whether the outcome belongs to an earlier run, and it is known that no earlier pass of this run has received it. */
   isUnplaced(order: number): boolean {
     return this.#toPlace(order, 0).loose !== undefined;

@@ -58,7 +58,7 @@ const THIRD_PARTY = [
 const DETAILS = Object.entries({
   'e2e/backup': ['disaster', 'scheduled'],
   'e2e/chaos': ['chaos'],
-  'e2e/cli': ['live-settings', 'secrets', 'serve-details', 'shell-completion', 'slow-start', 'windows'],
+  'e2e/cli': ['live-settings', 'secrets', 'serve-details', 'shell-completion', 'slow-start', 'up-processes', 'windows'],
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],

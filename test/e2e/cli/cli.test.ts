@@ -1,77 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { eventually, freePort, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 import { parseFailure } from '../json-output.ts';
-
-const handlers = fileURLToPath(new URL('../fixtures/cli-handlers.mjs', import.meta.url));
-
-/** The exit code and output of a command. */
-interface CommandResult {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** Runs a `reeve` command until it exits. */
-async function run(
-  words: readonly string[],
-  options: { connect?: string; input?: string } = {},
-): Promise<CommandResult> {
-  const env = { REEVE_CONNECT: options.connect ?? '127.0.0.1:1', NO_COLOR: '1' };
-  const child = new TestProcess(reeve(...words), { env, input: options.input ?? '' });
-  const { code } = await child.exited;
-  return { code, stdout: child.stdout, stderr: child.stderr };
-}
-
-/** A running `reeve up` and its addresses. */
-interface LocalCluster {
-  readonly process: TestProcess;
-  readonly connect: string;
-  readonly dataDir: string;
-}
-
-async function startBox(...words: readonly string[]): Promise<LocalCluster> {
-  const dataDir = join(temporaryDirectory(), 'data');
-  const argv = reeve(
-    'up',
-    '--no-history',
-    '--port',
-    '0',
-    '--data-dir',
-    dataDir,
-    '--workers',
-    '1',
-    '--masters',
-    '1',
-    ...words,
-  );
-  const up = await startProcess(argv, { ready: /Reeve is up at \S+:/, readyDeadlineMs: 60_000 });
-  const connect = /up at (\S+):/.exec(up.stdout)?.[1] ?? '';
-  return { process: up, connect, dataDir };
-}
-
-/** Lists the command lines of the processes that `reeve up` started. */
-async function listProcesses({
-  connect,
-  dataDir,
-}: Pick<LocalCluster, 'connect' | 'dataDir'>): Promise<readonly string[]> {
-  const { stdout } = await promisify(execFile)('ps', ['-eo', 'args'], { maxBuffer: 16 * 1024 * 1024 });
-  return stdout.split('\n').filter((line) => line.includes(dataDir) || line.includes(connect));
-}
-
-test('two instances of reeve up that start together each get a console port', async () => {
-  const boxes = await Promise.all([startBox(), startBox()]);
-  const links = () => boxes.flatMap(({ process }) => /Web console: (\S+)/.exec(process.stdout)?.[1] ?? []);
-  await eventually(() => new Set(links()).size === boxes.length, { what: 'each prints its console URL' });
-  await Promise.all(boxes.map(({ process }) => process.stop(20_000)));
-}, 120_000);
+import { type CommandResult, handlers, type LocalCluster, run, startBox } from './local-cluster.ts';
 
 describe('reeve up', () => {
   let cluster: LocalCluster;
@@ -233,59 +169,6 @@ describe('reeve up', () => {
     expect(shell.stdout.trim().split('\n')).toHaveLength(1);
     expect(shell.stderr).toBe('');
   });
-
-  test('rejects a second instance on its port or data directory', async () => {
-    const port = cluster.connect.split(':')[1] ?? '';
-    const samePort = await run([
-      'coordinator',
-      '--data-dir',
-      join(temporaryDirectory(), 'data'),
-      '--port',
-      port,
-      '--json',
-    ]);
-    expect(parseFailure(samePort)).toMatchObject({
-      exitCode: 5,
-      code: 'port_in_use',
-      message: expect.stringContaining(`127.0.0.1:${port}`),
-    });
-    const sameData = await run(['up', '--data-dir', cluster.dataDir, '--port', '0']);
-    expect(sameData).toMatchObject({ code: 5, stderr: expect.stringContaining(cluster.dataDir) });
-  });
-
-  test('restarts a killed process', async () => {
-    const { stdout } = await ask('masters', '--json');
-    const { pid } = JSON.parse(stdout) as { pid: number };
-    process.kill(pid, 'SIGKILL');
-    await cluster.process.line(/master-1 restarted/);
-    await eventually(async () => (await ask('masters', '--json')).stdout.includes('"role":"primary"'), {
-      what: 'a master is primary again',
-      deadlineMs: 15_000,
-    });
-    expect(await ask('submit', 'add', '--payload', '{"a":2,"b":2}', '--wait')).toMatchObject({
-      code: 0,
-      stdout: '4\n',
-    });
-  });
-
-  test('stops everything on Ctrl-C and leaves nothing behind', async () => {
-    expect((await listProcesses(cluster)).length).toBeGreaterThan(3);
-    cluster.process.kill('SIGINT');
-    expect(await cluster.process.exited).toEqual({ code: 0, signal: null });
-    expect(await listProcesses(cluster)).toEqual([]);
-  });
-});
-
-describe('a killed reeve up', () => {
-  test('leaves no child process running', async () => {
-    const cluster = await startBox();
-    cluster.process.kill('SIGKILL');
-    await cluster.process.exited;
-    await eventually(async () => (await listProcesses(cluster)).length === 0, {
-      what: 'all processes end',
-      deadlineMs: 15_000,
-    });
-  }, 90_000);
 });
 
 describe('without a coordinator', () => {
@@ -306,23 +189,6 @@ describe('without a coordinator', () => {
       expect(stderr.trim().split('\n').length).toBeLessThanOrEqual(2);
     }
   }, 60_000);
-});
-
-describe('the demo', () => {
-  test('leaves no process or file behind when it is interrupted', async () => {
-    const directory = temporaryDirectory();
-    const demo = await startProcess(reeve('demo'), {
-      env: { TMPDIR: directory },
-      ready: /submitted \d+ tasks/,
-      readyDeadlineMs: 60_000,
-    });
-    const connect = /ready at (\S+);/.exec(demo.stdout)?.[1] ?? '';
-    demo.kill('SIGINT');
-    expect(await demo.exited).toEqual({ code: 130, signal: null });
-    // A worker that is killed while it creates its ledger leaves that directory behind.
-    expect(readdirSync(directory).filter((name) => !name.startsWith('reeve-ledger-'))).toEqual([]);
-    expect(await listProcesses({ connect, dataDir: directory })).toEqual([]);
-  }, 90_000);
 });
 
 describe('a usage error', () => {

@@ -5,7 +5,8 @@ import { atTestEnd, engineKinds, eventually, startProcess, TestProcess, temporar
 import { reeve as command } from '../e2e/fleet.ts';
 import { languages } from './languages.ts';
 
-jest.setTimeout(90_000);
+// Long enough for a first build of the Go worker.
+jest.setTimeout(300_000);
 
 const authOf = (name: string) => `digest:${name}:${name}-secret`;
 
@@ -49,7 +50,7 @@ describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine
     const queue = language.name;
     const consoles = [await startConsole(), await startConsole()];
     const key = await run('token', 'create', `workers-in-${queue}`, '--may', 'work,submit', '--queue', queue);
-    const { argv, env: own } = language.prepare();
+    const { argv, env: own } = await language.prepare();
     const link = `${consoles.map(({ place }) => place).join()}/#key=${key.split('\n')[0]}`;
     const told = { NAME: 'w', QUEUE: queue, LEASE_MS: '20000', REEVE_CONSOLE: link };
     const worker = await startProcess(argv, { env: { ...own, ...told } });

@@ -6,7 +6,8 @@ import { startConsole, type TestConsole } from '../e2e/console-stage.ts';
 import { reeve as command } from '../e2e/fleet.ts';
 import { type Language, languages, startLimitingProxy, toPythonSdk } from './languages.ts';
 
-jest.setTimeout(90_000);
+// Long enough for a first build of the Go worker.
+jest.setTimeout(300_000);
 
 let reeve: Reeve;
 let history: TestProcess;
@@ -30,10 +31,10 @@ async function finish(tasks: readonly TaskHandle[]) {
 const workers = [...languages, toPythonSdk('reeve_tasks with processes', { PROCESSES: '1' })];
 
 describe.each(workers)('a worker in $name', (language: Language) => {
-  let program: ReturnType<Language['prepare']>;
+  let program: Awaited<ReturnType<Language['prepare']>>;
 
-  beforeAll(() => {
-    program = language.prepare();
+  beforeAll(async () => {
+    program = await language.prepare();
   });
 
   async function start(port: number, slots = 8) {

@@ -12,7 +12,8 @@ import { reeve as command } from '../e2e/fleet.ts';
 import { programKey } from '../e2e/program-key.ts';
 import { forgetAnswers, type Language, languages, startBrokenProxy } from './languages.ts';
 
-jest.setTimeout(90_000);
+// Long enough for a first build of the Go worker.
+jest.setTimeout(300_000);
 
 let reeve: Reeve;
 let address = '';
@@ -54,9 +55,9 @@ describe.each(languages)('workers in $name', (language: Language) => {
   const ledger = join(temporaryDirectory(), 'ledger');
   const keyFile = join(temporaryDirectory(), 'key');
 
-  beforeAll(() => {
+  beforeAll(async () => {
     writeFileSync(ledger, '');
-    const { argv, env } = language.prepare();
+    const { argv, env } = await language.prepare();
     start = async (name, link, settings) => {
       const own = { ...env, NAME: name, QUEUE: queue, LEDGER: ledger, REEVE_CONSOLE: link, ...settings };
       const worker = await startProcess(argv, { env: own });
@@ -66,7 +67,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
       });
       return worker;
     };
-  }, 90_000);
+  });
 
   test('support every handler feature, and shut down gracefully', async () => {
     const { port, key } = await startConsole(keyFile);

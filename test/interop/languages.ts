@@ -1,10 +1,11 @@
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -16,7 +17,7 @@ export interface Language {
   /** The error of a task whose value is nested too deeply, if the client leaves that check to others. */
   readonly deepValueError?: RegExp;
   /** Builds the test worker and returns its command. */
-  prepare(): { readonly argv: readonly string[]; readonly env?: Readonly<Record<string, string>> };
+  prepare(): Promise<{ readonly argv: readonly string[]; readonly env?: Readonly<Record<string, string>> }>;
 }
 
 /** The worker of `reeve_tasks`. With `PROCESSES`, it has a child process for each slot. */
@@ -24,7 +25,7 @@ export function toPythonSdk(name: string, env: Readonly<Record<string, string>> 
   return {
     name,
     deepValueError: /^(result_invalid|state_invalid|stream_invalid|handler_failed): .*nested/,
-    prepare: () => ({
+    prepare: async () => ({
       argv: ['python3', join(here, 'languages/sdk_handlers.py')],
       env: { PYTHONPATH: join(clients, 'python/src'), PYTHONDONTWRITEBYTECODE: '1', ...env },
     }),
@@ -35,26 +36,26 @@ export function toPythonSdk(name: string, env: Readonly<Record<string, string>> 
 export const languages: readonly Language[] = [
   {
     name: 'Python',
-    prepare: () => ({
+    prepare: async () => ({
       argv: ['python3', join(here, 'languages/worker.py')],
       env: { PYTHONPATH: join(clients, 'python'), PYTHONDONTWRITEBYTECODE: '1' },
     }),
   },
   toPythonSdk('reeve_tasks'),
-  { name: 'Go', prepare: () => ({ argv: [buildGo(join(here, 'languages/main.go'))] }) },
+  { name: 'Go', prepare: async () => ({ argv: [await buildGo(join(here, 'languages/main.go'))] }) },
 ];
 
 /** Runs `go vet` and builds a program with the Go client vendored beside it, as users do. */
-function buildGo(main: string): string {
+async function buildGo(main: string): Promise<string> {
   const module = temporaryDirectory();
   mkdirSync(join(module, 'reeve'));
   cpSync(join(here, '../../dist/clients/worker.go'), join(module, 'reeve/worker.go'));
   cpSync(main, join(module, 'main.go'));
   writeFileSync(join(module, 'go.mod'), 'module example.org/abroad\n\ngo 1.19\n');
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '-mod=mod', GOTOOLCHAIN: 'local', GOPROXY: 'off' };
-  const go = (...words: readonly string[]) => execFileSync('go', words, { cwd: module, env, stdio: 'pipe' });
-  go('vet', './...');
-  go('build', '-o', 'abroad', '.');
+  const go = (...words: readonly string[]) => promisify(execFile)('go', words, { cwd: module, env });
+  await go('vet', './...');
+  await go('build', '-o', 'abroad', '.');
   return join(module, 'abroad');
 }
 

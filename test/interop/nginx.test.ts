@@ -107,7 +107,7 @@ describeWith('nginx', NGINX)('the console behind nginx', () => {
     });
 
     test('carries large values of a worker, or fails only their tasks', async () => {
-      const { argv, env } = (languages[0] as Language).prepare();
+      const { argv, env } = await (languages[0] as Language).prepare();
       const link = { REEVE_CONSOLE: `${origins[name]}/#key=${behind.key}`, SSL_CERT_FILE: authority.cert };
       const worker = await startProcess(argv, { env: { ...env, ...link, NAME: name, QUEUE: name, LEASE_MS: '30000' } });
       const payloads = [{ result: 2e6 }, ...Array(3).fill({ result: 5e5 }), { result: 1, padding: 'x'.repeat(2e6) }];

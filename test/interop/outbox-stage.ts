@@ -1,6 +1,7 @@
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { formatSchema } from '@reeve/relay/schema';
 import { connect, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually, freePort, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
@@ -88,7 +89,7 @@ function toQuery(client: pg.Pool | pg.PoolClient | mysql.Pool | mysql.PoolConnec
 async function startMariaDb(): Promise<string> {
   const [directory, port] = [temporaryDirectory(), await freePort()];
   const common = ['--no-defaults', `--datadir=${directory}/data`, ...(process.getuid?.() === 0 ? ['--user=root'] : [])];
-  execFileSync('mariadb-install-db', [...common, '--skip-test-db', '--innodb-log-file-size=8M'], { stdio: 'pipe' });
+  await promisify(execFile)('mariadb-install-db', [...common, '--skip-test-db', '--innodb-log-file-size=8M']);
   const setUp = `CREATE DATABASE shop;\nCREATE USER app IDENTIFIED BY '${PASSWORD}';\nGRANT ALL ON shop.* TO app;\n`;
   writeFileSync(join(directory, 'init.sql'), setUp);
   const address = ['--bind-address=127.0.0.1', `--port=${port}`, `--socket=${directory}/socket`, '--skip-name-resolve'];

@@ -1,6 +1,7 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { atTestEnd, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
 
 /** Debian keeps one directory per PostgreSQL version here. */
@@ -45,7 +46,7 @@ export async function startPostgres(): Promise<number> {
     'postgres',
     'data',
   );
-  execFileSync(initdb, args, { cwd, env: { ...process.env, LC_ALL: 'C' }, stdio: 'pipe' });
+  await promisify(execFile)(initdb, args, { cwd, env: { ...process.env, LC_ALL: 'C' } });
   const port = await freePort();
   const flags = ['-D', 'data', '-F', '-h', '127.0.0.1', '-p', String(port), '-k', cwd];
   const server = await startProcess(asServerUser(join(binaries(), 'postgres'), ...flags), { cwd });

@@ -20,7 +20,7 @@ import { reeve as command } from '../fleet.ts';
 // Each test causes a real failure and scrapes the real processes. promtool then replays that scrape for an hour of
 // virtual time, so no test waits for the `for:` period of a rule. The tests build on each other.
 
-jest.setTimeout(90_000);
+jest.setTimeout(180_000);
 
 const RULES = fileURLToPath(new URL('../../../deploy/prometheus/reeve.rules.yaml', import.meta.url));
 const DASHBOARD = fileURLToPath(new URL('../../../deploy/grafana/reeve.json', import.meta.url));
@@ -105,8 +105,9 @@ async function replay({ alerts, redPanels = [], isStalled = false }: Expectation
     { interval: '1m', input_series: series, promql_expr_test: checks.map((check) => ({ ...check, eval_time: '65m' })) },
   ];
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], evaluation_interval: '1m', tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  return status === 0 ? '' : stdout + stderr;
+  // A synchronous run could block this process for longer than its sessions last.
+  const promtool = new TestProcess(['promtool', 'test', 'rules', file], {});
+  return (await promtool.exited).code === 0 ? '' : promtool.stdout + promtool.stderr;
 }
 
 async function expectEventually(expectation: Expectation): Promise<void> {

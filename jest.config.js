@@ -44,7 +44,7 @@ const REVERTS = 'test/simulation/reverts.test.ts';
 /** Floods an ensemble whose links are slow. It needs both cores, so it runs alone. */
 const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
 
-/** These install with pnpm, from git and by the Dockerfile, which builds the project again each time. */
+/** Slow installations: with pnpm, from git, and with the Dockerfile. */
 const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.test.ts'];
 
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */

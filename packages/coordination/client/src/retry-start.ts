@@ -36,7 +36,7 @@ export interface RetryStartOptions {
   /** No attempt starts after this time. 0 means no limit. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** The codes of further errors that pass by themselves for this process. */
+  /** Additional error codes that this process retries. */
   readonly transientCodes?: readonly string[];
   readonly onRetry: (error: unknown, waitMs: number) => void;
 }

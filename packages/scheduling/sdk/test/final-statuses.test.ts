@@ -2,6 +2,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { Client } from '@reeve/client';
 import { eventually, fourLetterWord } from '@reeve/testkit';
 import { getSession } from '../src/connection/session-access.ts';
+import { WaitMonitor } from '../src/results/wait-monitor.ts';
 import { Stage } from './stage.ts';
 
 test('a client with many waits stops watching all statuses once most belong to other clients', async () => {
@@ -52,6 +53,8 @@ afterEach(() => void jest.restoreAllMocks());
 /** A connection, and the requests that it sends from now on. */
 async function openObserved(stage: Stage) {
   const reeve = await stage.reeve();
+  // The monitor would add requests of its own to any wait that lasts half a second.
+  jest.spyOn(WaitMonitor.prototype, 'start').mockReturnValue();
   return { reeve, sync: jest.spyOn(Client.prototype, 'sync'), exists: jest.spyOn(Client.prototype, 'exists') };
 }
 

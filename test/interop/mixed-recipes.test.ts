@@ -15,7 +15,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
 
   /** Opens one recipe per library on the same path. */
   async function handles(others: Others, kind: string, options: Readonly<Record<string, unknown>> = {}) {
-    const path = fixture.freshPath;
+    const path = others.includes('kazoo') ? await fixture.preparePath() : fixture.freshPath;
     const all = [...others, 'reeve'] as const;
     const opened = await Promise.all(all.map((library) => fixture.clients[library].open(kind, path, options)));
     return { path, handles: opened as unknown as [RecipeHandle, RecipeHandle, ...RecipeHandle[]] };

@@ -45,13 +45,18 @@ export class MixedClients {
   }
 
   /**
-   * Creates an unused persistent path. kazoo's Lock checks that its parent exists and then joins, but the server may
-   * delete the empty containers that Reeve and Curator create in between.
+   * Returns an unused path whose parent is persistent. kazoo checks that a parent exists and then creates the child,
+   * but in between the server may delete the empty containers that Reeve and Curator create.
    */
-  async createPersistentPath(): Promise<string> {
+  async preparePath(): Promise<string> {
     const path = this.freshPath;
     await this.witness.create(dirname(path), null);
-    return this.witness.create(path, null);
+    return path;
+  }
+
+  /** Creates an unused persistent path, under which kazoo can safely create znodes. */
+  async createPersistentPath(): Promise<string> {
+    return this.witness.create(await this.preparePath(), null);
   }
 
   /** Starts the server and the clients. `classes` is the directory of the compiled Java programs. */

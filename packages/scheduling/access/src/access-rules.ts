@@ -15,6 +15,13 @@ const INNER = /^namespaces\/[^/]+\//;
 export class AccessRules {
   readonly #known = new Map<string, Rules>();
 
+  /** Returns rules for fixed roles. */
+  static of(root: string, roles: RoleHolders): AccessRules {
+    const rules = new AccessRules();
+    rules.#known.set(root, new Rules(roles));
+    return rules;
+  }
+
   /** Returns the ACL for a new znode, or undefined if no roles are in effect. */
   readonly aclOf = (path: string): readonly Acl[] | undefined => {
     for (const [root, rules] of this.#known) {

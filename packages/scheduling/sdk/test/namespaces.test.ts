@@ -1,10 +1,5 @@
-import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { AccessStore } from '@reeve/access';
-import { connect as openClient } from '@reeve/client';
-import { initialise, NamespaceStore } from '@reeve/task-store';
 import { encodeFullness, encodeStatus, Layout, type TaskId } from '@reeve/tasks';
-import { atTestEnd } from '@reeve/testkit';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -69,27 +64,6 @@ describe('namespaces', () => {
       expect(await reeve.namespaces.get('of-the-shell')).toMatchObject({ unfinished: 1 });
     } finally {
       delete process.env.REEVE_NAMESPACE;
-    }
-  });
-});
-
-describe('roles', () => {
-  test('are inherited from the default namespace, even after an interrupted create()', async () => {
-    const auth = [{ scheme: 'digest', auth: Buffer.from('root:secret') }];
-    const client = await openClient({ servers: `127.0.0.1:${stage.port}`, auth });
-    atTestEnd(() => client.close());
-    const root = '/closed';
-    await initialise(client, new Layout(root));
-    const access = new AccessStore(client, root);
-    // No identity has the master role, so the masters run as operators.
-    await access.grant('operator', [`digest:root:${createHash('sha1').update('root:secret').digest('base64')}`]);
-    await access.apply();
-    await new NamespaceStore(client, root).create('half');
-    const reeve = await stage.reeve({ root, auth });
-    for (const name of ['half', 'whole']) {
-      await reeve.namespaces.create(name);
-      const made = new AccessStore(client, `${root}/namespaces/${name}`);
-      expect(await made.openness(100_000)).toMatchObject({ open: 0 });
     }
   });
 });

@@ -11,7 +11,7 @@ import {
   namespacesFolder,
 } from '@reeve/tasks';
 import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
-import { failedMultiPart } from './multi-write.ts';
+import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -91,20 +91,28 @@ export class NamespaceStore {
     return found;
   }
 
-  /** Creates a namespace and its folders atomically. Returns `exists`, changing nothing, if it already exists. */
-  async create(name: string): Promise<'created' | 'exists'> {
+  /**
+   * Creates a namespace, atomically with `znodes` and as many of its folders as fit into the request, and then the other
+   * folders. Returns `exists`, changing nothing, if it already exists.
+   */
+  async create(
+    name: string,
+    znodes: readonly { readonly path: string; readonly data: Buffer }[] = [],
+  ): Promise<'created' | 'exists'> {
     if ((await this.read(name)) !== undefined) return 'exists';
     await initialise(this.#client, new Layout(this.#root), this.#options);
     await this.#makeFolder();
     const path = this.#namespacePath(name);
-    const folders = listRequiredFolders(new Layout(path)).map((folder) => ({
-      op: 'create' as const,
-      path: folder,
-      data: null,
-    }));
-    const own = { op: 'create' as const, path, data: encodeNamespace(NEW_NAMESPACE) };
+    const folders = listRequiredFolders(new Layout(path));
+    const own = { path, data: encodeNamespace(NEW_NAMESPACE) };
+    const all = [own, ...znodes, ...folders.map((folder) => ({ path: folder, data: null }))];
+    const parts = takeFitting(
+      this.#client,
+      all.map((znode) => ({ op: 'create', ...znode })),
+    );
     try {
-      await this.#client.multi([own, ...folders], this.#options);
+      await this.#client.multi(parts, this.#options);
+      if (parts.length < all.length) await addPlainFolders(this.#client, folders);
       return 'created';
     } catch (error) {
       const facts = failedMultiPart(error);
@@ -115,8 +123,10 @@ export class NamespaceStore {
     }
     // It was created concurrently, or remains of an earlier one exist.
     if ((await this.read(name)) !== undefined) return 'exists';
-    await addPlainFolders(this.#client, listRequiredFolders(new Layout(path)));
-    await this.#client.setData(path, encodeNamespace(NEW_NAMESPACE), this.#options);
+    for (const znode of znodes)
+      await this.#client.create(znode.path, znode.data, this.#options).catch(ignoreCodes('node_exists'));
+    await addPlainFolders(this.#client, folders);
+    await this.#client.setData(path, own.data, this.#options);
     return 'created';
   }
 

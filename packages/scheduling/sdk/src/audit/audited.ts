@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { inNamespace } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import type { AuditWriter } from '@reeve/task-store/audit';
 import { Layout } from '@reeve/tasks';
@@ -24,6 +25,8 @@ export interface AuditedCall<Result> extends Pick<AuditEvent, 'action' | 'object
 interface Target {
   readonly connection: ReconnectingClient;
   readonly root: string;
+  /** Whether the connection may belong to another namespace than `root`. */
+  readonly mayBeForeign?: boolean;
 }
 
 /** Records the changes that are made through a connection from now on. */
@@ -67,14 +70,21 @@ export async function audited<Result>(
   }
 }
 
-function openWriter({ connection, root }: Target): Promise<AuditWriter> | undefined {
+function openWriter({ connection, root, mayBeForeign = false }: Target): Promise<AuditWriter> | undefined {
   const writers = writersByConnection.get(connection);
   if (writers === undefined) return undefined;
   // Most applications never load it.
   const writer =
     writers.get(root) ??
     import('@reeve/task-store/audit').then(
-      ({ AuditWriter }) => new AuditWriter({ withClient: (work) => connection.run(work), layout: new Layout(root) }),
+      ({ AuditWriter }) =>
+        new AuditWriter({
+          withClient: (work) =>
+            connection.run(async (client, request) =>
+              work(mayBeForeign ? await inNamespace(client, root, request) : client),
+            ),
+          layout: new Layout(root),
+        }),
     );
   writers.set(root, writer);
   return writer;

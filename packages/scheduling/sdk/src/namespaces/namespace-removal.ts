@@ -1,3 +1,4 @@
+import { inNamespace } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
@@ -26,7 +27,7 @@ export class NamespaceRemoval {
   readonly #request: RequestOptions;
   readonly #store: NamespaceStore;
   readonly #layout: Layout;
-  readonly #history: HistoryStore;
+  readonly #defaultRoot: string;
   readonly #name: string;
 
   constructor(client: Coordination, place: NamespaceLocation, request: RequestOptions) {
@@ -34,7 +35,7 @@ export class NamespaceRemoval {
     this.#request = request;
     this.#store = new NamespaceStore(client, place.root, request);
     this.#layout = new Layout(namespaceRoot(place));
-    this.#history = new HistoryStore(client, place.root);
+    this.#defaultRoot = place.root;
     this.#name = place.namespace;
   }
 
@@ -49,7 +50,11 @@ export class NamespaceRemoval {
       if (unfinished > 0) return this.#reopen(unfinished);
     }
     // Not earlier, because a concurrent submit can still cancel the deletion.
-    const erasure = await this.#history.requestErasure({ namespace: this.#name }, this.#request);
+    const history = new HistoryStore(
+      await inNamespace(this.#client, this.#defaultRoot, this.#request),
+      this.#defaultRoot,
+    );
+    const erasure = await history.requestErasure({ namespace: this.#name }, this.#request);
     if (erasure.kind === 'full') throw erasuresFullError();
     await this.#removeRest();
   }
@@ -86,7 +91,8 @@ export class NamespaceRemoval {
 
   /** Cancels the deletion because a task was submitted concurrently. */
   async #reopen(unfinished: number): Promise<never> {
-    await addPlainFolders(this.#client, listRequiredFolders(this.#layout));
+    const inside = await inNamespace(this.#client, this.#layout.root, this.#request);
+    await addPlainFolders(inside, listRequiredFolders(this.#layout));
     const found = await this.#store.read(this.#name);
     if (found !== undefined) await this.#store.write(found, { ...found.record, ...IN_USE });
     throw this.#hasTasksError(unfinished);

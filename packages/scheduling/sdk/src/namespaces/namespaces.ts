@@ -1,10 +1,11 @@
-import { inheritRoles } from '@reeve/access';
+import { inheritRoles, inNamespace, prepareNamespace } from '@reeve/access';
 import { codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   addFolders,
   addPlainFolders,
   type BoundsChange,
+  listRequiredFolders,
   NamespaceStore,
   type StoredNamespace,
 } from '@reeve/task-store';
@@ -86,11 +87,14 @@ export class Namespaces {
       () =>
         this.#connection.run(async (client, request) => {
           const store = new NamespaceStore(client, this.#root, request);
-          const result = await store.create(name);
+          const result = (await store.read(name)) === undefined ? await this.#begin(client, name, request) : 'exists';
           const stored = await store.existing(name);
-          await this.#addFolders(client, name);
+          const root = this.#rootOf(name);
+          const inside = await inNamespace(client, root, request);
+          await this.#addFolders(inside, root);
           if (stored.record.roles === 'to_inherit') {
-            await inheritRoles(client, { from: this.#root, to: this.#rootOf(name) }, request);
+            await addPlainFolders(inside, listRequiredFolders(new Layout(root)));
+            await inheritRoles(client, { from: this.#root, to: root }, request);
             await store.rolesInherited(name);
           }
           const report = await this.#buildReport(client, stored, request);
@@ -179,9 +183,14 @@ export class Namespaces {
     return namespaceRoot({ root: this.#root, namespace });
   }
 
+  /** Creates the namespace with its roles in effect, so that no interruption leaves it open. */
+  async #begin(client: Coordination, name: string, request: RequestOptions): Promise<'created' | 'exists'> {
+    const prepared = await prepareNamespace(client, { from: this.#root, to: this.#rootOf(name) }, request);
+    return new NamespaceStore(prepared.client, this.#root, request).create(name, prepared.znodes);
+  }
+
   /** Creates the znodes that a master would add, so that the namespace is usable before a master takes it over. */
-  async #addFolders(client: Coordination, namespace: string): Promise<void> {
-    const root = this.#rootOf(namespace);
+  async #addFolders(client: Coordination, root: string): Promise<void> {
     const [{ SchedulePaths }, { FleetPaths }] = await Promise.all([
       import('@reeve/schedules'),
       import('@reeve/fleets'),
@@ -211,7 +220,7 @@ export class Namespaces {
   }
 
   #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#connection, root: this.#root }, call, change);
+    return audited({ connection: this.#connection, root: this.#root, mayBeForeign: true }, call, change);
   }
 }
 

@@ -1,0 +1,109 @@
+import { createHash } from 'node:crypto';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { AccessStore } from '@reeve/access';
+import { type Client, connect as openClient } from '@reeve/client';
+import { addPlainFolders, initialise, NamespaceStore } from '@reeve/task-store';
+import { HistoryLayout, Layout } from '@reeve/tasks';
+import { atTestEnd } from '@reeve/testkit';
+import { getSession } from '../src/connection/session-access.ts';
+import { Stage } from './stage.ts';
+
+jest.setTimeout(120_000);
+
+const auth = [{ scheme: 'digest', auth: Buffer.from('root:secret') }];
+const identityOf = (user: string) => `digest:${user}:${createHash('sha1').update(`${user}:secret`).digest('base64')}`;
+
+let stage: Stage;
+let operator: Client;
+
+beforeAll(async () => {
+  stage = await Stage.open();
+  operator = await openClient({ servers: `127.0.0.1:${stage.port}`, auth });
+  atTestEnd(() => operator.close());
+});
+
+/** Sets up a cluster with roles. Without `masters`, its masters run as operators. */
+async function closeCluster(root: string, masters = 0) {
+  await initialise(operator, new Layout(root));
+  const history = new HistoryLayout(root);
+  await addPlainFolders(operator, [`${root}/history`, history.erasures]);
+  const access = new AccessStore(operator, root);
+  const master = Array.from({ length: masters }, (_, at) => identityOf(`master-${at}`));
+  await access.assign({ operator: [identityOf('root')], ...(masters > 0 && { master }) });
+  await access.apply();
+  return stage.reeve({ root, auth });
+}
+
+async function countOpen(root: string) {
+  return (await new AccessStore(operator, root).openness(100_000)).open;
+}
+
+/** Connects with a session whose multis fail after the first, as if the caller had been killed. */
+async function connectDoomed(root: string) {
+  const reeve = await stage.reeve({ root, auth });
+  const { connection } = getSession(reeve);
+  const run = connection.run.bind(connection);
+  let multis = 0;
+  const doom = (client) =>
+    new Proxy(client, {
+      get: (target, name) =>
+        name === 'multi' && ++multis > 1
+          ? () => Promise.reject(new Error('killed'))
+          : (target[name]?.bind?.(target) ?? target[name]),
+    });
+  jest
+    .spyOn(connection, 'run')
+    .mockImplementation((work, options) => run((client, request) => work(doom(client), request), options));
+  return reeve;
+}
+
+describe('a namespace under roles', () => {
+  test.each([
+    ['fit into one request', 1],
+    ['need several requests', 8],
+  ])('is closed from its first write if its folders %s', async (_what, masters) => {
+    const root = `/interrupted-${masters}`;
+    const images = `${root}/namespaces/images`;
+    const reeve = await closeCluster(root, masters);
+    await expect((await connectDoomed(root)).namespaces.create('images')).rejects.toThrow('killed');
+    const inherited = await new AccessStore(operator, root).read();
+    expect(await new AccessStore(operator, images).read()).toEqual(inherited);
+    expect(await countOpen(images)).toBe(0);
+    expect((await operator.exists(new Layout(images).primary)) !== undefined).toBe(masters === 1);
+
+    expect(await reeve.namespaces.create('images')).toMatchObject({ result: 'unchanged' });
+    expect(await countOpen(images)).toBe(0);
+    expect(await operator.exists(new Layout(images).primary)).toBeDefined();
+    await (await stage.reeve({ root, auth, namespace: 'images' })).submit('resize');
+  });
+
+  test('is closed by create() if an earlier release has left it open', async () => {
+    const reeve = await closeCluster('/earlier');
+    await new NamespaceStore(operator, '/earlier').create('half');
+    await reeve.namespaces.create('half');
+    expect(await countOpen('/earlier/namespaces/half')).toBe(0);
+  });
+
+  test('stays closed if a late submit cancels its deletion', async () => {
+    const reeve = await closeCluster('/late');
+    await reeve.namespaces.create('images');
+    await (await stage.reeve({ root: '/late', auth, namespace: 'images' })).submit('resize');
+    const images = new Layout('/late/namespaces/images');
+    await operator.setData(images.root, Buffer.from('{"v":1,"phase":"deleting"}'));
+    // The task's bucket is random, and may be the first that the deletion tries.
+    for (const bucket of ['00', 'ff']) await operator.delete(`${images.tasks}/${bucket}`).catch(() => {});
+    await expect(reeve.namespaces.delete('images', { confirm: 'images' })).rejects.toMatchObject({
+      code: 'namespace_busy',
+    });
+    expect(await countOpen(images.root)).toBe(0);
+  });
+
+  test('leaves no open znode in the default namespace when it creates and deletes another', async () => {
+    await (await closeCluster('/foreign')).namespaces.create('images');
+    const images = await stage.reeve({ root: '/foreign', auth, namespace: 'images' });
+    await images.namespaces.create('audio');
+    await images.namespaces.delete('audio', { confirm: 'audio' });
+    expect(await operator.getChildren(new HistoryLayout('/foreign').erasures)).toHaveLength(1);
+    expect(await countOpen('/foreign')).toBe(0);
+  });
+});

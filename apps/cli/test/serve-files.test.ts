@@ -9,6 +9,7 @@ import { finishRotation, rotateAuthority, rotatePasswords } from '../src/cluster
 import { translateUnits } from '../src/cluster/separate-units.ts';
 import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '../src/cluster/serve-files.ts';
 import { updateCluster, writeUpdate } from '../src/cluster/update-cluster.ts';
+import { findPlaces } from '../src/commands/backup/restore-places.ts';
 import { readServeConfig } from '../src/serve/config/read-config.ts';
 
 jest.setTimeout(60_000);
@@ -53,6 +54,13 @@ describe('addServeFiles()', () => {
     });
     expect(listKinds(files, HOSTS)).toEqual(['sqlite', undefined, undefined]);
     expect([...separate].filter(([path, text]) => files.get(path) !== text)).toEqual([]);
+  });
+
+  test('gives a host its id, so that a restore does not ask for a myid file', async () => {
+    const directory = temporaryDirectory();
+    await writeClusterDirectory(directory, generate(placeHistory(HOSTS, {})));
+    expect(await findPlaces({ config: join(directory, 'a/reeve.yaml') })).toMatchObject({ needsId: false });
+    expect(await findPlaces({ config: join(directory, 'a/zoo.cfg') })).toMatchObject({ needsId: true });
   });
 
   test('runs two history processes with PostgreSQL', async () => {

@@ -67,7 +67,7 @@ async function fromConfig(config: ServeConfig): Promise<RestorePlaces> {
         ? undefined
         : toHistoryTarget({ ...history, directory: historyDir }, { ...history.env, ...(history.dataDir && SQLITE) }),
     releases: agent ? agentDir : undefined,
-    needsId: zooCfg?.isMember === true,
+    needsId: zooCfg?.isMember === true && config.id === undefined,
     dataDir,
     user,
     agentUser: (agent || undefined)?.user ?? user,

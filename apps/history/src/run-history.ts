@@ -64,6 +64,8 @@ export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pic
   readonly certificateFile?: string | undefined;
   /** The cluster that may read tasks which were archived under other roles. */
   readonly confirmedCluster?: string | undefined;
+  /** Whether its port has `/metrics`, which needs no token. Default: true. */
+  readonly servesMetrics?: boolean | undefined;
   readonly sessionTimeoutMs?: number | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -245,7 +247,7 @@ class History {
   }
 
   async #answer(request: IncomingMessage, path: string): Promise<Reply> {
-    if (path === '/metrics') {
+    if (path === '/metrics' && this.#options.servesMetrics !== false) {
       return { status: 200, contentType: this.#metrics.registry.contentType, body: await this.#readMetrics() };
     }
     if (path !== '/healthz') return this.#api.answer(request, path);

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { connect } from '@reeve/client';
+import { HistoryStore } from '@reeve/task-store';
 import { TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 import { startServer, WAIT_MS } from './server.ts';
@@ -30,6 +32,12 @@ test(
     for (const name of ['znode_count', 'reeve_primary', 'reeve_history_database_up', 'reeve_console_requests_total']) {
       expect(series).toContainEqual(expect.stringContaining(`${name}{reeve_component=`));
     }
+
+    const client = await connect({ servers: server.connect });
+    const history = (await new HistoryStore(client, '/reeve').read().finally(() => client.close()))?.servers[0]
+      ?.address;
+    const direct = await Promise.all(['/healthz', '/metrics'].map((path) => fetch(`${history}${path}`)));
+    expect(direct.map(({ status }) => status)).toEqual([200, 404]);
 
     const second = new TestProcess(reeve('serve', '--http-port', '0', ...words), {});
     expect((await second.exited).code).toBe(5);

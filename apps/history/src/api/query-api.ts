@@ -54,7 +54,7 @@ export class QueryApi {
   async answer(request: IncomingMessage, path: string): Promise<Reply> {
     const [, namespace, call = ''] = PATH.exec(path) ?? [];
     if (namespace === undefined || request.method !== 'POST' || !Object.hasOwn(REQUESTS, call)) {
-      return fail('not_found', 'Not found. Use GET /healthz, GET /metrics or POST /v1/namespaces/<namespace>/<call>.');
+      return fail('not_found', 'Not found. Use GET /healthz or POST /v1/namespaces/<namespace>/<call>.');
     }
     const token = await this.#options.findToken(namespace, 'token').catch(() => null);
     if (token === null) return fail('database_unavailable', 'History cannot read its token from the coordinators.');

@@ -16,7 +16,7 @@ import { port, wholeNumber } from '../../input/numbers.ts';
 import { optionValue } from '../../input/option-value.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
-import { toHealth } from '../../processes/parent.ts';
+import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -216,6 +216,8 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     auditRetainBytes: toBytes(raw.auditRetainSize),
     confirmedCluster: raw.confirmCluster?.trim(),
     confirmed: { retainMs: raw.confirmRetain, retainBytes: toBytes(raw.confirmRetainSize) },
+    // `reeve serve` has them on its own port, behind its token.
+    servesMetrics: instructions === undefined,
     sessionTimeoutMs: raw.sessionTimeout,
     logger,
   };

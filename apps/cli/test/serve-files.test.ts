@@ -59,8 +59,12 @@ describe('addServeFiles()', () => {
   test('gives a host its id, so that a restore does not ask for a myid file', async () => {
     const directory = temporaryDirectory();
     await writeClusterDirectory(directory, generate(placeHistory(HOSTS, {})));
-    expect(await findPlaces({ config: join(directory, 'a/reeve.yaml') })).toMatchObject({ needsId: false });
-    expect(await findPlaces({ config: join(directory, 'a/zoo.cfg') })).toMatchObject({ needsId: true });
+    expect(await findPlaces({ from: 'backups', config: join(directory, 'a/reeve.yaml') })).toMatchObject({
+      needsId: false,
+    });
+    expect(await findPlaces({ from: 'backups', config: join(directory, 'a/zoo.cfg') })).toMatchObject({
+      needsId: true,
+    });
   });
 
   test('runs two history processes with PostgreSQL', async () => {

@@ -44,16 +44,17 @@ async function connectDoomed(root: string) {
   const { connection } = getSession(reeve);
   const run = connection.run.bind(connection);
   let multis = 0;
-  const doom = (client) =>
+  const doom = <Session extends object>(client: Session) =>
     new Proxy(client, {
-      get: (target, name) =>
-        name === 'multi' && ++multis > 1
-          ? () => Promise.reject(new Error('killed'))
-          : (target[name]?.bind?.(target) ?? target[name]),
+      get(target, name) {
+        if (name === 'multi' && ++multis > 1) return () => Promise.reject(new Error('killed'));
+        const member: unknown = Reflect.get(target, name, target);
+        return typeof member === 'function' ? member.bind(target) : member;
+      },
     });
   jest
     .spyOn(connection, 'run')
-    .mockImplementation((work, options) => run((client, request) => work(doom(client), request), options));
+    .mockImplementation((work, options) => run((client, ...rest) => work(doom(client), ...rest), options));
   return reeve;
 }
 

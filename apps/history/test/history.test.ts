@@ -57,7 +57,6 @@ test('each namespace is archived, queried with its own token, and erased only by
   const { root, open, layout, call, holds, erase, store } = await start();
   const namespaces = new NamespaceStore(client, root);
   await namespaces.create('images');
-  await namespaces.rolesInherited('images');
   const images = open('images');
   await finish(client, layout, [makeRun(1), makeRun(2)]);
   await finish(client, images.layout, [makeRun(3)]);
@@ -134,7 +133,6 @@ test('a stream of erasures does not stop the archiving of any namespace', async 
   const { root, open, layout, holds, store } = await start();
   const namespaces = new NamespaceStore(client, root);
   await namespaces.create('images');
-  await namespaces.rolesInherited('images');
   const images = open('images');
   duringEachRead(() => store.requestErasure({ taskIds: [idOf(9)] }));
   await finish(client, images.layout, [makeRun(3)]);
@@ -160,7 +158,6 @@ test('a namespace whose znodes are being deleted is not reported as stalled', as
   const { root, open, layout, holds } = await start({ logger: { ...silent, warn } });
   const namespaces = new NamespaceStore(client, root);
   await namespaces.create('images');
-  await namespaces.rolesInherited('images');
   const images = open('images');
   await finish(client, images.layout, [makeRun(1)]);
   await images.holds(1);
@@ -173,11 +170,12 @@ test('a namespace whose znodes are being deleted is not reported as stalled', as
   expect(warn).not.toHaveBeenCalled();
 });
 
-test('Registrar reports when a new namespace has inherited its roles, and registers only then', async () => {
+test('Registrar reports when a namespace of an older client has inherited its roles, and registers only then', async () => {
   const [root, onChanged] = [`/history-${++roots}`, jest.fn()];
   await initialise(client, new Layout(root));
   const namespaces = new NamespaceStore(client, root);
   await namespaces.create('images');
+  await namespaces.write(await namespaces.known('images'), { phase: 'in_use', roles: 'to_inherit' });
   const record = { address: 'http://history', host: 'h', pid: 1, startedAt: 0, database: 'sqlite' } as const;
   const registrar = new Registrar({ client, root, record, access: new AccessRules(), logger: silent, onChanged });
   await registrar.reconcile();
@@ -268,7 +266,6 @@ test('queries hide the tasks of a deleted namespace whose name is in use again',
   const { history, database, root, open, store } = await start();
   const namespaces = new NamespaceStore(client, root);
   await namespaces.create('images');
-  await namespaces.rolesInherited('images');
   await finish(client, open('images').layout, [makeRun(1)]);
   await open('images').holds(1);
   await history.stop();

@@ -289,10 +289,13 @@ export class AccessStore {
   }
 }
 
-/** Copies operators and masters to a new namespace, if roles are in effect in the source. */
+/**
+ * Copies operators and masters to a new namespace, if roles are in effect in the source. `others` are those that only
+ * the new namespace has, such as one that the source has revoked since an interrupted copy.
+ */
 export async function inheritRoles(
   client: Coordination,
-  { from, to }: { readonly from: string; readonly to: string },
+  { from, to, others }: { readonly from: string; readonly to: string; readonly others: 'keep' | 'revoke' },
   options?: RequestOptions,
 ): Promise<void> {
   const { roles, state } = await new AccessStore(client, from).read(options);
@@ -300,7 +303,9 @@ export async function inheritRoles(
   const store = new AccessStore(client, to);
   for (const role of ['master', 'operator'] as const) {
     const identities = roles[role] ?? [];
-    if (identities.length > 0) await store.grant(role, identities, options);
+    const copy = identities.length > 0 ? await store.grant(role, identities, options) : await store.read(options);
+    const extra = (copy.roles[role] ?? []).filter((identity) => !identities.includes(identity));
+    if (others === 'revoke' && extra.length > 0) await store.revoke(role, extra, options);
   }
   await store.apply(options);
 }

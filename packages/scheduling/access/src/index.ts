@@ -8,4 +8,4 @@ export { type MissingRole, missingRole, missingRoleFor, type Refused } from './m
 export { type Letter, mayDo, type RoleHolders, rolesFor } from './rights.ts';
 export { withRoleCheck } from './role-check.ts';
 export { isRole, ROLE_MEANINGS, ROLES, type Role } from './roles.ts';
-export { inNamespace, type NewNamespace, prepareNamespace } from './with-roles.ts';
+export { inNamespace, inNewNamespace } from './with-roles.ts';

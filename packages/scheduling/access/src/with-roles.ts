@@ -1,31 +1,19 @@
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import { accessPath } from './access-path.ts';
-import { decodeAccess, encodeAccess } from './access-record.ts';
+import { decodeAccess } from './access-record.ts';
 import { AccessRules } from './access-rules.ts';
 import { readAccess } from './read-access.ts';
 import type { RoleHolders } from './rights.ts';
 
-/** How to create a namespace that is closed from its first znode. */
-export interface NewNamespace {
-  readonly client: Coordination;
-  /** To be created together with the namespace's root. */
-  readonly znodes: readonly { readonly path: string; readonly data: Buffer }[];
-}
-
-/** Prepares the namespace `to`, which inherits the operators and masters of `from` if roles are in effect there. */
-export async function prepareNamespace(
+/** Wraps a client for creating the namespace `to`, whose znodes get the ACLs of the roles that it is to inherit. */
+export async function inNewNamespace(
   client: Coordination,
   { from, to }: { readonly from: string; readonly to: string },
   options?: RequestOptions,
-): Promise<NewNamespace> {
+): Promise<Coordination> {
   const parent = await readRolesInEffect(client, from, options);
-  if (parent === undefined) return { client, znodes: [] };
-  const { master, operator } = parent;
-  const roles = { ...(master && { master }), ...(operator && { operator }) };
-  return {
-    client: withRoles(withRoles(client, from, parent), to, roles),
-    znodes: [{ path: accessPath(to), data: encodeAccess({ roles, state: 'in effect' }) }],
-  };
+  if (parent === undefined) return client;
+  const { master = [], operator = [] } = parent;
+  return withRoles(withRoles(client, from, parent), to, { master, operator });
 }
 
 /**

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
+import { messageOf } from '@reeve/base';
 import { type Client, connect as openClient } from '@reeve/client';
 import { addPlainFolders, initialise, NamespaceStore } from '@reeve/task-store';
 import { HistoryLayout, Layout } from '@reeve/tasks';
@@ -38,8 +39,8 @@ async function countOpen(root: string) {
   return (await new AccessStore(operator, root).openness(100_000)).open;
 }
 
-/** Connects with a session whose multis fail after the first, as if the caller had been killed. */
-async function connectDoomed(root: string) {
+/** Connects with a session whose multis fail after the first `multisMax`, as if the caller had been killed. */
+async function connectDoomed(root: string, multisMax: number) {
   const reeve = await stage.reeve({ root, auth });
   const { connection } = getSession(reeve);
   const run = connection.run.bind(connection);
@@ -47,7 +48,7 @@ async function connectDoomed(root: string) {
   const doom = <Session extends object>(client: Session) =>
     new Proxy(client, {
       get(target, name) {
-        if (name === 'multi' && ++multis > 1) return () => Promise.reject(new Error('killed'));
+        if (name === 'multi' && ++multis > multisMax) return () => Promise.reject(new Error('killed'));
         const member: unknown = Reflect.get(target, name, target);
         return typeof member === 'function' ? member.bind(target) : member;
       },
@@ -59,28 +60,57 @@ async function connectDoomed(root: string) {
 }
 
 describe('a namespace under roles', () => {
-  test.each([
-    ['fit into one request', 1],
-    ['need several requests', 8],
-  ])('is closed from its first write if its folders %s', async (_what, masters) => {
-    const root = `/interrupted-${masters}`;
-    const images = `${root}/namespaces/images`;
-    const reeve = await closeCluster(root, masters);
-    await expect((await connectDoomed(root)).namespaces.create('images')).rejects.toThrow('killed');
+  test('is closed, and unknown until its creation is complete', async () => {
+    const root = '/interrupted';
+    // With three masters, the folders and their ACLs need several requests.
+    const reeve = await closeCluster(root, 3);
     const inherited = await new AccessStore(operator, root).read();
-    expect(await new AccessStore(operator, images).read()).toEqual(inherited);
-    expect(await countOpen(images)).toBe(0);
-    expect((await operator.exists(new Layout(images).primary)) !== undefined).toBe(masters === 1);
+    let interruptions = 0;
+    for (let multisMax = 1; ; multisMax += 1) {
+      const name = `after-${multisMax}`;
+      const path = `${root}/namespaces/${name}`;
+      const failure = await (await connectDoomed(root, multisMax)).namespaces
+        .create(name)
+        .then(() => undefined, messageOf);
+      if (failure === undefined) break;
+      interruptions += 1;
+      expect(failure).toContain('killed');
+      expect(await countOpen(path)).toBe(0);
+      await expect(stage.reeve({ root, auth, namespace: name })).rejects.toMatchObject({ code: 'namespace_unknown' });
 
-    expect(await reeve.namespaces.create('images')).toMatchObject({ result: 'unchanged' });
-    expect(await countOpen(images)).toBe(0);
-    expect(await operator.exists(new Layout(images).primary)).toBeDefined();
-    await (await stage.reeve({ root, auth, namespace: 'images' })).submit('resize');
+      expect(await reeve.namespaces.create(name)).toMatchObject({ result: 'created' });
+      expect(await new AccessStore(operator, path).read()).toEqual(inherited);
+      expect(await new AccessStore(operator, path).apply()).toMatchObject({ changed: 0 });
+      expect((await new NamespaceStore(operator, root).read(name))?.record).toEqual({ phase: 'in_use' });
+      await (await stage.reeve({ root, auth, namespace: name })).submit('resize');
+    }
+    expect(interruptions).toBeGreaterThan(2);
+  });
+
+  test('does not inherit a role that was revoked after an interrupted creation', async () => {
+    const reeve = await closeCluster('/revoked', 2);
+    const access = new AccessStore(operator, '/revoked');
+    const copy = new AccessStore(operator, '/revoked/namespaces/images');
+    // The root, two folders of schedules and those of fleets come before the roles.
+    await expect((await connectDoomed('/revoked', 4)).namespaces.create('images')).rejects.toThrow('killed');
+    expect(await copy.read()).toEqual(await access.read());
+    const remaining = await access.revoke('master', [identityOf('master-0')]);
+    await reeve.namespaces.create('images');
+    expect(await copy.read()).toEqual(remaining);
+    expect(await copy.apply()).toMatchObject({ changed: 0 });
+  });
+
+  test('is created by exactly one of two concurrent calls', async () => {
+    const callers = [await closeCluster('/twice'), await stage.reeve({ root: '/twice', auth })];
+    const reports = await Promise.all(callers.map(({ namespaces }) => namespaces.create('images')));
+    expect(reports.map(({ result }) => result).toSorted()).toEqual(['created', 'unchanged']);
+    expect(await countOpen('/twice/namespaces/images')).toBe(0);
   });
 
   test('is closed by create() if an earlier release has left it open', async () => {
     const reeve = await closeCluster('/earlier');
     await new NamespaceStore(operator, '/earlier').create('half');
+    await operator.setData('/earlier/namespaces/half', Buffer.from('{"v":1,"phase":"in_use","roles":"to_inherit"}'));
     await reeve.namespaces.create('half');
     expect(await countOpen('/earlier/namespaces/half')).toBe(0);
   });

@@ -1,5 +1,5 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeNamespace,
   encodeNamespace,
@@ -11,7 +11,7 @@ import {
   namespacesFolder,
 } from '@reeve/tasks';
 import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
-import { failedMultiPart, takeFitting } from './multi-write.ts';
+import { failedMultiPart } from './multi-write.ts';
 import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -29,8 +29,6 @@ export type BoundsChange = { readonly [Bound in keyof NamespaceBounds]: number |
 
 export const IN_USE: NamespaceRecord = { phase: 'in_use' };
 
-const NEW_NAMESPACE: NamespaceRecord = { ...IN_USE, roles: 'to_inherit' };
-
 /** The result of reading a znode that may be a namespace. */
 interface Found {
   readonly own: Extract<ReadResult, { readonly data: Buffer | null }>;
@@ -38,7 +36,7 @@ interface Found {
   readonly isComplete: boolean;
 }
 
-/** A lock still held during a namespace's deletion may recreate folders. Those do not make a namespace. */
+/** Folders alone make no namespace. An interrupted creation leaves some, and so may a lock held during a deletion. */
 function isNamespace(found: Found | undefined): boolean {
   return found !== undefined && (found.isComplete || found.own.data !== null);
 }
@@ -92,42 +90,28 @@ export class NamespaceStore {
   }
 
   /**
-   * Creates a namespace, atomically with `znodes` and as many of its folders as fit into the request, and then the other
-   * folders. Returns `exists`, changing nothing, if it already exists.
+   * Creates a namespace, which exists only from the last write on. Returns `exists`, changing nothing, if it already
+   * exists. `furnish` runs once the root znode is there, and runs again if an interrupted creation is repeated.
    */
-  async create(
-    name: string,
-    znodes: readonly { readonly path: string; readonly data: Buffer }[] = [],
-  ): Promise<'created' | 'exists'> {
+  async create(name: string, furnish?: () => Promise<void>): Promise<'created' | 'exists'> {
     if ((await this.read(name)) !== undefined) return 'exists';
     await initialise(this.#client, new Layout(this.#root), this.#options);
     await this.#makeFolder();
-    const path = this.#namespacePath(name);
-    const folders = listRequiredFolders(new Layout(path));
-    const own = { path, data: encodeNamespace(NEW_NAMESPACE) };
-    const all = [own, ...znodes, ...folders.map((folder) => ({ path: folder, data: null }))];
-    const parts = takeFitting(
+    const layout = new Layout(this.#namespacePath(name));
+    const { root, primary } = layout;
+    const isFirst = await this.#createUnlessExists(root, []);
+    if (!isFirst && (await this.read(name)) !== undefined) return 'exists';
+    await furnish?.();
+    await addPlainFolders(
       this.#client,
-      all.map((znode) => ({ op: 'create', ...znode })),
+      listRequiredFolders(layout).filter((folder) => folder !== primary),
     );
-    try {
-      await this.#client.multi(parts, this.#options);
-      if (parts.length < all.length) await addPlainFolders(this.#client, folders);
-      return 'created';
-    } catch (error) {
-      const facts = failedMultiPart(error);
-      if (facts === undefined) throw error;
-      if (facts.code !== 'node_exists') {
-        throw new TaskStoreError({ code: 'not_initialisable', path, reason: facts.code });
-      }
-    }
-    // It was created concurrently, or remains of an earlier one exist.
-    if ((await this.read(name)) !== undefined) return 'exists';
-    for (const znode of znodes)
-      await this.#client.create(znode.path, znode.data, this.#options).catch(ignoreCodes('node_exists'));
-    await addPlainFolders(this.#client, folders);
-    await this.#client.setData(path, own.data, this.#options);
-    return 'created';
+    const isCreated = await this.#createUnlessExists(primary, [
+      { op: 'setData', path: root, data: encodeNamespace(IN_USE) },
+      // Masters and history watch this folder for new namespaces.
+      { op: 'setData', path: namespacesFolder(this.#root), data: null },
+    ]);
+    return isCreated ? 'created' : 'exists';
   }
 
   /** Replaces a namespace's record if it is unchanged since it was read. */
@@ -168,6 +152,19 @@ export class NamespaceStore {
       if (bounds.bytes === undefined && stored.record.bounds?.bytes !== undefined)
         await forgetBytes(this.#client, root);
       return;
+    }
+  }
+
+  /** Creates a folder, in one transaction with `others`. Returns false, changing nothing, if it exists. */
+  async #createUnlessExists(path: string, others: readonly TransactionPart[]): Promise<boolean> {
+    try {
+      await this.#client.multi([{ op: 'create', path, data: null }, ...others], this.#options);
+      return true;
+    } catch (error) {
+      const facts = failedMultiPart(error);
+      if (facts === undefined) throw error;
+      if (facts.code === 'node_exists') return false;
+      throw new TaskStoreError({ code: 'not_initialisable', path, reason: facts.code });
     }
   }
 

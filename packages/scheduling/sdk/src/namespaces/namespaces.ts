@@ -1,11 +1,10 @@
-import { inheritRoles, inNamespace, prepareNamespace } from '@reeve/access';
+import { inheritRoles, inNewNamespace } from '@reeve/access';
 import { codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   addFolders,
   addPlainFolders,
   type BoundsChange,
-  listRequiredFolders,
   NamespaceStore,
   type StoredNamespace,
 } from '@reeve/task-store';
@@ -87,14 +86,12 @@ export class Namespaces {
       () =>
         this.#connection.run(async (client, request) => {
           const store = new NamespaceStore(client, this.#root, request);
-          const result = (await store.read(name)) === undefined ? await this.#begin(client, name, request) : 'exists';
+          const result =
+            (await store.read(name)) === undefined ? await this.#createNew(client, name, request) : 'exists';
           const stored = await store.existing(name);
-          const root = this.#rootOf(name);
-          const inside = await inNamespace(client, root, request);
-          await this.#addFolders(inside, root);
           if (stored.record.roles === 'to_inherit') {
-            await addPlainFolders(inside, listRequiredFolders(new Layout(root)));
-            await inheritRoles(client, { from: this.#root, to: root }, request);
+            await this.#addFolders(client, name);
+            await inheritRoles(client, { from: this.#root, to: this.#rootOf(name), others: 'keep' }, request);
             await store.rolesInherited(name);
           }
           const report = await this.#buildReport(client, stored, request);
@@ -183,14 +180,18 @@ export class Namespaces {
     return namespaceRoot({ root: this.#root, namespace });
   }
 
-  /** Creates the namespace with its roles in effect, so that no interruption leaves it open. */
-  async #begin(client: Coordination, name: string, request: RequestOptions): Promise<'created' | 'exists'> {
-    const prepared = await prepareNamespace(client, { from: this.#root, to: this.#rootOf(name) }, request);
-    return new NamespaceStore(prepared.client, this.#root, request).create(name, prepared.znodes);
+  async #createNew(session: Coordination, name: string, request: RequestOptions): Promise<'created' | 'exists'> {
+    const roots = { from: this.#root, to: this.#rootOf(name) };
+    const client = await inNewNamespace(session, roots, request);
+    return new NamespaceStore(client, this.#root, request).create(name, async () => {
+      await this.#addFolders(client, name);
+      await inheritRoles(client, { ...roots, others: 'revoke' }, request);
+    });
   }
 
   /** Creates the znodes that a master would add, so that the namespace is usable before a master takes it over. */
-  async #addFolders(client: Coordination, root: string): Promise<void> {
+  async #addFolders(client: Coordination, namespace: string): Promise<void> {
+    const root = this.#rootOf(namespace);
     const [{ SchedulePaths }, { FleetPaths }] = await Promise.all([
       import('@reeve/schedules'),
       import('@reeve/fleets'),

@@ -97,7 +97,7 @@ export interface PrimaryFailure {
 export interface NamespaceRecord {
   /** `deleting`: its deletion has started, and masters have left it. */
   readonly phase: 'in_use' | 'deleting';
-  /** Set until it has inherited the default namespace's roles, because its creation may be interrupted. */
+  /** Clients up to version 1.2 set it until a new namespace has inherited the default namespace's roles. */
   readonly roles?: 'to_inherit';
   readonly bounds?: NamespaceBounds;
 }

@@ -60,7 +60,8 @@ export async function checkAccess(context: Context, identity: string): Promise<E
         ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
         ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
         ...(roles.length === 0 ? [`${identity} has no role`] : []),
-        open === 0 ? 'No znodes are writable by everyone' : `${open} of ${looked} znodes are writable by everyone`,
+        `In namespace ${context.settings.place.namespace}, ${open} of ${looked} checked znodes are writable by everyone`,
+        'Each other namespace has its own roles. Check it with --namespace.',
       ].join('\n'),
     );
     warnIfNotEnforced(context, record);

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
 import type { RunningMaster } from '@reeve/master';
-import { NamespaceStore, requireRoomForWorker } from '@reeve/task-store';
-import { decodeFullness, encodePrimary } from '@reeve/tasks';
+import { addPlainFolders, listRequiredFolders, NamespaceStore, requireRoomForWorker } from '@reeve/task-store';
+import { decodeFullness, encodeNamespace, encodePrimary, Layout } from '@reeve/tasks';
 import { atTestEnd, eventually, seededRandom, TEST_SEED } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
@@ -60,6 +60,17 @@ describe('masters and namespaces', () => {
     const master = await stage.master('m');
     await eventually(() => leads(master).length === 2, { what: 'the master is primary in the other namespaces' });
     await store.write(await store.known('images'), { phase: 'in_use' });
+    await eventually(() => leads(master).length === 3, { what: 'the master is primary in all namespaces' });
+  });
+
+  test('a namespace is served when an older client completes its interrupted creation', async () => {
+    const { stage, root } = await platform('audio');
+    const images = new Layout(`${root}/namespaces/images`);
+    await stage.client.create(images.root, null);
+    const master = await stage.master('m');
+    await eventually(() => leads(master).length === 2, { what: 'the master is primary in the other namespaces' });
+    await addPlainFolders(stage.client, listRequiredFolders(images));
+    await stage.client.setData(images.root, encodeNamespace({ phase: 'in_use' }));
     await eventually(() => leads(master).length === 3, { what: 'the master is primary in all namespaces' });
   });
 

@@ -1,5 +1,5 @@
 import type { AccessRules } from '@reeve/access';
-import { type Backoff, backoffMs, eachLimited, type Logger, messageOf, SingleFlight } from '@reeve/base';
+import { type Backoff, backoffMs, eachLimited, ignoreCodes, type Logger, messageOf, SingleFlight } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
@@ -100,7 +100,7 @@ export class NamespacesFollower {
   /** Leaves deleted namespaces and joins new ones. */
   async #reconcileOnce(): Promise<void> {
     const wanted = new Set<string>();
-    const names = (await this.#store.names()).filter((name) => name !== NAMESPACE_DEFAULT);
+    const names = await this.#store.candidates();
     await eachLimited(names, STARTS_IN_FLIGHT, async (name) => {
       if (await this.#isInUse(name)) wanted.add(name);
     });
@@ -115,9 +115,12 @@ export class NamespacesFollower {
 
   async #isInUse(name: string): Promise<boolean> {
     if (await this.#readIsInUse(name)) return true;
-    // Watch it, because a deletion is abandoned if a task arrives at the last moment.
+    // Watch it, because a deletion is abandoned if a task arrives at the last moment, and an older client completes an
+    // interrupted creation without touching the folder.
     const { root } = this.#settings;
-    await this.#client.exists(namespaceRoot({ root, namespace: name }), { watch: this.#changed });
+    await this.#client
+      .exists(namespaceRoot({ root, namespace: name }), { watch: this.#changed })
+      .catch(ignoreCodes('no_auth'));
     return this.#readIsInUse(name);
   }
 

@@ -55,9 +55,14 @@ export class NamespaceStore {
 
   /** Returns all names, the default namespace first. */
   async names(): Promise<readonly string[]> {
-    const children = (await this.#children()).filter((name) => name !== NAMESPACE_DEFAULT).toSorted();
+    const children = await this.candidates();
     const found = await this.#readSome(children);
     return [NAMESPACE_DEFAULT, ...children.filter((_, at) => isNamespace(found[at]))];
+  }
+
+  /** Lists the names that have a root znode, also those that are unreadable or no namespace yet, but not the default. */
+  async candidates(): Promise<readonly string[]> {
+    return (await this.#children()).filter((name) => name !== NAMESPACE_DEFAULT).toSorted();
   }
 
   /** Reads a namespace. Returns undefined if it does not exist. */

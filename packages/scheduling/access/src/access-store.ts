@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { codeOf, eachLimited } from '@reeve/base';
-import { type Acl, type Coordination, type RequestOptions, readMany } from '@reeve/client';
+import { type Acl, type Coordination, type RequestOptions, readMany, type TransactionPart } from '@reeve/client';
 import { AccessError } from './access-error.ts';
 import { accessPath, summaryPath } from './access-path.ts';
 import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
@@ -69,7 +69,7 @@ export class AccessStore {
    * @throws AccessError `scheme_unknown`
    */
   async grant(role: Role, identities: readonly string[], options?: RequestOptions): Promise<AccessRecord> {
-    await this.#tryAcl(buildAcl({ viewer: identities }, ''), async () => {}, options);
+    await this.#tryAcl(buildAcl({ viewer: identities }, ''), options);
     return this.#change((record) => {
       const holders = [...new Set([...(record.roles[role] ?? []), ...identities])].toSorted();
       return { ...record, roles: { ...record.roles, [role]: holders } };
@@ -83,7 +83,7 @@ export class AccessStore {
    */
   async assign(roles: RoleHolders, options: RequestOptions = {}): Promise<AccessRecord> {
     const next = (record: AccessRecord) => withOperator({ ...record, roles });
-    await this.#tryAcl(buildAcl(next(NO_ROLES).roles, ''), async () => {}, options);
+    await this.#tryAcl(buildAcl(next(NO_ROLES).roles, ''), options);
     await this.#verifyOperator(roles, options);
     return this.#change(next, options);
   }
@@ -200,37 +200,26 @@ export class AccessStore {
     throw new AccessError({ code: 'access_contended' }, 'The roles are being changed concurrently. Try again.');
   }
 
-  /** Verifies that the caller is an operator, by reading a temporary znode that only operators may read. */
-  async #verifyOperator(roles: RoleHolders, options: RequestOptions): Promise<void> {
-    try {
-      const acl = buildAcl({ operator: roles.operator ?? [] }, '');
-      await this.#tryAcl(acl, (path) => this.#client.getData(path, options), options);
-    } catch (error) {
-      throw codeOf(error) === 'no_auth' ? await this.#notAnOperator(options) : error;
-    }
+  /** Verifies that the caller is an operator, by writing to a znode that only operators may change. */
+  #verifyOperator({ operator = [] }: RoleHolders, options: RequestOptions): Promise<void> {
+    return this.#tryAcl(buildAcl({ operator }, ''), options, (path) => [{ op: 'setData', path, data: null }]);
   }
 
-  async #notAnOperator(options?: RequestOptions): Promise<AccessError> {
-    return notAnOperator(await this.read(options));
-  }
-
-  /** Runs `work` on a temporary znode with this ACL. */
+  /**
+   * Creates a znode with this ACL, runs the operations of `use` on it, and deletes it. All that is one transaction,
+   * because a backup fails on a znode that its caller may not read.
+   */
   async #tryAcl(
     acl: readonly Acl[],
-    work: (path: string) => Promise<unknown>,
     options?: RequestOptions,
+    use: (path: string) => readonly TransactionPart[] = () => [],
   ): Promise<void> {
-    const name = `${accessPath(this.#root)}-try-`;
-    const path = await this.#client
-      .create(name, null, { ...options, mode: 'ephemeral_sequential', acl })
-      .catch(async (error: unknown) => {
-        if (codeOf(error) === 'invalid_acl') throw schemeUnknown(acl);
-        throw codeOf(error) === 'no_auth' ? await this.#notAnOperator(options) : error;
-      });
+    const path = `${accessPath(this.#root)}-try`;
     try {
-      await work(path);
-    } finally {
-      await this.#client.delete(path, options);
+      await this.#client.multi([{ op: 'create', path, acl }, ...use(path), { op: 'delete', path }], options);
+    } catch (error) {
+      if (codeOf(error) === 'invalid_acl') throw schemeUnknown(acl);
+      throw codeOf(error) === 'no_auth' ? notAnOperator(await this.read(options)) : error;
     }
   }
 

@@ -312,3 +312,31 @@ async function dataOf(path: string): Promise<Buffer | null> {
 /** Fails to compile until a new role is added to these tests. */
 const known: Record<Role, true> = { operator: true, master: true, worker: true, submitter: true, viewer: true };
 test('all roles are tested', () => expect(Object.keys(known)).toEqual(ROLES));
+
+describe('checking identities', () => {
+  test('never leaves a znode that an operator may not read, which would fail a backup', async () => {
+    const operator = await open('operator');
+    const root = '/backed-up';
+    await operator.create(root, null);
+    const read = new Set<string>();
+    const readAll = async () => {
+      for (const name of await plain.getChildren(root)) {
+        await operator.getData(`${root}/${name}`);
+        read.add(name);
+      }
+    };
+    const client = await open('operator');
+    const [create, multi] = [client.create.bind(client), client.multi.bind(client)];
+    client.create = (...args) => create(...args).finally(readAll);
+    client.multi = (...args) => multi(...args).finally(readAll);
+    const store = new AccessStore(client, root);
+    await store.grant('worker', [holderOf('worker')]);
+    await store.assign({ operator: [holderOf('operator')], viewer: [holderOf('viewer')] });
+    expect([...read]).toEqual(['access']);
+  });
+
+  test('refuses a scheme that the coordinators do not support', async () => {
+    const store = new AccessStore(await open('operator'), ROOT);
+    await expect(store.grant('worker', ['x509:CN=ada'])).rejects.toMatchObject({ code: 'scheme_unknown' });
+  });
+});

@@ -25,6 +25,8 @@ const BATCH_SIZE = 500;
 const READ = 1;
 const CREATE = 4;
 const ADMIN = 16;
+/** A backup fails on any ACL that denies its caller these permissions, even that of a znode that is deleted at once. */
+const ANY_BACKUP: Acl = { perms: READ | ADMIN, id: { scheme: 'world', id: 'anyone' } };
 
 /** The progress of applying roles to a tree. */
 export interface Closing {
@@ -46,6 +48,8 @@ export interface Openness {
   readonly looked: number;
   /** Number of znodes that anyone may change. */
   readonly open: number;
+  /** Whether the tree has more znodes than were checked. */
+  readonly isSample: boolean;
 }
 
 /** Manages a namespace's access record and the ACLs of its existing znodes. */
@@ -155,15 +159,26 @@ export class AccessStore {
   async openness(looksMax: number, options?: RequestOptions): Promise<Openness> {
     let looked = 0;
     let open = 0;
+    let isSample = false;
     for await (const paths of walkZnodes(this.#client, this.#root, options)) {
-      const some = paths.slice(0, Math.min(BATCH_SIZE, looksMax - looked));
-      // A znode that this client may not read is not open.
-      const lists = await Promise.all(some.map((path) => this.#readAcl(path, options).catch(unlessCode('no_auth'))));
-      looked += some.length;
-      open += lists.filter((acl) => acl?.some(isOpen)).length;
-      if (looked >= looksMax) break;
+      // One level takes at most half, so that a sample also reaches the deeper ones.
+      const sample = paths.slice(0, Math.min(Math.ceil(looksMax / 2), looksMax - looked));
+      open += await this.#countOpen(sample, options);
+      looked += sample.length;
+      isSample ||= sample.length < paths.length || looked === looksMax;
+      if (looked === looksMax) break;
     }
-    return { looked, open };
+    return { looked, open, isSample };
+  }
+
+  async #countOpen(paths: readonly string[], options?: RequestOptions): Promise<number> {
+    let open = 0;
+    await eachLimited(paths, BATCH_SIZE, async (path) => {
+      // A znode that this client may not read is not open.
+      const acl = await this.#readAcl(path, options).catch(unlessCode('no_auth'));
+      if (acl?.some(isOpen)) open += 1;
+    });
+    return open;
   }
 
   async #find(options?: RequestOptions) {
@@ -205,10 +220,7 @@ export class AccessStore {
     return this.#tryAcl(buildAcl({ operator }, ''), options, (path) => [{ op: 'setData', path, data: null }]);
   }
 
-  /**
-   * Creates a znode with this ACL, runs the operations of `use` on it, and deletes it. All that is one transaction,
-   * because a backup fails on a znode that its caller may not read.
-   */
+  /** Creates a znode with this ACL, runs the operations of `use` on it, and deletes it, all in one transaction. */
   async #tryAcl(
     acl: readonly Acl[],
     options?: RequestOptions,
@@ -216,7 +228,10 @@ export class AccessStore {
   ): Promise<void> {
     const path = `${accessPath(this.#root)}-try`;
     try {
-      await this.#client.multi([{ op: 'create', path, acl }, ...use(path), { op: 'delete', path }], options);
+      await this.#client.multi(
+        [{ op: 'create', path, acl: [...acl, ANY_BACKUP] }, ...use(path), { op: 'delete', path }],
+        options,
+      );
     } catch (error) {
       if (codeOf(error) === 'invalid_acl') throw schemeUnknown(acl);
       throw codeOf(error) === 'no_auth' ? notAnOperator(await this.read(options)) : error;
@@ -311,10 +326,10 @@ function withOperator(record: AccessRecord): AccessRecord {
 
 function schemeUnknown(acl: readonly Acl[]): AccessError {
   const schemes = [...new Set(acl.map(({ id }) => id.scheme))].join(' or ');
-  const advice = "The sasl and x509 schemes must be enabled in the coordinators' configuration.";
+  const advice = "Check the identity. The sasl and x509 schemes must be enabled in the coordinators' configuration.";
   return new AccessError(
     { code: 'scheme_unknown', advice },
-    `The coordinators do not support the identity scheme ${schemes}.`,
+    `An identity is malformed, or the coordinators do not support the identity scheme ${schemes}.`,
   );
 }
 
@@ -323,7 +338,7 @@ function notAnOperator({ state }: AccessRecord): AccessError {
     state === 'in effect'
       ? adviceOnRole('operator')
       : 'Authenticate with --auth, or grant yourself the role first: reeve access grant operator IDENTITY';
-  const message = 'This requires the operator role. Nothing was changed.';
+  const message = 'This requires the operator role, both before and after the change. Nothing was changed.';
   return new AccessError({ code: 'not_an_operator', advice }, message);
 }
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessRules, AccessStore, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
+import { DownloadedBackup } from '@reeve/archive';
 import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { SchedulePaths } from '@reeve/schedules';
@@ -60,17 +61,24 @@ function holderOf(role: string): string {
   return `digest:${role}:${createHash('sha1').update(`${role}:${role}`).digest('base64')}`;
 }
 
-async function open(role: string): Promise<Client> {
-  const client = await connect({ servers, auth: [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}`) }] });
+async function startServer(): Promise<string> {
+  const config = { dataDirectory: temporaryDirectory(), port: 0, tickMs: 500, sync: 'never' } as const;
+  const server = await createServer(coordinatorConfig(config));
+  atTestEnd(() => server.stop());
+  return `127.0.0.1:${server.port}`;
+}
+
+async function open(role: string, address = servers): Promise<Client> {
+  const client = await connect({
+    servers: address,
+    auth: [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}`) }],
+  });
   atTestEnd(() => client.close());
   return client;
 }
 
 beforeAll(async () => {
-  const config = { dataDirectory: temporaryDirectory(), port: 0, tickMs: 500, sync: 'never' } as const;
-  const server = await createServer(coordinatorConfig(config));
-  atTestEnd(() => server.stop());
-  servers = `127.0.0.1:${server.port}`;
+  servers = await startServer();
   plain = await connect({ servers });
   atTestEnd(() => plain.close());
   await initialise(plain, new Layout(ROOT));
@@ -110,7 +118,7 @@ async function allowed(request: (client: Client) => Promise<unknown>): Promise<s
 describe('roles', () => {
   test('have no effect until they are applied', async () => {
     await plain.setData(`${ROOT}/config`, null);
-    expect(await new AccessStore(plain, ROOT).openness(100)).toEqual({ looked: 100, open: 100 });
+    expect(await new AccessStore(plain, ROOT).openness(2)).toEqual({ looked: 2, open: 2, isSample: true });
   });
 
   test('cannot be applied by a caller that could not undo it', async () => {
@@ -159,6 +167,15 @@ describe('roles', () => {
   test('openness() works for a caller that can read only some znodes', async () => {
     const openTo = (role: string) => new AccessStore(clients.get(role) as Client, ROOT).openness(100_000);
     expect((await openTo('viewer')).open).toBe((await openTo('operator')).open);
+  });
+
+  test('openness() finds every open znode of a tree within its limit', async () => {
+    const operator = await open('operator');
+    await operator.create('/wide', null);
+    await operator.multi(Array.from({ length: 1_200 }, (_, at) => ({ op: 'create', path: `/wide/${at}` })));
+    const store = new AccessStore(operator, '/wide');
+    expect(await store.openness(20_000)).toEqual({ looked: 1_201, open: 1_201, isSample: false });
+    expect(await store.openness(2_000)).toMatchObject({ isSample: true });
   });
 
   test('apply to znodes created later by a client that follows them', async () => {
@@ -314,25 +331,21 @@ const known: Record<Role, true> = { operator: true, master: true, worker: true, 
 test('all roles are tested', () => expect(Object.keys(known)).toEqual(ROLES));
 
 describe('checking identities', () => {
-  test('never leaves a znode that an operator may not read, which would fail a backup', async () => {
-    const operator = await open('operator');
+  test('does not fail a backup that is in progress', async () => {
+    const operator = await open('operator', await startServer());
     const root = '/backed-up';
     await operator.create(root, null);
-    const read = new Set<string>();
-    const readAll = async () => {
-      for (const name of await plain.getChildren(root)) {
-        await operator.getData(`${root}/${name}`);
-        read.add(name);
-      }
-    };
-    const client = await open('operator');
-    const [create, multi] = [client.create.bind(client), client.multi.bind(client)];
-    client.create = (...args) => create(...args).finally(readAll);
-    client.multi = (...args) => multi(...args).finally(readAll);
-    const store = new AccessStore(client, root);
-    await store.grant('worker', [holderOf('worker')]);
-    await store.assign({ operator: [holderOf('operator')], viewer: [holderOf('viewer')] });
-    expect([...read]).toEqual(['access']);
+    for (let at = 0; at < 4; at += 1) await operator.create(`${root}/large-${at}`, Buffer.alloc(900_000));
+    const store = new AccessStore(operator, root);
+    const changes = [
+      () => store.grant('worker', [holderOf('worker')]),
+      () => store.assign({ operator: [holderOf('operator')] }),
+      () => expect(store.assign({ operator: [holderOf('second')] })).rejects.toThrow(),
+    ];
+    const getData = (path, options) => operator.getData(path, options).finally(changes.shift());
+    const session = { sync: operator.sync.bind(operator), getData };
+    const backup = await DownloadedBackup.download({ session, signal: new AbortController().signal });
+    expect(backup.read(`${root}/access`)?.stat.version).toBe(1);
   });
 
   test('refuses a scheme that the coordinators do not support', async () => {

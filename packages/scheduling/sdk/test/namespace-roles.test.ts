@@ -91,8 +91,8 @@ describe('a namespace under roles', () => {
     const reeve = await closeCluster('/revoked', 2);
     const access = new AccessStore(operator, '/revoked');
     const copy = new AccessStore(operator, '/revoked/namespaces/images');
-    // The root, two folders of schedules and those of fleets come before the roles.
-    await expect((await connectDoomed('/revoked', 4)).namespaces.create('images')).rejects.toThrow('killed');
+    // The root, two folders of schedules, those of fleets and three checks of identities come before the roles.
+    await expect((await connectDoomed('/revoked', 7)).namespaces.create('images')).rejects.toThrow('killed');
     expect(await copy.read()).toEqual(await access.read());
     const remaining = await access.revoke('master', [identityOf('master-0')]);
     await reeve.namespaces.create('images');

@@ -51,16 +51,17 @@ export async function listAccess(context: Context): Promise<ExitCode> {
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store.read({ signal });
-    const { looked, open } = await store.openness(INSPECTED_ZNODES_MAX, { signal });
+    const { looked, open, isSample } = await store.openness(INSPECTED_ZNODES_MAX, { signal });
+    const checked = isSample ? `a sample of ${looked}` : looked;
     // A viewer sees no hashes, and can compare only the user name.
     const everybody = ['world:anyone', identity, maskIdentity(identity)];
     const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
-    await context.output.show({ identity, state: record.state, roles, looked, open }, () =>
+    await context.output.show({ identity, state: record.state, roles, looked, open, isSample }, () =>
       [
         ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
         ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
         ...(roles.length === 0 ? [`${identity} has no role`] : []),
-        `In namespace ${context.settings.place.namespace}, ${open} of ${looked} checked znodes are writable by everyone`,
+        `In namespace ${context.settings.place.namespace}, ${open} of ${checked} znodes are writable by everyone`,
         'Each other namespace has its own roles. Check it with --namespace.',
       ].join('\n'),
     );

@@ -342,7 +342,7 @@ describe('checking identities', () => {
       () => store.assign({ operator: [holderOf('operator')] }),
       () => expect(store.assign({ operator: [holderOf('second')] })).rejects.toThrow(),
     ];
-    const getData = (path, options) => operator.getData(path, options).finally(changes.shift());
+    const getData: Client['getData'] = (path, options) => operator.getData(path, options).finally(changes.shift());
     const session = { sync: operator.sync.bind(operator), getData };
     const backup = await DownloadedBackup.download({ session, signal: new AbortController().signal });
     expect(backup.read(`${root}/access`)?.stat.version).toBe(1);

@@ -6,7 +6,6 @@ import {
   buildTask,
   chooseTagNames,
   describeTimeout,
-  digestValue,
   failuresAllowed,
   findUsage,
   formatLeftovers,
@@ -25,7 +24,6 @@ import {
   resolveResult,
   resolveWaitMs,
   SKIP_MESSAGES,
-  type SkipReason,
   type Step,
   StepError,
   type StepName,
@@ -33,11 +31,9 @@ import {
   type StepResult,
   StepRuns,
   type StepUsage,
-  selectItems,
   type TagNames,
   taskKey,
   toDiagnostics,
-  toStepRecords,
   toStepResult,
   type WaitStep,
   type WorkflowRun,
@@ -53,6 +49,8 @@ import { InnerUndos } from './inner-undos.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { failedToStart, leavesWork, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
+import { formatFailure, StepReporter } from './step-reporter.ts';
+import { orUndefined, StepReuse } from './step-reuse.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
 import { UndoSteps } from './undo-steps.ts';
@@ -77,10 +75,6 @@ type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure;
 
 /** Limits the results held in memory. Running out of memory would kill the worker and all its tasks. */
 const RESULT_CHARACTERS_MAX = 100_000_000;
-const FAILURES_LOGGED_MAX = 10;
-/** These limits keep the step records of a failed workflow well below the size limit of a status. */
-const ERRORS_RECORDED_MAX = 20;
-const ERROR_CHARACTERS_MAX = 500;
 const HALTED_MESSAGE = 'The workflow stopped for a failed step that has been retried since. Retry the workflow.';
 
 /**
@@ -100,16 +94,10 @@ export class WorkflowAttempt {
   readonly #runs: StepRuns;
   readonly #undos: UndoSteps;
   readonly #innerUndos: InnerUndos;
+  readonly #reuse: StepReuse;
+  readonly #reporter: StepReporter;
   /** The steps that can receive signals. */
   readonly #receivers: ReadonlySet<StepName>;
-  /** When the tasks or the wait of each step began and ended. A replay cannot measure that. */
-  readonly #spans = new Map<StepName, { readonly from: number; readonly to: number }>();
-  readonly #progressNotes = new Map<StepName, string>();
-  readonly #errors = new Map<StepName, string>();
-  /** By step: the latest earlier run that tolerated its failures. This run does not retry those tasks. */
-  readonly #toleratedIn = new Map<StepName, number>();
-  /** The failed steps whose fallback succeeded in an earlier run. They do not run again. */
-  readonly #replaced = new Set<StepName>();
   #resultCharacters = 0;
   /** Set when the workflow around this one has failed. */
   #isStoppedByParent = false;
@@ -140,6 +128,9 @@ export class WorkflowAttempt {
     const { halt } = record;
     const { history } = this.#tasks;
     this.#innerUndos = new InnerUndos({ workflow, record, history, runs: this.#runs });
+    const steps = { state: this.#state, runs: this.#runs, runLog };
+    this.#reuse = new StepReuse({ ...steps, workflow, history, undos: this.#undos });
+    this.#reporter = new StepReporter({ ...steps, log, progress: options.progress });
     this.#idleTasks = new IdleTasks({ requester, history, journal, suspender, isReplay: halt !== undefined });
     if (halt === undefined) return;
     this.#cancelCause = halt.cause;
@@ -177,7 +168,7 @@ export class WorkflowAttempt {
       ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
     ];
     const message = [error.message, ...remarks].join(' ');
-    const steps = toStepRecords(this.#state.outcomes, this.#errors, (name) => this.#runs.stands(name));
+    const steps = this.#reporter.toRecords();
     const isStillOpen = this.#failedUndos.some((failure) => this.#undos.findReversed(failure) === undefined);
     const isIncomplete = remarks.length > 0 || isStillOpen || this.#innerUndos.steps.length > 0;
     const undoFailed = isIncomplete && { undoFailed: true as const };
@@ -234,11 +225,11 @@ export class WorkflowAttempt {
       this.#options.progress({ fraction: 1, note: `undoing ${undoneName}` });
       const { outcome, failures } = await this.#undos.run(pair);
       const [first] = failures;
-      this.#logFailures(failures);
-      if (first !== undefined) this.#recordError(name, first.message);
+      this.#reporter.logFailures(failures);
+      if (first !== undefined) this.#reporter.recordError(name, first.message);
       firstFailures.push(...failures.slice(0, 1));
       this.#options.log(`${name} ${outcome.kind}: undo of ${undoneName}`);
-      this.#recordEnd(name, outcome);
+      this.#reporter.recordEnd(name, outcome);
       this.#state.finish(name, outcome);
     }
     return firstFailures;
@@ -249,7 +240,7 @@ export class WorkflowAttempt {
     if (failure === undefined) return;
     this.#failedUndos.push(failure);
     this.#firstFailure ??= failure;
-    this.#logFailures([failure]);
+    this.#reporter.logFailures([failure]);
     if (!this.isHalted) this.#halt();
   }
 
@@ -281,8 +272,8 @@ export class WorkflowAttempt {
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
       else {
-        this.#options.log(this.#describeSkip(name, skip));
-        this.#recordEnd(name, { kind: 'skipped', why: skip });
+        this.#reporter.logSkip(name, skip);
+        this.#reporter.recordEnd(name, { kind: 'skipped', why: skip });
       }
     }
     await Promise.all(started);
@@ -291,99 +282,33 @@ export class WorkflowAttempt {
   /** After a halt, a step still runs to completion if an earlier attempt started it. */
   async #skipUnlessStarted(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
-    if (isWaitStep(step) || (await this.#hasStarted(name, step))) return this.#runStep(ready);
-    this.#options.log(this.#describeSkip(name, 'stopped'));
+    if (isWaitStep(step) || (await this.#reuse.hasStarted(name, step))) return this.#runStep(ready);
+    this.#reporter.logSkip(name, 'stopped');
     return this.#finish(name, { kind: 'skipped', why: 'stopped' });
   }
 
-  #describeSkip(name: StepName, why: SkipReason): string {
-    return `${name} ${this.#runs.stands(name) ? 'is kept from an earlier run, although' : 'skipped:'} ${SKIP_MESSAGES[why]}`;
-  }
-
   #finish(name: StepName, outcome: StepOutcome): Promise<void> {
-    this.#recordEnd(name, outcome);
+    this.#reporter.recordEnd(name, outcome);
     this.#state.finish(name, outcome);
     return this.#advance();
   }
 
-  /** A replay adds nothing for a step that ends as it did before. */
-  #recordEnd(name: StepName, outcome: StepOutcome): void {
-    const end = this.#runs.finish(name, outcome);
-    const last = this.#runLog.record.list('end', name).at(-1);
-    const message = outcome.kind === 'failed' ? (this.#errors.get(name) ?? outcome.diagnostics?.error) : undefined;
-    if (last?.run !== end.run || last.state !== end.state)
-      this.#runLog.add({ ...end, ...(message !== undefined && { message: message.slice(0, ERROR_CHARACTERS_MAX) }) });
-  }
-
-  /**
-   * Whether an earlier attempt or run has started the step. Also true if it needs no task for its outcome (a recorded
-   * failure, an empty list), because later steps may then have started.
-   */
-  async #hasStarted(name: StepName, step: Step): Promise<boolean> {
-    if (this.#runLog.hasFailure(name)) return true;
-    await this.#recallTolerance(name, step);
-    if (step.each === undefined) return this.#exists(name, undefined);
-    const items = orUndefined(() => selectItems(step, this.#state.scope));
-    return items !== undefined && (items.length === 0 || this.#exists(name, items[0]));
-  }
-
   async #runStep(ready: ReadyStep): Promise<void> {
     const { name, step } = ready;
-    this.#reportProgress(name, name);
+    this.#reporter.reportProgress(name, name);
     for (const [variable, path] of Object.entries(step.envFrom ?? {})) {
       if (lacksResult(path, this.#state.scope))
         this.#options.log(`${name}: ${variable} is empty, because ${path} has no value`);
     }
-    await this.#recallTolerance(name, step);
+    await this.#reuse.recallTolerance(name, step);
     const outcome = await this.#execute(ready);
-    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) this.#tolerate(failed);
-    this.#progressNotes.delete(name);
-    const { from = 0, to = 0 } = this.#spans.get(name) ?? {};
-    const detail =
-      outcome.kind === 'skipped' ? `: ${SKIP_MESSAGES[outcome.why]}` : ` after ${((to - from) / 1_000).toFixed(1)} s`;
-    this.#options.log(`${name} ${outcome.kind}${detail}`);
+    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) this.#reuse.tolerate(failed);
+    this.#reporter.logEnd(name, outcome);
     await this.#finish(name, outcome);
   }
 
-  async #recallTolerance(name: StepName, step: AnyStep): Promise<void> {
-    const { record } = this.#runLog;
-    if (record.hasEarlierRuns && (await this.#isReplaced(name))) {
-      this.#replaced.add(name);
-      this.#toleratedIn.set(name, record.run - 1);
-      return;
-    }
-    const run = this.#runs.findToleratingRun(name);
-    if (run === undefined) return;
-    const isErased = () => this.#tasks.history.isErased(name, this.#runs.since(name));
-    if (this.#state.rules.mayFail(name) || (step.failuresMax && !(await isErased()))) this.#toleratedIn.set(name, run);
-  }
-
-  /**
-   * Whether a fallback has done this step's work in an earlier run. The record misses the success of a fallback that
-   * was retried by its id or finished after its run, so this also reads the fallback's tasks.
-   */
-  async #isReplaced(name: StepName): Promise<boolean> {
-    if (this.#runs.isReplaced(name)) return true;
-    const { record } = this.#runLog;
-    // An earlier attempt of this run has decided to run the step.
-    if (record.listTasks(name)[0]?.run === record.run || this.#runLog.hasFailure(name)) return false;
-    for (const fallback of this.#runs.listReplacements(name))
-      if (await this.#undos.isInPlace(fallback.name, fallback.sinceRun)) return true;
-    return false;
-  }
-
-  /**
-   * Records that the run continued past the step's failures, so that a retry keeps them. Running the failed tasks again
-   * would repeat every later step.
-   */
-  #tolerate(step: StepName): void {
-    const { record } = this.#runLog;
-    if (record.list('tolerated', step).at(-1)?.run !== record.run)
-      void this.#runLog.save({ kind: 'tolerated', step, run: record.run });
-  }
-
   async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
-    const recorded = this.#recallFailure(name);
+    const recorded = this.#reuse.recallFailure(name);
     if (recorded !== undefined) return this.#failStep(name, [recorded]);
     if (error !== undefined) return this.#failToStart(name, error);
     if (isWaitStep(step)) return this.#runWait(name, step);
@@ -400,12 +325,12 @@ export class WorkflowAttempt {
     try {
       const durationMs = resolveWaitMs(step, this.#state.scope);
       const [sinceRun, signalsSinceRun] = [this.#runs.since(name), this.#runs.signalsSince(name)];
-      const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#toleratedIn.has(name) };
+      const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#reuse.wasTolerated(name) };
       const onWait = () => this.#logDiscarded(name, signalsSinceRun);
       const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop, onWait });
       if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
       this.#runs.count(name, run);
-      this.#extendSpan(name, entry);
+      this.#reporter.extendSpan(name, entry);
       const { signal } = entry;
       const result = signal && { name: signal.name, payload: signal.payload ?? null };
       if (hasPassed(entry)) return { kind: 'succeeded', ...this.#retain(name, { result }) };
@@ -416,18 +341,12 @@ export class WorkflowAttempt {
     }
   }
 
-  #extendSpan(name: StepName, times: { readonly startedAt?: number; readonly finishedAt?: number }): void {
-    const { finishedAt = 0, startedAt = finishedAt } = times;
-    const { from = startedAt, to = finishedAt } = this.#spans.get(name) ?? {};
-    this.#spans.set(name, { from: Math.min(from, startedAt), to: Math.max(to, finishedAt) });
-  }
-
   async #runFanOut(name: StepName, step: Step): Promise<StepOutcome> {
     let items: readonly Item[];
     let parallel: number;
     try {
       parallel = resolveParallel(step, this.#state.scope);
-      items = this.#selectItems(name, step);
+      items = this.#reuse.selectItems(name, step);
     } catch (error) {
       return this.#failToStart(name, error);
     }
@@ -441,15 +360,15 @@ export class WorkflowAttempt {
       mayStart: (item) => {
         const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
         if (!isStopped || this.#runLog.findFailure(taskKey(name, item.index))) return true;
-        return this.#exists(name, item);
+        return this.#reuse.exists(name, item);
       },
       run: async (item) => {
-        const outcome = this.#recallFailure(name, item) ?? (await this.#runTask(name, step, item));
+        const outcome = this.#reuse.recallFailure(name, item) ?? (await this.#runTask(name, step, item));
         if (outcome.kind === 'failed') failures.push(outcome);
         if (failures.length > failuresMax && !mayFail) this.#applyFailurePolicy(failures[0]);
         else if (outcome.kind === 'failed' && leavesWork(outcome)) this.#applyFailurePolicy(outcome);
         finished += 1;
-        this.#reportProgress(name, `${name} ${finished} of ${items.length}`);
+        this.#reporter.reportProgress(name, `${name} ${finished} of ${items.length}`);
         return outcome;
       },
     });
@@ -464,37 +383,15 @@ export class WorkflowAttempt {
     if (hasFailed || (stopped > 0 && !this.isHalted)) return { ...this.#failStep(name, failures), started };
     finished -= stopped;
     if (finished === items.length) {
-      this.#logFailures(failures);
-      if (failures.length > 0) this.#tolerate(name);
+      this.#reporter.logFailures(failures);
+      if (failures.length > 0) this.#reuse.tolerate(name);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
       return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
     }
     const error = `stopped after ${finished} of ${items.length} items: ${SKIP_MESSAGES.stopped}`;
     this.#options.log(`${name} ${error}`);
-    this.#recordError(name, error);
+    this.#reporter.recordError(name, error);
     return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
-  }
-
-  /**
-   * Resolves the `each` list, and throws if it differs from the one that the step began with, for example because the
-   * step that returns it was undone and ran again. Tasks are matched to items by index, so they would be mixed up.
-   * @throws StepError
-   */
-  #selectItems(name: StepName, step: Step): readonly Item[] {
-    const items = selectItems(step, this.#state.scope);
-    const { record } = this.#runLog;
-    const digest = digestValue(items);
-    const known = this.#replaced.has(name)
-      ? record
-          .list('list', name)
-          .flatMap((list) => list.digest ?? [])
-          .slice(-1)
-      : this.#undos.listDigests(name);
-    const size = step.fallbackFor !== undefined && { count: items.length };
-    if (known.length === 0) this.#runLog.add({ kind: 'list', step: name, run: record.run, digest, ...size });
-    if (known.every((one) => one === digest)) return items;
-    const message = `The list of "each" has changed since the step began. To run all its items, retry with --from ${name}.`;
-    throw new StepError({ code: 'value_invalid' }, message);
   }
 
   /** Rejects only if the attempt is aborted. */
@@ -504,8 +401,10 @@ export class WorkflowAttempt {
     let task: FinishedTask;
     let toleratedIn: number | undefined;
     try {
-      const lookup = this.#undos.isUndoable(name) ? await this.#prepareRedo(name, item) : this.#toLookup(name, item);
-      toleratedIn = this.#findToleratingRun(name, lookup);
+      const lookup = this.#undos.isUndoable(name)
+        ? await this.#reuse.prepareRedo(name, item)
+        : this.#reuse.toLookup(name, item);
+      toleratedIn = this.#reuse.findToleratingRun(name, lookup);
       if (this.#receivers.has(name)) await this.#recordSignalScope(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
@@ -526,7 +425,7 @@ export class WorkflowAttempt {
       return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
     const { taskId, status, run, isJoined, isBlocked } = task;
-    this.#extendSpan(name, status);
+    this.#reporter.extendSpan(name, status);
     this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
     // A failed undo inside a joined task is for that task's submitter to resolve, not for this workflow.
@@ -578,12 +477,6 @@ export class WorkflowAttempt {
       this.#options.log(`${name}: a signal that was sent before retry ${run} does not count`);
   }
 
-  #recallFailure(name: StepName, item?: Item): TaskFailure | undefined {
-    const failure = this.#runLog.findFailure(taskKey(name, item?.index));
-    if (failure?.taskId !== undefined) this.#runs.count(name, this.#runLog.record.run);
-    return failure;
-  }
-
   /** Drops a result that nothing references. @throws StepError */
   #retain(name: StepName, result: StepResult): StepResult {
     if (!this.#usage.results.has(name)) return {};
@@ -591,46 +484,6 @@ export class WorkflowAttempt {
     if (this.#resultCharacters <= RESULT_CHARACTERS_MAX) return result;
     const message = `The referenced step results exceed ${RESULT_CHARACTERS_MAX / 1e6} MB in total. Return smaller results.`;
     throw new StepError({ code: 'output_invalid' }, message);
-  }
-
-  /** Whether the step or item has an outcome or a task that counts in this run. */
-  async #exists(name: StepName, item: Item | undefined): Promise<boolean> {
-    const lookup = await this.#lookup(name, item);
-    return this.#findToleratingRun(name, lookup) !== undefined || this.#tasks.history.exists(lookup);
-  }
-
-  /**
-   * Returns the earlier run that tolerated the failure of this step or item. Returns undefined if the task has been
-   * undone or has run again since, because it must then be retried.
-   */
-  #findToleratingRun(name: StepName, { key, sinceRun }: TaskLookup): number | undefined {
-    const run = this.#toleratedIn.get(name) ?? ANY_RUN;
-    const [link] = this.#runLog.record.listTasks(key, sinceRun);
-    return run > ANY_RUN && run >= Math.max(sinceRun, link?.run ?? ANY_RUN) ? run : undefined;
-  }
-
-  /**
-   * Looks up the task of a step that has an undo step. An incomplete undo halts the run, but a clean-up step starts
-   * even after a halt, so it is refused here: its half-reversed work can be neither reused nor repeated. @throws
-   * StepError
-   */
-  #prepareRedo(name: StepName, item: Item | undefined): Promise<TaskLookup> {
-    const failure = this.#undos.findIncomplete(name);
-    if (failure === undefined || !isCleanupStep(this.#options.run.workflow.steps[name] as AnyStep))
-      return this.#lookup(name, item);
-    throw new StepError({ code: 'value_invalid' }, failure.message);
-  }
-
-  /** Builds a lookup that excludes undone tasks, unless a fallback has replaced the step, which then stays failed. */
-  async #lookup(name: StepName, item: Item | undefined): Promise<TaskLookup> {
-    const lookup = this.#toLookup(name, item);
-    if (this.#replaced.has(name)) return lookup;
-    const { sinceRun = lookup.sinceRun } = (await this.#undos.recall(name, item)) ?? {};
-    return { ...lookup, sinceRun: Math.max(sinceRun, lookup.sinceRun) };
-  }
-
-  #toLookup(name: StepName, item: Item | undefined): TaskLookup {
-    return { key: taskKey(name, item?.index), sinceRun: this.#runs.since(name) };
   }
 
   #chooseMode(step: Step): StepTaskRequest['mode'] {
@@ -650,24 +503,14 @@ export class WorkflowAttempt {
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const first = failures.find(({ undoFailed }) => undoFailed) ?? failures.find(leavesWork) ?? failures[0];
     // A failure without a task still counts as an outcome of this run, so that the clean-up steps after it run again.
-    if (!this.#toleratedIn.has(name) && failures.some(({ taskId }) => taskId === undefined))
+    if (!this.#reuse.wasTolerated(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
-    this.#logFailures(failures);
-    if (first !== undefined) this.#recordError(name, first.message);
+    this.#reporter.logFailures(failures);
+    if (first !== undefined) this.#reporter.recordError(name, first.message);
     const isAllowed =
       this.#state.rules.mayFail(name) && !failures.some((failure) => failure.isStopped || leavesWork(failure));
     if (!isAllowed) this.#applyFailurePolicy(first);
     return { kind: 'failed', started: first?.started === true, isAllowed, diagnostics: first?.diagnostics };
-  }
-
-  #logFailures(failures: readonly TaskFailure[]): void {
-    const { log } = this.#options;
-    for (const failure of failures.slice(0, FAILURES_LOGGED_MAX)) log(`failed: ${formatFailure(failure)}`);
-    if (failures.length > FAILURES_LOGGED_MAX) log(`${failures.length - FAILURES_LOGGED_MAX} more items failed`);
-  }
-
-  #recordError(name: StepName, message: string): void {
-    if (this.#errors.size < ERRORS_RECORDED_MAX) this.#errors.set(name, message.slice(0, ERROR_CHARACTERS_MAX));
   }
 
   /** Called as soon as a step is certain to fail, even while some of its items still run. */
@@ -679,12 +522,6 @@ export class WorkflowAttempt {
     const { onFailure } = this.#options.run.workflow;
     if (onFailure !== 'continue' && !this.isHalted) this.#halt();
     if (onFailure === 'cancel') this.#tasks.cancelAll();
-  }
-
-  #reportProgress(name: StepName, note: string): void {
-    this.#progressNotes.set(name, note);
-    const fraction = this.#state.outcomes.size / this.#state.dependencies.size;
-    this.#options.progress({ fraction, note: [...this.#progressNotes.values()].join(', ') });
   }
 }
 
@@ -703,17 +540,4 @@ function combineResults(outcomes: readonly TaskOutcome[]): StepResult {
     result: results.map(({ result }) => result),
     truncated: results.flatMap(({ truncated = [] }, position) => truncated.map((stream) => `${position}.${stream}`)),
   };
-}
-
-function orUndefined<T>(compute: () => T): T | undefined {
-  try {
-    return compute();
-  } catch (error) {
-    if (error instanceof StepError) return undefined;
-    throw error;
-  }
-}
-
-function formatFailure({ key, taskId, message }: TaskFailure): string {
-  return taskId === undefined ? `${key}: ${message}` : `${key}, task ${taskId}: ${message}`;
 }

@@ -161,6 +161,18 @@ describe('the undo of a step', () => {
     expect(ended.error?.message).toBe('no');
   });
 
+  test.each([
+    [2, 'step "2" did not complete: down; nor did that of step "1"'],
+    [13, 'step "4", step "3" and 2 more'],
+  ])('that fails for %i steps names them, up to a limit', async (count, expected) => {
+    const undo = () => Promise.reject(new Error('down.'));
+    const { error } = await run(async ({ step }) => {
+      for (let index = 1; index <= count; index += 1) await step(`${index}`, () => index, { undo });
+      throw new Error('no');
+    });
+    expect(error?.message).toContain(expected);
+  });
+
   test('that fails is named, lets the others run, and leaves its step in place', async () => {
     const service = createService('ship', 'refund(charge 3)');
     const ended = await run(book(service));

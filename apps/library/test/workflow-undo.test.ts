@@ -162,6 +162,11 @@ test('workflows.get() and the error show what was undone', async () => {
   expect(await states()).toMatchObject({ charge: 'succeeded', release: 'skipped', refund: 'skipped' });
 });
 
+test('the error names each undo step that failed', async () => {
+  const { run } = await start({ steps: order }, 'ship', 'recall', 'refund', 'release');
+  expect((await run.finished()).error?.message).toMatch(/undo step recall.*broken.*undo steps refund, release failed/);
+});
+
 test('a cancellation undoes the interrupted step, unless it is forced', async () => {
   const steps = { reserve: order.reserve, charge: { after: 'reserve', task: { handler: 'hang' } } };
   const undoSteps = { release: { undoes: 'reserve', task: { handler: 'echo' } }, refund: order.refund };

@@ -1,10 +1,8 @@
 /* The work of earlier runs that no undo step will reverse, because a retry has started its step over. */
 
-import type { FamilyRecord } from '@reeve/tasks';
+import { type FamilyRecord, formatNames } from '@reeve/tasks';
 import { findDependencies, sortTopologically } from './dependencies.ts';
 import type { StepName, Workflow } from './workflow.ts';
-
-const NAMED_MAX = 10;
 
 /** Lists the steps that a retry has started over without their undo, and that have not succeeded since. */
 export function listLeftovers(workflow: Workflow, record: FamilyRecord): readonly StepName[] {
@@ -25,8 +23,7 @@ export function listStepsFrom(workflow: Workflow, matches: (name: StepName) => b
 }
 
 export function formatLeftovers(names: readonly StepName[]): string {
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
-  return `${names.length === 1 ? 'step' : 'steps'} ${names.slice(0, NAMED_MAX).join(', ')}${more}`;
+  return `${names.length === 1 ? 'step' : 'steps'} ${formatNames(names)}`;
 }
 
 function findLastSuccess(name: StepName, record: FamilyRecord): number | undefined {

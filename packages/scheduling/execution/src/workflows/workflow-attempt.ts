@@ -149,7 +149,7 @@ export class WorkflowAttempt {
     if (this.#runLog.record.hasEarlierRuns) this.#stopFor(await this.#innerUndos.recall());
     await this.#advance();
     const result = this.#conclude();
-    const [undoFailure] = result.kind === 'succeeded' ? [] : await this.#undo();
+    const [undoFailure, ...laterFailures] = result.kind === 'succeeded' ? [] : await this.#undo();
     await this.#runLog.close();
     if (result.kind === 'succeeded') return result;
     const reversed = this.#firstFailure && this.#undos.findReversed(this.#firstFailure);
@@ -162,9 +162,11 @@ export class WorkflowAttempt {
     const named =
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
     const inner = this.#innerUndos.steps.filter((name) => name !== named);
+    const laterUndos = laterFailures.map(({ key }) => readKeyStep(key));
     const remarks = [
       ...(inner.length > 0 ? [`(an undo has failed or not run in ${formatLeftovers(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
+      ...(laterUndos.length > 0 ? [`(undo ${formatLeftovers(laterUndos)} failed too)`] : []),
       ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
     ];
     const message = [error.message, ...remarks].join(' ');

@@ -13,6 +13,7 @@ import {
 const UNDO_RETRIES = 3;
 const UNDO_BACKOFF_MS = 1_000;
 const MESSAGE_CHARACTERS_MAX = 500;
+const NAMED_MAX = 10;
 const FAILED_UNDO_PREFIX = `${ORDER_PREFIX}of the failed undo in `;
 
 /** Its value lists the steps that a fresh retry, or one from a step, has discarded without their undo. */
@@ -84,25 +85,24 @@ export function listLeftoverSteps(entries: readonly JournalEntry[]): readonly st
 
 /** Adds the work of earlier runs that is still in place to the error that ends a task, once its undos have ended. */
 export function withLeftovers(error: TaskError, entries: readonly JournalEntry[]): TaskError {
-  const [first, ...others] = listLeftoverSteps(entries);
-  if (first === undefined) return error;
-  const steps = `${describeStep(first)}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  const steps = listLeftoverSteps(entries).map(describeStep);
+  if (steps.length === 0) return error;
   return {
     ...error,
-    message: `${toClause(error.message)}; the work of an earlier run was not undone: ${steps}`,
+    message: `${toClause(error.message)}; the work of an earlier run was not undone: ${formatNames(steps)}`,
     undoFailed: true,
   };
 }
 
 /** Adds the failed undos of the awaited children to the error that ends a task. */
 export function withFailedUndos(error: TaskError, entries: readonly JournalEntry[]): TaskError {
-  const [first, ...others] = entries.flatMap((entry) => findFailedUndo(entry) ?? []);
-  if (first === undefined) return error;
-  const child = `child ${JSON.stringify(first.childKey)} (task ${first.taskId})`;
-  const more = others.length === 0 ? '' : ` and in ${others.length} more`;
+  const children = entries
+    .flatMap((entry) => findFailedUndo(entry) ?? [])
+    .map(({ childKey, taskId }) => `child ${JSON.stringify(childKey)} (task ${taskId})`);
+  if (children.length === 0) return error;
   return {
     ...error,
-    message: `${toClause(error.message)}; an undo in ${child}${more} has failed or not run`,
+    message: `${toClause(error.message)}; an undo in ${formatNames(children)} has failed or not run`,
     undoFailed: true,
   };
 }
@@ -115,6 +115,12 @@ export function withOpenUndo(status: TaskStatus): TaskStatus {
     ...status,
     error: { ...error, message: `${toClause(error.message)}; an undo in it has failed or not run`, undoFailed: true },
   };
+}
+
+/** Lists the first few names, and counts the others. */
+export function formatNames(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
+  return names.slice(0, NAMED_MAX).join(', ') + more;
 }
 
 /** Drops the full stop of a message that another clause follows. */
@@ -216,8 +222,9 @@ export function continueUndo(
   const [first, ...others] = [...failed, ...left.map(({ name }) => ({ step: name, reason: error }))];
   const failure = undoing.value as FinalFailure;
   if (first === undefined) return { kind: 'finish', failure };
-  const more = others.length === 0 ? '' : ` (and of ${others.length} more)`;
   const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
-  const message = `${toClause(failure.error.message)}; the undo of ${describeStep(first.step)}${more} did not complete${reason}`;
+  const lead = `${toClause(failure.error.message)}; the undo of ${describeStep(first.step)} did not complete${reason}`;
+  const more = others.map(({ step }) => describeStep(step));
+  const message = more.length === 0 ? lead : `${toClause(lead)}; nor did that of ${formatNames(more)}`;
   return { kind: 'finish', failure: { ...failure, error: { ...failure.error, message, undoFailed: true } } };
 }

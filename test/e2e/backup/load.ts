@@ -40,11 +40,9 @@ export function startLoad(app: Reeve) {
   };
 }
 
-/** A restored site may lack only the payloads that the load deleted during the backup, which the backup has counted. */
+/** A restored site lacks no blob, although the load has deleted tasks during the backup. */
 export async function verifyRestoredBlobs(site: Site, backup: { readonly deletedBlobs: number }): Promise<void> {
-  const [verified] = (await site.run('history', 'verify')).json;
-  expect(verified.failed).toBeLessThanOrEqual(backup.deletedBlobs);
-  for (const { taskId } of verified.problems)
-    expect(await site.succeed('tasks', 'get', taskId)).toMatchObject({ spec: { tags: { fate: 'deleted' } } });
+  expect(backup.deletedBlobs).toBe(0);
+  expect(await site.succeed('history', 'verify')).toMatchObject({ failed: 0 });
   expect(await site.succeed('status')).not.toHaveProperty('blobProblems');
 }

@@ -3,6 +3,7 @@ import { hashBlob } from '@reeve/task-store';
 import { encodeHistoryRecord, Layout, newTaskId } from '@reeve/tasks';
 import { findFreshMs } from '../../src/backup/backup-schedule.ts';
 import { BlobCopier } from '../../src/backup/create/blob-copier.ts';
+import { copyUntilStable } from '../../src/backup/create/copy-until-stable.ts';
 import { listSnapshotBlobs } from '../../src/backup/create/list-snapshot-blobs.ts';
 import { toSnapshotClient } from '../../src/backup/create/snapshot-client.ts';
 import { requireSuccessor } from '../../src/backup/create/take-backup.ts';
@@ -36,6 +37,30 @@ test('BlobCopier downloads only new blobs, and tells a deleted blob from a lost 
   expect(lines.join()).toBe(
     'stored: copied,new: copied,deleted: deleted,lost: missing,outage: missing,untried: missing',
   );
+});
+
+test('BlobCopier.copyPage() leaves out a run that is erased during the copy, and keeps one that has lost its blob', async () => {
+  const archive = new Set(['kept', 'erased', 'lost']);
+  const downloadBlob = async ({ id }: { id: string }) => {
+    archive.delete('erased');
+    return id === 'kept' ? Buffer.from(id) : ('deleted' as const);
+  };
+  const copier = new BlobCopier(await ObjectWriter.open(createRepository().repository), new AbortController().signal);
+  const read = async () => ({ blobs: [...archive].map(toBlob) });
+  const page = await copier.copyPage(read, { namespace: 'default', use: 'archived', source: { downloadBlob } });
+  expect(page.blobs.map(({ id }) => id)).toEqual(['kept', 'lost']);
+  expect(await copier.finish()).toMatchObject({ count: 1, deleted: 1 });
+});
+
+test.each([
+  ['repeats a copy until nothing is deleted during it', 1_000, 10],
+  ['stops retrying after a minute', 15_000, 5],
+  ['gives a slow copy three attempts', 600_000, 3],
+])('copyUntilStable() %s', async (_, attemptMs, expected) => {
+  let attempts = 0;
+  const copy = async () => ({ gaps: ++attempts < 10 ? [`blob ${attempts}`] : [] });
+  await copyUntilStable(copy, { now: () => attempts * attemptMs });
+  expect(attempts).toBe(expected);
 });
 
 test('listSnapshotBlobs() finds the references of a task whose records it cannot decode', async () => {

@@ -3,6 +3,7 @@ import type { BlobReference } from '@reeve/tasks';
 import { count } from '../../output/format.ts';
 import type { BlobLine, Manifest } from '../repository/manifest.ts';
 import { FileWriter, type ObjectWriter } from '../repository/stored-files.ts';
+import { copyUntilStable } from './copy-until-stable.ts';
 import type { NamespaceSource } from './namespace-source.ts';
 
 /** Each holds one value in memory, and its compressed form. */
@@ -38,26 +39,56 @@ export class BlobCopier {
 
   /** Pass the blobs of live tasks first. */
   async copy(blobs: readonly BlobReference[], origin: BlobOrigin): Promise<void> {
-    const { namespace, use } = origin;
-    const toKey = (id: string) => `${namespace}/${id}`;
-    const fresh = new Map(blobs.filter(({ id }) => !this.#live.has(toKey(id))).map((blob) => [blob.id, blob]));
-    const absences = new Map<string, BlobLine['absent']>();
-    await eachLimited(fresh.values(), COPIES_IN_FLIGHT, async (blob) => {
-      absences.set(blob.id, await this.#copyOne(blob, origin));
+    await this.#record(await this.#download(blobs, origin));
+  }
+
+  /** Reads a page and copies its blobs. If one was deleted in between, it reads the page again. Returns the last page. */
+  async copyPage<Page extends { readonly blobs: readonly BlobReference[] }>(
+    read: () => Promise<Page>,
+    origin: BlobOrigin,
+  ): Promise<Page> {
+    const last = await copyUntilStable(async () => {
+      const page = await read();
+      const lines = await this.#download(page.blobs, origin);
+      return { page, lines, gaps: lines.filter(({ absent }) => absent === 'deleted').map(({ id }) => id) };
     });
-    for (const { id, bytes, sha256 } of fresh.values()) {
-      const absent = absences.get(id);
-      if (use === 'live') this.#live.add(toKey(id));
-      if (use === 'live' && absent === 'deleted') this.deletedLive.add(toKey(id));
-      this.#totals[absent ?? 'count'] += 1;
-      if (absent === undefined) this.#totals.bytes += bytes;
-      await this.#index.writeLine({ namespace, id, bytes, sha256, use, absent } satisfies BlobLine);
-    }
+    await this.#record(last.lines);
+    return last.page;
   }
 
   async finish(): Promise<Manifest['blobs']> {
     const { missing: _, ...totals } = this.#totals;
     return { ...totals, index: await this.#index.finish() };
+  }
+
+  async #download(blobs: readonly BlobReference[], origin: BlobOrigin): Promise<readonly BlobLine[]> {
+    const { namespace, use } = origin;
+    const fresh = new Map(
+      blobs.filter(({ id }) => !this.#live.has(toKey(namespace, id))).map((blob) => [blob.id, blob]),
+    );
+    const absences = new Map<string, BlobLine['absent']>();
+    await eachLimited(fresh.values(), COPIES_IN_FLIGHT, async (blob) => {
+      absences.set(blob.id, await this.#copyOne(blob, origin));
+    });
+    return [...fresh.values()].map(({ id, bytes, sha256 }) => ({
+      namespace,
+      id,
+      bytes,
+      sha256,
+      use,
+      absent: absences.get(id),
+    }));
+  }
+
+  async #record(lines: readonly BlobLine[]): Promise<void> {
+    for (const line of lines) {
+      const { namespace, id, bytes, use, absent } = line;
+      if (use === 'live') this.#live.add(toKey(namespace, id));
+      if (use === 'live' && absent === 'deleted') this.deletedLive.add(toKey(namespace, id));
+      this.#totals[absent ?? 'count'] += 1;
+      if (absent === undefined) this.#totals.bytes += bytes;
+      await this.#index.writeLine(line);
+    }
   }
 
   async #copyOne(blob: BlobReference, { namespace, source }: BlobOrigin): Promise<BlobLine['absent']> {
@@ -75,4 +106,8 @@ export class BlobCopier {
     await this.#objects.add(data, blob.sha256);
     return undefined;
   }
+}
+
+function toKey(namespace: string, id: string): string {
+  return `${namespace}/${id}`;
 }

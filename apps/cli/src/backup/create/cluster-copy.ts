@@ -143,18 +143,21 @@ export class ClusterCopy {
     const writer = new FileWriter(this.#options.objects);
     let count = 0;
     let after: HistoryCalls['export']['request']['after'];
-    do {
+    const readPage = async () => {
       const page = await source.exportRuns({ after });
       if (page === undefined) throw new BackupError({ code: 'backup_incomplete', advice: '' }, 'history was disabled');
-      for (const run of page.runs) {
-        await writer.writeLine(run);
-        if (run.taskId.endsWith(PART_END)) await writer.cut();
-      }
       const blobs = page.runs.flatMap(({ spec, status }) => [
         findPayloadBlob(spec.work) ?? [],
         status.resultBlob ?? [],
       ]);
-      await this.#blobs.copy(blobs.flat(), { namespace, use: 'archived', source });
+      return { ...page, blobs: blobs.flat() };
+    };
+    do {
+      const page = await this.#blobs.copyPage(readPage, { namespace, use: 'archived', source });
+      for (const run of page.runs) {
+        await writer.writeLine(run);
+        if (run.taskId.endsWith(PART_END)) await writer.cut();
+      }
       this.#options.progress.advance(page.runs.length);
       count += page.runs.length;
       after = page.next;

@@ -8,8 +8,7 @@ import { ObjectWriter } from '../repository/stored-files.ts';
 import type { StageProgress } from '../stage-progress.ts';
 import { ClusterCopy, type CopyOptions } from './cluster-copy.ts';
 import { readClusterId } from './cluster-id.ts';
-
-const SNAPSHOTS_MAX = 3;
+import { copyUntilStable } from './copy-until-stable.ts';
 
 export interface BackupOptions {
   readonly repository: Repository;
@@ -49,25 +48,14 @@ export function takeBackup(context: Context, options: BackupOptions): Promise<Ta
   });
 }
 
-/**
- * The cluster may delete a blob, a release or a namespace between the snapshot and its copy. A new snapshot then no
- * longer refers to it, and leaves much less to copy than the first.
- */
-async function copyCluster(options: CopyOptions, check: (own: Pick<Manifest, 'cluster' | 'zxid'>) => void) {
-  const known = new Set<string>();
-  const attempt = async (isLast: () => boolean) => {
+function copyCluster(options: CopyOptions, check: (own: Pick<Manifest, 'cluster' | 'zxid'>) => void) {
+  return copyUntilStable(async () => {
     const copy = await ClusterCopy.begin(options);
     const cluster = await readClusterId(copy.client, options.context.settings.place.root);
     check({ cluster, zxid: copy.zxid });
     await copy.copyReferences();
-    const fresh = copy.gaps.filter((gap) => !known.has(gap));
-    for (const gap of fresh) known.add(gap);
-    return fresh.length === 0 || isLast() ? { copy, cluster } : undefined;
-  };
-  for (let snapshots = 1; ; snapshots += 1) {
-    const result = await attempt(() => snapshots === SNAPSHOTS_MAX);
-    if (result !== undefined) return result;
-  }
+    return { copy, cluster, gaps: copy.gaps };
+  });
 }
 
 /**

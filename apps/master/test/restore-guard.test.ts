@@ -60,9 +60,7 @@ describe('after a restore, the primary', () => {
     const later = await stage.submit({ work });
     await stage.master('first');
     const worker = await stage.worker('new', { handlers: ['charge'], onceHandlers: ['charge'] });
-    await stage.stands(old, 'lost');
-    // The first description with a status may have read the spec earlier.
-    expect(await stage.store.describe(old)).toMatchObject({ ...RESTORED, spec: ONCE });
+    expect(await stage.stands(old, 'lost')).toMatchObject({ ...RESTORED, spec: ONCE });
     await worker.has(later);
     expect(await worker.assignment(later)).toMatchObject(ONCE);
   });

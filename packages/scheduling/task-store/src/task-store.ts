@@ -104,8 +104,8 @@ export class TaskStore {
   }
 
   /**
-   * Returns the full state of a task, or undefined if it does not exist. It takes several reads, so the result is not
-   * an atomic snapshot.
+   * Returns the full state of a task, or undefined if it does not exist. A finished task is read atomically. The
+   * assignment, retry record and progress of an unfinished one may be newer than its spec.
    */
   async describe(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription | undefined> {
     if (!isTaskId(taskId)) return undefined;
@@ -113,17 +113,18 @@ export class TaskStore {
     const paths = [layout.task(taskId), layout.status(taskId), layout.retry(taskId), layout.cancel(taskId)];
     const streams = new StreamStore(layout, taskId);
     const streamPaths = [streams.headPath, streams.statePath];
-    const [task, status, retry, cancel, ...streamed] = await readAll(this.#client, [...paths, ...streamPaths], options);
+    const [task, status, retry, cancel, head, state] = await readAll(this.#client, [...paths, ...streamPaths], options);
     const spec = unwrapRecord(toSpecResult(task));
     if (spec === undefined) return undefined;
-    const first = unwrapRecord(toRecordResult('status', status, decodeStatus));
-    const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
+    const final = unwrapRecord(toRecordResult('status', status, decodeStatus));
+    const assignment = final === undefined ? await this.#findAssignment(taskId, options) : undefined;
     // An attempt that has ended between the two reads has left a status, or a retry record such as that of a suspension.
     const [lateStatus, lateRetry] =
-      (first ?? assignment) === undefined
+      (final ?? assignment) === undefined
         ? await readAll(this.#client, [layout.status(taskId), layout.retry(taskId)], options)
-        : [status, retry];
-    const final = first ?? unwrapRecord(toRecordResult('status', lateStatus, decodeStatus));
+        : [];
+    // The spec and the streams may have changed before the task finished.
+    if (lateStatus?.ok) return this.describe(taskId, options);
     const record = unwrapRecord(toRecordResult('retry', lateRetry?.ok ? lateRetry : retry, decodeRetry));
     const retried = task !== undefined && 'data' in task ? decodeRetried(task.data) : undefined;
     const known = {
@@ -133,7 +134,6 @@ export class TaskStore {
       ...(retried && { retried }),
       attempts: pastAttempts({ retry: record }),
     };
-    const [head, state] = final === first ? streamed : await readAll(this.#client, streamPaths, options);
     const published = streams.toHead(head)?.head.submittedAt === spec.submittedAt && {
       hasStreams: true as const,
       ...(state?.ok === true && { published: streams.toState(state) }),

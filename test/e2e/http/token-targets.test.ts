@@ -1,9 +1,10 @@
-import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { Coordination } from '@reeve/client';
 import { runWorker } from '@reeve/library/worker';
+import { ensurePath } from '@reeve/recipes';
 import { durableHandler, type OpenWait, type TaskHandle } from '@reeve/sdk';
 import { getSession, type SubmittedTask } from '@reeve/sdk/following';
-import { type FollowedEvent, newTaskId, openTask } from '@reeve/sdk/http';
+import { connect, type FollowedEvent, newTaskId, openTask } from '@reeve/sdk/http';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { CHAT_TEXT, chat, type HttpStage, hasWait, readUntil, startHttpStage, toText } from './http-stage.ts';
@@ -51,7 +52,7 @@ async function expire(task: TaskHandle): Promise<void> {
 }
 
 /** Runs `interfere` before the first matching call of a method by any client in this process. */
-async function interpose<Name extends 'watch' | 'multi'>(
+async function interpose<Name extends 'watch' | 'multi' | 'multiRead'>(
   name: Name,
   matches: (first: Parameters<Coordination[Name]>[0]) => boolean,
   interfere: () => Promise<unknown>,
@@ -153,4 +154,31 @@ test('the token of an archived task gets nothing, and the tries of its steps are
   await expect(browser.sendSignal('approve')).rejects.toMatchObject({ code: 'task_unknown' });
   await expect(browser.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
   expect((await task.steps()).entries).toMatchObject([{ failedTries: [{ attempt: 1 }], lastTry: {} }]);
+});
+
+describe('createToken() for an outbox row', () => {
+  beforeAll(async () => {
+    const { connection, layout } = getSession(stage.reeve);
+    // An outbox without a report may hold any row.
+    await connection.run((client) => ensurePath(client, `${layout.outboxes}/shop`));
+  });
+
+  test.each(['reeve', 'reeve/http'])('waits in %s until the task is submitted', async (module) => {
+    const reeve = module === 'reeve' ? stage.reeve : connect({ console: `${stage.url}/#key=${stage.console.key}` });
+    const id = newTaskId();
+    const joinPath = getSession(stage.reeve).layout.outboxJoin(id);
+    await interpose(
+      'multiRead',
+      (parts) => parts.some(({ path }) => path === joinPath),
+      () => stage.reeve.submit('echo', 'relayed', { id }),
+    );
+    const browser = openTask({ console: stage.url, token: await reeve.task(id).createToken() });
+    expect((await readUntil<FollowedEvent>(browser.follow())).at(-1)).toMatchObject({ result: 'relayed' });
+  });
+
+  test('rejects with task_unknown if the relay is down', async () => {
+    await expect(stage.reeve.task(newTaskId()).createToken()).rejects.toMatchObject({
+      facts: { code: 'task_unknown', reason: 'outbox_pending' },
+    });
+  });
 });

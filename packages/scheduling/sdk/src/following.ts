@@ -44,6 +44,7 @@ export {
   setRateLimit,
 } from './rates/rate-settings.ts';
 export { Throttles } from './rates/throttles.ts';
+export { readOnceRelayed } from './results/outbox-rows.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
 export { createStreamResponse } from './streams/stream-response.ts';
 export { withCallerTrace } from './submit/caller-trace.ts';

@@ -1,5 +1,5 @@
 import { ReeveError } from '@reeve/sdk';
-import { parseTokenOptions } from '@reeve/sdk/following';
+import { parseTokenOptions, readOnceRelayed } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { hasRight, requireRight } from '../../auth/caller.ts';
 import { readBearer } from '../../auth/guard.ts';
@@ -42,7 +42,7 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
     const { expiresMs, ...grant } = parseTokenOptions(body);
     if (grant.signals.length > 0) requireRight(caller, 'submit');
     if (grant.cancel) requireRight(caller, 'operate');
-    const { taskId, spec, archived } = await readRequestedTask(context);
+    const { taskId, spec, archived } = await readOnceRelayed(() => readRequestedTask(context));
     if (archived)
       throw new ReeveError(
         { code: 'stream_expired', taskId },

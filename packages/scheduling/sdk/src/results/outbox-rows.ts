@@ -1,4 +1,6 @@
 /* What the outboxes of a namespace say about an id that has no task. */
+import type { Backoff } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { readOutboxes, readOutboxJoins } from '@reeve/task-store';
 import { type Layout, mayHoldRowFrom, OUTBOX_REPORT_MS, type OutboxState, type TaskId, taskIdTime } from '@reeve/tasks';
@@ -8,6 +10,9 @@ import { ReeveError } from '../reeve-error.ts';
 const CLOCK_SKEW_MS = 2_000;
 /** A row counts as inserted this long after its id was made, so that an outbox without a relay delays no wait for an old id. */
 const INSERT_MS_MAX = 3_600_000;
+/** Short enough for a web request, and for one try of an HTTP client. */
+const RELAY_WAIT_MS_MAX = 5_000;
+const RELAY_POLL: Backoff = { baseMs: 25, factor: 2, ceilingMs: 250, jitter: 0.2 };
 
 /** Whether a relay may yet submit a row with this id that was committed before `since`. */
 export function mayBeRelayed(outboxes: readonly OutboxState[], taskId: TaskId, since: number): boolean {
@@ -46,4 +51,16 @@ export async function explainUnknownRow(
     { code: 'task_unknown', reason: 'outbox_pending', taskId, advice },
     `Task ${taskId} does not exist.`,
   );
+}
+
+/** Repeats the read of a task while its id may be that of a waiting row. After a few seconds, it rejects as `read` does. */
+export function readOnceRelayed<T>(read: () => Promise<T>, timeoutMs = RELAY_WAIT_MS_MAX): Promise<T> {
+  const giveUpAt = performance.now() + Math.min(timeoutMs, RELAY_WAIT_MS_MAX);
+  return retry(read, {
+    backoff: RELAY_POLL,
+    onError: (error, { waitMs }) => {
+      const isPending = error instanceof ReeveError && error.facts.reason === 'outbox_pending';
+      if (!isPending || performance.now() + waitMs > giveUpAt) throw error;
+    },
+  });
 }

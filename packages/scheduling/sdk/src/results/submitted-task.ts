@@ -63,7 +63,7 @@ import { LargeValues } from '../values/large-values.ts';
 import { readPayload } from '../values/read-payload.ts';
 import { type Uploads, withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
-import { explainUnknownRow } from './outbox-rows.ts';
+import { explainUnknownRow, readOnceRelayed } from './outbox-rows.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
   CancelOptions,
@@ -389,7 +389,10 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   async createToken(options: TokenOptions = {}): Promise<string> {
     const { expiresMs, ...grant } = parseTokenOptions(options);
     const call = { signal: options.signal, timeoutMs: options.timeoutMs };
-    const [report, key] = await Promise.all([this.#describe(call), readTokenKey(this.#context, call)]);
+    const [report, key] = await Promise.all([
+      readOnceRelayed(() => this.#describe(call), call.timeoutMs),
+      readTokenKey(this.#context, call),
+    ]);
     const { taskId, spec, archived } = report;
     if (archived) throw expiredError(taskId, undefined);
     return sealToken(key, { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt: Date.now() + expiresMs });

@@ -238,7 +238,7 @@ export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHand
   payload<Payload = unknown>(options?: CallOptions): Promise<Payload>;
   /**
    * Returns a token with which a browser can follow this task through a console, and do only what the options list.
-   * Check the user's access first. Rejects with `task_unknown`.
+   * Check the user's access first. Waits up to five seconds for an outbox row's task. Rejects with `task_unknown`.
    *
    * @example
    * const token = await task.createToken({ streams: ['answer'], signals: ['approve'], cancel: true, expires: '15m' });

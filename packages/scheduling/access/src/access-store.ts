@@ -48,8 +48,10 @@ export interface Openness {
   readonly looked: number;
   /** Number of znodes that anyone may change. */
   readonly open: number;
-  /** Whether the tree has more znodes than were checked. */
+  /** Whether the tree has more znodes than the limit. */
   readonly isSample: boolean;
+  /** Number of znodes that the caller may not read. Neither they nor their descendants are checked. */
+  readonly unreadable?: number;
 }
 
 /** Manages a namespace's access record and the ACLs of its existing znodes. */
@@ -157,28 +159,21 @@ export class AccessStore {
 
   /** Counts the znodes that anyone may change, among at most `looksMax`. */
   async openness(looksMax: number, options?: RequestOptions): Promise<Openness> {
+    const found = await sampleZnodes(walkZnodes(this.#client, this.#root, options), looksMax);
     let looked = 0;
     let open = 0;
-    let isSample = false;
-    for await (const paths of walkZnodes(this.#client, this.#root, options)) {
-      // One level takes at most half, so that a sample also reaches the deeper ones.
-      const sample = paths.slice(0, Math.min(Math.ceil(looksMax / 2), looksMax - looked));
-      open += await this.#countOpen(sample, options);
-      looked += sample.length;
-      isSample ||= sample.length < paths.length || looked === looksMax;
-      if (looked === looksMax) break;
-    }
-    return { looked, open, isSample };
-  }
-
-  async #countOpen(paths: readonly string[], options?: RequestOptions): Promise<number> {
-    let open = 0;
-    await eachLimited(paths, BATCH_SIZE, async (path) => {
-      // A znode that this client may not read is not open.
-      const acl = await this.#readAcl(path, options).catch(unlessCode('no_auth'));
-      if (acl?.some(isOpen)) open += 1;
+    let unreadable = 0;
+    await eachLimited(found.paths, BATCH_SIZE, async (path) => {
+      try {
+        const acl = await this.#readAcl(path, options);
+        looked += 1;
+        if (acl?.some(isOpen)) open += 1;
+      } catch (error) {
+        if (codeOf(error) !== 'no_auth') throw error;
+        unreadable += 1;
+      }
     });
-    return open;
+    return { looked, open, isSample: found.isSample, ...(unreadable > 0 && { unreadable }) };
   }
 
   async #find(options?: RequestOptions) {
@@ -359,6 +354,20 @@ function unlessCode(expected: string): (error: unknown) => void {
   return (error) => {
     if (codeOf(error) !== expected) throw error;
   };
+}
+
+/** Picks at most `max` paths. A batch gets more than half of them only if the deeper ones leave room. */
+async function sampleZnodes(batches: AsyncIterable<readonly string[]>, max: number) {
+  const half = Math.ceil(max / 2);
+  let preferred: readonly string[] = [];
+  let spare: readonly string[] = [];
+  for await (const paths of batches) {
+    preferred = preferred.concat(paths.slice(0, half));
+    spare = spare.concat(paths.slice(half));
+    if (preferred.length > max) break;
+  }
+  const found = preferred.concat(spare);
+  return { paths: found.slice(0, max), isSample: found.length > max };
 }
 
 /** Yields the paths of all znodes in a namespace in batches, parents first. May miss znodes created meanwhile. */

@@ -164,9 +164,12 @@ describe('roles', () => {
     await expect(watch('stranger')).rejects.toMatchObject({ code: 'no_auth' });
   });
 
-  test('openness() works for a caller that can read only some znodes', async () => {
-    const openTo = (role: string) => new AccessStore(clients.get(role) as Client, ROOT).openness(100_000);
-    expect((await openTo('viewer')).open).toBe((await openTo('operator')).open);
+  test('openness() does not count the znodes that the caller may not read as checked', async () => {
+    const acl = [{ perms: 2, id: { scheme: 'world', id: 'anyone' } }];
+    await plain.create('/partly', null);
+    await plain.create('/partly/write-only', null, { acl });
+    const openness = await new AccessStore(plain, '/partly').openness(10);
+    expect(openness).toEqual({ looked: 1, open: 1, isSample: false, unreadable: 1 });
   });
 
   test('openness() finds every open znode of a tree within its limit', async () => {
@@ -174,8 +177,8 @@ describe('roles', () => {
     await operator.create('/wide', null);
     await operator.multi(Array.from({ length: 1_200 }, (_, at) => ({ op: 'create', path: `/wide/${at}` })));
     const store = new AccessStore(operator, '/wide');
-    expect(await store.openness(20_000)).toEqual({ looked: 1_201, open: 1_201, isSample: false });
-    expect(await store.openness(2_000)).toMatchObject({ isSample: true });
+    expect(await store.openness(1_201)).toEqual({ looked: 1_201, open: 1_201, isSample: false });
+    expect(await store.openness(1_200)).toEqual({ looked: 1_200, open: 1_200, isSample: true });
   });
 
   test('apply to znodes created later by a client that follows them', async () => {

@@ -7,11 +7,12 @@ import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
+import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { renderTable } from '../../output/table.ts';
 
 /** Maximum number of znodes that `access check` inspects. */
-const INSPECTED_ZNODES_MAX = 20_000;
+export const INSPECTED_ZNODES_MAX = 20_000;
 
 interface Holder {
   readonly role: Role;
@@ -51,17 +52,21 @@ export async function listAccess(context: Context): Promise<ExitCode> {
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store.read({ signal });
-    const { looked, open, isSample } = await store.openness(INSPECTED_ZNODES_MAX, { signal });
+    const openness = await store.openness(INSPECTED_ZNODES_MAX, { signal });
+    const { looked, open, isSample, unreadable } = openness;
     const checked = isSample ? `a sample of ${looked}` : looked;
     // A viewer sees no hashes, and can compare only the user name.
     const everybody = ['world:anyone', identity, maskIdentity(identity)];
     const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
-    await context.output.show({ identity, state: record.state, roles, looked, open, isSample }, () =>
+    await context.output.show({ identity, state: record.state, roles, ...openness }, () =>
       [
         ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
         ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
         ...(roles.length === 0 ? [`${identity} has no role`] : []),
         `In namespace ${context.settings.place.namespace}, ${open} of ${checked} znodes are writable by everyone`,
+        ...(unreadable
+          ? [`Not checked: ${count(unreadable, 'znode')} that you may not read, and any descendants`]
+          : []),
         'Each other namespace has its own roles. Check it with --namespace.',
       ].join('\n'),
     );

@@ -2,9 +2,10 @@ import { ROLES, type Role } from '@reeve/access/roles';
 import { Argument, type Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
+import { withThousands } from '../../output/format.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { applyAccess, changeAccess, checkAccess, listAccess } from './actions.ts';
+import { applyAccess, changeAccess, checkAccess, INSPECTED_ZNODES_MAX, listAccess } from './actions.ts';
 
 /** `reeve access`: role-based access control. */
 export function addAccess(program: Command, act: Act): void {
@@ -29,7 +30,11 @@ export function addAccess(program: Command, act: Act): void {
     access
       .command('check')
       .summary('Show the permissions of an identity')
-      .description('Show the permissions of an identity and the number of znodes that are writable by everyone.')
+      .description(
+        'Show the permissions of an identity and the number of znodes that are writable by everyone. ' +
+          `In a namespace of more than ${withThousands(INSPECTED_ZNODES_MAX)} znodes, checks a sample of that size. ` +
+          'Skips znodes that you may not read.',
+      )
       .argument('<identity>', 'Identity, such as sasl:ada', parseIdentity),
   )
     .addHelpText('after', examples('reeve access check sasl:ada'))

@@ -139,6 +139,12 @@ async function ensembleOrNothing({ settings }: Context): Promise<EnsembleView | 
   }
 }
 
+/** Describes the coordinators that are missing or unhealthy. */
+export async function readCoordinatorProblems(context: Context): Promise<readonly string[]> {
+  const ensemble = await ensembleOrNothing(context);
+  return ensemble === undefined ? [] : listCoordinatorProblems(ensemble);
+}
+
 /** An unreachable cluster is critical, as is a full disk, which opens no sessions. Otherwise its health is unknown. */
 export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResult {
   const critical = listCriticalCoordinators(ensemble);

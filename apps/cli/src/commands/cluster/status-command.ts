@@ -11,7 +11,13 @@ import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { OutboxStatus } from '../outbox/status.ts';
-import { CHECK_LEVELS, type CheckLevel, checkStatus, formatPrimaryFailure } from './check-status.ts';
+import {
+  CHECK_LEVELS,
+  type CheckLevel,
+  checkStatus,
+  formatPrimaryFailure,
+  readCoordinatorProblems,
+} from './check-status.ts';
 import type { BackupStatus } from './read-backups.ts';
 
 const WATCH_PAUSE_MS = 1_000;
@@ -24,6 +30,7 @@ interface RawStatus {
 }
 
 interface Status extends Overview {
+  readonly coordinatorProblems?: readonly string[];
   readonly backups?: BackupStatus;
   readonly outboxes?: readonly OutboxStatus[];
   readonly blobProblems?: readonly BlobProblem[];
@@ -58,20 +65,23 @@ export function addStatus(program: Command, act: Act): void {
     );
 }
 
-async function readStatus(reeve: Reeve, signal: AbortSignal): Promise<Status> {
+async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
+  const { signal } = context;
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
-  const [overview, history, backups, outboxes] = await Promise.all([
+  const [overview, history, backups, outboxes, coordinatorProblems] = await Promise.all([
     reeve.status({ signal }),
     readHistoryState(reeve, { signal }),
     readBackups(reeve, { signal }),
     readOutboxStatuses(reeve, { signal }),
+    readCoordinatorProblems(context),
   ]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
   return {
     ...overview,
+    ...(coordinatorProblems.length > 0 && { coordinatorProblems }),
     ...(blobProblems.length > 0 && { blobProblems }),
     ...(missingStandby && { missingStandby }),
     ...(backups && { backups }),
@@ -83,7 +93,7 @@ async function showStatus(context: Context): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const { findBlobWarning } = await import('./blob-warning.ts');
   const [overview, warning] = await withReeve(context, (reeve) =>
-    Promise.all([readStatus(reeve, signal), findBlobWarning(reeve, signal)]),
+    Promise.all([readStatus(reeve, context), findBlobWarning(reeve, signal)]),
   );
   await output.show(overview, () => formatOverview(overview, output, Date.now()));
   if (warning !== undefined) output.note(warning);
@@ -94,7 +104,7 @@ async function watchStatus(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   return withReeve(context, async (reeve) => {
     while (!signal.aborted) {
-      const overview = await readStatus(reeve, signal);
+      const overview = await readStatus(reeve, context);
       if (output.format === 'text') await output.clear();
       await output.show(overview, () => formatOverview(overview, output, Date.now()));
       await sleep(WATCH_PAUSE_MS, { signal }).catch(() => {});
@@ -114,6 +124,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
       ['problem', failing],
+      ['ensemble', overview.coordinatorProblems?.join('\n')],
       ['failing', truncateLines(overview.failingHandlers?.map(({ message }) => message) ?? [], 'handlers')],
       ['history', overview.missingStandby],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
-import { eventually, freePort, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { connect as openClient } from '@reeve/client';
+import { atTestEnd, eventually, freePort, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 import { run, startServer, WAIT_MS } from './server.ts';
 
@@ -123,6 +124,32 @@ test('reeve serve outlives a frozen history and a crash loop, and restarts after
   expect(readdirSync(directory).filter((name) => name.endsWith('.sock'))).toEqual([]);
 });
 
+test('reeve serve creates a new cluster with its roles in effect, and later needs no operator to start a master', async () => {
+  const directory = temporaryDirectory();
+  const [operator, master, worker] = ['operator', 'master', 'worker'].map((role) => `digest:${role}:secret`);
+  const roles = { operator: [operator], master: [master], worker: [worker] };
+  const config = { roles, dataDir: 'data', coordinator: { port: 0 }, auth: master, agent: { auth: worker } };
+  const toFile = (auth?: string) => write(directory, 'reeve.json', JSON.stringify({ ...config, console: { auth } }));
+  const server = await startServer(['--config', toFile(operator)]);
+  const auth = [{ scheme: 'digest', auth: Buffer.from('operator:secret') }];
+  const client = await openClient({ servers: server.connect, auth });
+  atTestEnd(() => client.close());
+  for (const path of ['/reeve', ...(await client.getChildren('/reeve')).map((name) => `/reeve/${name}`)]) {
+    const { acl, stat } = await client.getAcl(path);
+    expect([path, acl[0]?.id.scheme, stat.aversion]).toEqual([path, 'digest', 0]);
+  }
+  await client.close();
+  await server.waitFor('agent', 'ok');
+  expect(server.process.stderr).not.toMatch(/no_auth|component_exited/);
+  await server.process.stop(WAIT_MS);
+
+  for (const wrong of ['digest:operator:wrong', 'sasl:operator:wrong']) {
+    const restarted = new TestProcess(reeve('serve', '--http-port', '0', '--config', toFile(wrong)), {});
+    await restarted.line(/"role":"primary"/, WAIT_MS);
+    await restarted.stop(WAIT_MS);
+  }
+});
+
 test('three members apply their roles, and one without a quorum is alive but not ready', async () => {
   const directory = temporaryDirectory();
   const members = [];
@@ -150,6 +177,12 @@ test('three members apply their roles, and one without a quorum is alive but not
   expect(await first?.run(`namespaces list --auth ${auth}`)).toContain('images');
   await expect(first?.run('namespaces create other')).rejects.toThrow(': 5 ');
   for (const server of [first, ...others]) expect(server?.process.stderr).not.toContain('no_auth');
+  await others.pop()?.process.stop(WAIT_MS);
+  const problem = `coordinator 127.0.0.1:${members[2]?.port} is unreachable`;
+  const isNamed = async () => (await first?.run(`status --auth ${auth}`).catch(() => ''))?.includes(problem);
+  // The stopped member may have been the leader.
+  await eventually(isNamed, { what: 'status names the stopped member', deadlineMs: WAIT_MS });
+  await expect(first?.run(`status --check --auth ${auth}`)).rejects.toThrow(problem);
   await Promise.all(others.map(({ process }) => process.stop(WAIT_MS)));
   await first?.waitFor('coordinator', 'unavailable');
   expect((await fetch(`${first?.url}/healthz?check=live`)).status).toBe(200);

@@ -1,10 +1,11 @@
 import { AccessStore, openAt, ROLES } from '@reeve/access';
-import { type Backoff, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
+import { type Backoff, ignoreCodes, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type Client, connect as connectClient } from '@reeve/client';
-import { Mutex } from '@reeve/recipes';
+import { ensurePath, Mutex } from '@reeve/recipes';
 import { connect as connectReeve } from '@reeve/sdk/reeve';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { parentPath } from '@reeve/wire';
 import { parseMemory } from '../input/memory.ts';
 import { clientTls } from '../input/tls-files.ts';
 import type { Settings } from '../settings.ts';
@@ -21,19 +22,25 @@ interface SetupOptions extends Pick<Settings, 'connect' | 'root' | 'auth' | 'tls
   readonly signal: AbortSignal;
 }
 
+/** Creates the root of a new cluster with its roles in effect, so that the components never create an open znode. */
+export function createCluster(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
+  const { root, logger, signal } = options;
+  const create = async (client: Client) => {
+    if ((await client.exists(root, { signal })) !== undefined) return;
+    if (parentPath(root) !== '/') await ensurePath(client, parentPath(root));
+    if ((await new AccessStore(client, root).create(roles, { signal })) === 'created')
+      logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
+  };
+  // A wrong operator password must not keep the masters of an existing cluster from starting. `setUpCluster` reports it.
+  return retrySetup(() => withClient(options, create).catch(ignoreCodes('auth_failed', 'no_auth')), options);
+}
+
 /** Grants the configured roles and creates the namespaces. It only adds, so all members can run it at every start. */
 export function setUpCluster(
   { roles, namespaces = {} }: Pick<ServeConfig, 'roles' | 'namespaces'>,
   options: SetupOptions,
 ): Promise<void> {
-  const { root, logger, signal } = options;
-  const onError = (error: unknown, { failures }: { readonly failures: number }) => {
-    if (failures <= QUIET_FAILURES) return;
-    logger.warn(
-      { event: 'setup_retrying', reason: messageOf(error) },
-      'cannot apply the roles and namespaces; retrying',
-    );
-  };
+  const { root, signal } = options;
   const setUp = async () => {
     // Grant the roles first, because a new namespace copies the operators and masters of the default one.
     if (roles !== undefined) await grantRoles(roles, options);
@@ -45,7 +52,18 @@ export function setUpCluster(
   // Members that start together take turns, or one could apply the roles that another has only partly granted.
   const setUpAlone = () =>
     withClient(options, (client) => new Mutex(client, { path: `${root}/locks/serve-setup` }).run(setUp, { signal }));
-  return retry(setUpAlone, { backoff: BACKOFF, signal, onError });
+  return retrySetup(setUpAlone, options);
+}
+
+function retrySetup(step: () => Promise<void>, { logger, signal }: SetupOptions): Promise<void> {
+  const onError = (error: unknown, { failures }: { readonly failures: number }) => {
+    if (failures <= QUIET_FAILURES) return;
+    logger.warn(
+      { event: 'setup_retrying', reason: messageOf(error) },
+      'cannot apply the roles and namespaces; retrying',
+    );
+  };
+  return retry(step, { backoff: BACKOFF, signal, onError });
 }
 
 async function withClient(options: SetupOptions, work: (client: Client) => Promise<void>): Promise<void> {

@@ -63,11 +63,12 @@ export class Supervisor {
     for (const { name } of clients) this.#pending.add(name);
     const coordinator = this.#config.coordinator === false ? Promise.resolve() : this.#startCoordinator();
     if (this.#connect === undefined) await coordinator;
-    const setup = coordinator.then(() => this.#setUp());
+    const creation = coordinator.then(() => this.#createCluster());
+    const setup = creation.then(() => this.#setUp());
     // If the coordinator or the setup fails, the clients never get their turn, and wait until they are stopped.
     const toTurn = (step: Promise<void>) => step.catch(() => new Promise(() => {}));
     const spawnClient = async (plan: ComponentPlan) => {
-      const component = this.#spawn(() => plan, toTurn(plan.namespace === undefined ? coordinator : setup));
+      const component = this.#spawn(() => plan, toTurn(plan.namespace === undefined ? creation : setup));
       component.process.supervise();
       await component.started;
     };
@@ -116,15 +117,27 @@ export class Supervisor {
     this.#connect = formatAddress({ host, port });
   }
 
+  async #createCluster(): Promise<void> {
+    const { roles } = this.#config;
+    if (roles === undefined) return;
+    const { createCluster } = await import('./set-up-cluster.ts');
+    await createCluster(roles, this.#toSetupOptions());
+  }
+
   async #setUp(): Promise<void> {
-    const { roles, namespaces, console: web, auth, root } = this.#config;
+    const { roles, namespaces } = this.#config;
     if (roles !== undefined || namespaces !== undefined) {
       const { setUpCluster } = await import('./set-up-cluster.ts');
-      const { log, stop } = this.#options;
-      const access = this.#toAccess((web || undefined)?.auth ?? auth);
-      await setUpCluster({ roles, namespaces }, { ...access, root: root as string, logger: log.logger, signal: stop });
+      await setUpCluster({ roles, namespaces }, this.#toSetupOptions());
     }
     this.#pending.delete('setup');
+  }
+
+  #toSetupOptions() {
+    const { console: web, auth, root } = this.#config;
+    const { log, stop } = this.#options;
+    const access = this.#toAccess((web || undefined)?.auth ?? auth);
+    return { ...access, root: root as string, logger: log.logger, signal: stop };
   }
 
   #spawn(getPlan: () => ComponentPlan, turn?: Promise<unknown>): Component {

@@ -70,6 +70,34 @@ export class AccessStore {
   }
 
   /**
+   * Creates the root znode with these roles in effect, in one transaction. Its parent must exist.
+   *
+   * @throws AccessError `not_an_operator`, `scheme_unknown`
+   */
+  async create(roles: RoleHolders, options?: RequestOptions): Promise<'created' | 'exists'> {
+    const root = this.#root;
+    const record = withOperator({ roles, state: 'in effect' });
+    const toCreate = (path: string, data: Buffer | null = null) =>
+      ({ op: 'create', path, data, acl: buildAcl(roles, classifyPath(path.slice(root.length))) }) as const;
+    const parts: readonly TransactionPart[] = [
+      toCreate(root),
+      // Only an operator may do this, so the caller cannot lock itself out.
+      { op: 'setData', path: root, data: null },
+      toCreate(accessPath(root), encodeAccess(record)),
+      toCreate(summaryPath(root), encodeSummary(record)),
+      ...FOLDERS.map((folder) => toCreate(`${root}/${folder}`)),
+    ];
+    try {
+      await this.#client.multi(parts, options);
+      return 'created';
+    } catch (error) {
+      if (codeOf(error) === 'node_exists') return 'exists';
+      if (codeOf(error) === 'invalid_acl') throw schemeUnknown(buildAcl(roles, ''));
+      throw codeOf(error) === 'no_auth' ? notAnOperator(NO_ROLES) : error;
+    }
+  }
+
+  /**
    * Grants a role to identities. Takes effect on `apply`.
    *
    * @throws AccessError `scheme_unknown`
@@ -184,8 +212,7 @@ export class AccessStore {
   /** Viewers get the summary before they lose the record. Its second write notifies those that gain the record. */
   async #restrictRecord(record: AccessRecord, options: RequestOptions): Promise<AclUpdate> {
     const { roles } = record;
-    const masked = Object.entries(roles).map(([role, identities]) => [role, identities.map(maskIdentity)]);
-    const data = encodeAccess({ ...record, roles: Object.fromEntries(masked) });
+    const data = encodeSummary(record);
     const [path, acl] = [summaryPath(this.#root), buildAcl(roles, 'access-summary')];
     await this.#client.create(path, data, { ...options, acl }).catch(unlessCode('node_exists'));
     const update = await this.#updateAcl(accessPath(this.#root), roles, options);
@@ -307,6 +334,11 @@ export async function inheritRoles(
     if (others === 'revoke' && extra.length > 0) await store.revoke(role, extra, options);
   }
   await store.apply(options);
+}
+
+function encodeSummary(record: AccessRecord): Buffer {
+  const masked = Object.entries(record.roles).map(([role, identities]) => [role, identities.map(maskIdentity)]);
+  return encodeAccess({ ...record, roles: Object.fromEntries(masked) });
 }
 
 /** @throws AccessError `no_operator` */

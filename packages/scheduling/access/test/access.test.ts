@@ -284,6 +284,16 @@ describe('roles', () => {
   });
 });
 
+test('create() makes a root that needs no apply(), only once and only for an operator', async () => {
+  const roles = Object.fromEntries(ROLES.map((role) => [role, [holderOf(role)]]));
+  const storeOf = (role: Role) => new AccessStore(clients.get(role) as Client, '/new');
+  await expect(storeOf('master').create(roles)).rejects.toMatchObject({ code: 'not_an_operator' });
+  expect(await storeOf('operator').create(roles)).toBe('created');
+  expect(await storeOf('master').create({ operator: [holderOf('master')] })).toBe('exists');
+  expect(await storeOf('viewer').read()).toMatchObject({ state: 'in effect', roles: { master: ['digest:master:x'] } });
+  expect(await storeOf('operator').apply()).toMatchObject({ changed: 0 });
+});
+
 /** Applies the roles operator and viewer to a small tree with both tokens. */
 async function restrict(root: string) {
   const operator = clients.get('operator') as Client;

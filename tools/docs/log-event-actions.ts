@@ -30,7 +30,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   log_lines_dropped: 'Check the program that reads the standard error of `reeve serve`.',
   orphan_killed: NO_ACTION,
   setup_retrying: 'Normal without a quorum. Otherwise check that `console.auth` has the operator role.',
-  agent_not_registered: 'See `reason`. `name_taken` means that another agent has the same `--host`.',
+  agent_not_registered:
+    'See `reason`. `name_taken` means that another agent has the same `--host`. `not_initialised` is normal until the first master has started.',
   agent_session_over:
     'Fix the cause in `reason`, usually the credentials. The agent exits, and its workers keep running.',
   agreement_left: "Check this member's disk. The other members continue without it.",

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { openAt } from '@reeve/access';
-import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
@@ -15,7 +15,7 @@ import {
   type HostPlan,
 } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
-import { readAll, recordWorkerStop } from '@reeve/task-store';
+import { readAll, recordWorkerStop, TaskStoreError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { Layout } from '@reeve/tasks';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
@@ -249,7 +249,7 @@ class Agent implements RunningAgent, SessionSubscriber {
 
   async #register(client: Coordination): Promise<void> {
     this.#store = new FleetStore(client, this.#settings.root);
-    await this.#store.ensureToken(newToken());
+    await this.#ensureToken(this.#store);
     await this.#presence?.stop();
     this.#publishedRecord = '';
     this.#presence = new PersistentEphemeral(client, { path: this.path, data: this.#record() });
@@ -261,6 +261,14 @@ class Agent implements RunningAgent, SessionSubscriber {
     await plan.start();
     this.#applyPlan(plan.znode?.data);
     this.#logger.info({ event: 'agent_registered', host: this.host, address: this.#address }, 'Agent registered');
+  }
+
+  /** Under roles, an agent may not create the token. The first master does. */
+  async #ensureToken(store: FleetStore): Promise<void> {
+    // Read it first, so that an agent that has lost its role still reports `no_auth`.
+    if ((await store.token()) !== undefined) return;
+    const token = await store.ensureToken(newToken()).catch(ignoreCodes('no_auth', 'no_node'));
+    if (token === undefined) throw new TaskStoreError({ code: 'not_initialised', root: this.#settings.root });
   }
 
   #applyPlan(data: Buffer | null | undefined): void {

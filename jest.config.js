@@ -79,7 +79,7 @@ const DETAILS = Object.entries({
   'e2e/history': ['archived-tasks', 'audit-details', 'audit-log', 'history-process'],
   'e2e/http': ['task-tokens', 'token-targets'],
   'e2e/recipes': ['shell-config', 'shell-locks', 'shell-queues', 'shell-services', 'shell-znodes'],
-  'e2e/roles': ['namespaces', 'roles'],
+  'e2e/roles': ['access-advice', 'namespaces', 'roles'],
   'e2e/schedules': ['shell-schedules'],
   'e2e/tasks': [
     ...['changed-tasks', 'children', 'demands', 'drained-hosts', 'limited-keys', 'long-tasks', 'parents'],

@@ -52,7 +52,7 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
       exitCode = (await running) ?? EXIT_CODES.ok;
     } catch (error) {
       const explained = await addChrootHint(error, context);
-      throw await addRoleHint(explained, context.settings.root, command.name());
+      throw await addRoleHint(explained, context.settings.root, path);
     }
   };
   let options: ReadonlyMap<string, string | undefined> = new Map();

@@ -4,14 +4,21 @@ import { CliError } from './cli-error.ts';
 import type { Context } from './context.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 
-/** The role that each server command needs. The viewer role would allow connecting but nothing else. */
-const ROLES_OF_PROCESSES: Readonly<Record<string, string>> = { master: 'master', worker: 'worker', agent: 'worker' };
+/** The role that each of these commands needs. The viewer role would allow connecting but nothing else. */
+const ROLES_OF_COMMANDS: Readonly<Record<string, string>> = {
+  master: 'master',
+  worker: 'worker',
+  agent: 'worker',
+  'access grant': 'operator',
+  'access revoke': 'operator',
+  'access apply': 'operator',
+};
 
 /** Replaces a `no_auth` error with one that names the missing role. Returns other errors unchanged. */
 export async function addRoleHint(error: unknown, root: string, command = ''): Promise<unknown> {
   if (codeOf(error) !== 'no_auth') return error;
   const { missingRole } = await import('@reeve/access');
-  const missing = missingRole(error, root, ROLES_OF_PROCESSES[command]);
+  const missing = missingRole(error, root, ROLES_OF_COMMANDS[command]);
   if (missing === undefined) return error;
   const facts = { code: 'no_auth', exitCode: EXIT_CODES.refused, advice: missing.advice } as const;
   return new CliError(facts, missing.message, { cause: error });

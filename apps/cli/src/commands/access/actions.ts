@@ -1,7 +1,8 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Client } from '@reeve/client';
+import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -77,12 +78,13 @@ export async function checkAccess(context: Context, identity: string): Promise<E
 
 export async function applyAccess(context: Context, { roles }: { readonly roles?: string }): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
-  return withAccess(context, async (store, signal) => {
+  return withAccess(context, async (store, signal, client) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
     const closing = await applyRoles(context, store, signal);
     const text = `Updated the ACLs of ${closing.changed} znodes`;
     await context.output.show(closing, () => text);
     warnAboutSkipped(context, closing);
+    await warnAboutOpenNamespaces(context, client);
     return EXIT_CODES.ok;
   });
 }
@@ -131,6 +133,26 @@ function warnAboutSkipped({ output }: Context, { refused }: Closing): void {
   output.note(`Skipped ${which}: a custom ACL prevents the update. Remove with "reeve znode delete".`);
 }
 
+/** A namespace inherits roles only when it is created. One that the caller may not read is not open. */
+async function warnAboutOpenNamespaces({ settings, output, signal }: Context, client: Client): Promise<void> {
+  const [{ AccessStore }, { NamespaceStore }] = await Promise.all([
+    import('@reeve/access'),
+    import('@reeve/task-store'),
+  ]);
+  const { root } = settings.place;
+  const names = await new NamespaceStore(client, root, { signal }).names().catch(ignoreCodes('no_auth'));
+  const open: string[] = [];
+  for (const namespace of names ?? []) {
+    const store = new AccessStore(client, namespaceRoot({ root, namespace }));
+    const record = await store.read({ signal }).catch(ignoreCodes('no_auth'));
+    if (record?.state === 'planned') open.push(namespace);
+  }
+  if (open.length === 0) return;
+  output.note(
+    `Warning: access control is not enabled in ${count(open.length, 'other namespace')}: ${open.join(', ')}. Grant and apply roles in each, with --namespace.`,
+  );
+}
+
 function warnIfNotEnforced({ output }: Context, { state }: AccessRecord): void {
   if (state === 'planned') output.note('Access control is not enabled. Run "reeve access apply" to enforce roles.');
 }
@@ -139,20 +161,20 @@ type Store = import('@reeve/access').AccessStore;
 
 export async function withAccess<T>(
   context: Context,
-  work: (store: Store, signal: AbortSignal) => Promise<T>,
+  work: (store: Store, signal: AbortSignal, client: Client) => Promise<T>,
 ): Promise<T> {
   const { AccessStore } = await import('@reeve/access');
   const { root } = context.settings;
   return withClient(context, async (client: Client) => {
     const store = new AccessStore(client, root);
     try {
-      return await work(store, context.signal);
+      return await work(store, context.signal, client);
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
       // Roles can be granted before the first master has created the root znode.
       const { ensurePath } = await import('@reeve/recipes');
       await ensurePath(client, root);
-      return work(store, context.signal);
+      return work(store, context.signal, client);
     }
   });
 }

@@ -226,7 +226,9 @@ function classify(
 /** Returns `refused` if the message names only sufficient roles and the command that grants one. */
 function refusal(text: string, { role, allowed }: { readonly role: string; readonly allowed: string }): string {
   const [, named = ''] =
-    /^(?:reeve: )?This requires the (\w+(?: or \w+)*) role\.(?: Nothing was changed\.)?$/m.exec(text) ?? [];
+    /^(?:reeve: )?This requires the (\w+(?: or \w+)*) role(?:, both before and after the change\. Nothing was changed)?\.$/m.exec(
+      text,
+    ) ?? [];
   const [, granted] = /reeve (?:-n \S+ )?access grant (\w+) IDENTITY/.exec(text) ?? [];
   const roles = named.split(' or ');
   // A caller that cannot even read, here or in another namespace, may be told to get the viewer role first.

@@ -53,6 +53,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   configured_members_outdated:
     'The `server.N` lines differ from the current membership. Update them, or set `dynamicConfigFile`.',
   connection_limit_reached: 'Find the client with too many connections, or raise `maxClientCnxns` or `maxCnxns`.',
+  console_audit_dropped: 'Keep the log of this console: its `console_changed` lines have the listed entries.',
   console_audit_unwritten:
     'Check the coordinators and the primary. `console_changed` lines have the listed entries too.',
   console_comparison_failed: CHECK_COORDINATOR,

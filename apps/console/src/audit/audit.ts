@@ -80,7 +80,13 @@ export class Audit {
   /** Stores the remaining entries. If it cannot, the mark stays, and becomes a gap. Never rejects. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
-    if (!(await this.#writer.close())) return;
+    if (!(await this.#writer.close())) {
+      this.#logger.warn(
+        { event: 'console_audit_dropped', entries: this.#writer.unwritten.length },
+        'cannot store audit entries before stopping; dropping them',
+      );
+      return;
+    }
     const clearing = this.#changeMark((marks) => marks.clear(this.#writer.id));
     await withTimeout(clearing, STOP_MS_MAX);
   }

@@ -13,6 +13,7 @@ const AGE_MS_MAX = 1_000;
 const REREAD_MS_MIN = 200;
 /** The read in flight may have started too early, and the next may be slow, so allow several checks. */
 const CHECKS_MAX = 4;
+/** Limits retries only. A slow read must still complete, or a revoked key would stay in the cache. */
 const READ_MS_MAX = 3_000;
 /** An expired token stays listed this long, to explain why its client is rejected. */
 const EXPIRED_MS = 30 * 24 * 3_600_000;

@@ -1,4 +1,5 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { sleep } from '@reeve/base/timers';
 import { hashBlob } from '@reeve/task-store';
 import { encodeHistoryRecord, Layout, newTaskId } from '@reeve/tasks';
 import { findFreshMs } from '../../src/backup/backup-schedule.ts';
@@ -58,8 +59,9 @@ test.each([
   ['gives a slow copy three attempts', 600_000, 3],
 ])('copyUntilStable() %s', async (_, attemptMs, expected) => {
   let attempts = 0;
-  const copy = async () => ({ gaps: ++attempts < 10 ? [`blob ${attempts}`] : [] });
-  await copyUntilStable(copy, { now: () => attempts * attemptMs });
+  const copy = () => sleep(attemptMs).then(() => ({ gaps: ++attempts < 10 ? [`blob ${attempts}`] : [] }));
+  jest.useFakeTimers();
+  await Promise.all([copyUntilStable(copy), jest.runAllTimersAsync()]).finally(() => jest.useRealTimers());
   expect(attempts).toBe(expected);
 });
 

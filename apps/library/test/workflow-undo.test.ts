@@ -167,6 +167,17 @@ test('the error names each undo step that failed', async () => {
   expect((await run.finished()).error?.message).toMatch(/undo step recall.*broken.*undo steps refund, release failed/);
 });
 
+test('the error names each item whose undo failed', async () => {
+  const steps = {
+    pick: { each: ['a', 'b', 'c'], task: act('pick') },
+    ship: { after: 'pick', task: act('ship') },
+    unpick: { undoes: 'pick', task: act('unpick') },
+  };
+  const { run } = await start({ steps }, 'ship', 'unpick');
+  const { error } = await run.finished();
+  expect(error?.message.match(/unpick\[\d]/g)?.sort()).toEqual(['unpick[0]', 'unpick[1]', 'unpick[2]']);
+});
+
 test('a cancellation undoes the interrupted step, unless it is forced', async () => {
   const steps = { reserve: order.reserve, charge: { after: 'reserve', task: { handler: 'hang' } } };
   const undoSteps = { release: { undoes: 'reserve', task: { handler: 'echo' } }, refund: order.refund };

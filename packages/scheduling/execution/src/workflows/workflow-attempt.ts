@@ -162,7 +162,7 @@ export class WorkflowAttempt {
     const named =
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
     const inner = this.#innerUndos.steps.filter((name) => name !== named);
-    const laterUndos = laterFailures.map(({ key }) => readKeyStep(key));
+    const laterUndos = laterFailures.map(({ key }) => key);
     const remarks = [
       ...(inner.length > 0 ? [`(an undo has failed or not run in ${formatLeftovers(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
@@ -218,9 +218,9 @@ export class WorkflowAttempt {
     return { kind: 'failed', error, retry: 'never' };
   }
 
-  /** Runs the undo steps one after the other, even if some fail. Returns the first failure of each. */
+  /** Runs the undo steps one after the other, even if some fail. Returns the failures of all steps and items. */
   async #undo(): Promise<readonly TaskFailure[]> {
-    const firstFailures: TaskFailure[] = [];
+    const failuresByStep: (readonly TaskFailure[])[] = [];
     for (const pair of this.#undos.pairs) {
       const { name, undoneName } = pair;
       await this.#runLog.saved();
@@ -229,12 +229,12 @@ export class WorkflowAttempt {
       const [first] = failures;
       this.#reporter.logFailures(failures);
       if (first !== undefined) this.#reporter.recordError(name, first.message);
-      firstFailures.push(...failures.slice(0, 1));
+      failuresByStep.push(failures);
       this.#options.log(`${name} ${outcome.kind}: undo of ${undoneName}`);
       this.#reporter.recordEnd(name, outcome);
       this.#state.finish(name, outcome);
     }
-    return firstFailures;
+    return failuresByStep.flat();
   }
 
   /** Neither `onFailure` nor `allowFailure` lets a run continue past work that should have been undone. */

@@ -26,11 +26,13 @@ const parent = durableHandler({
   },
 });
 
+const quote = durableHandler({ run: (_: null, { step }) => step('price', () => 42) });
+
 let stage: HttpStage;
 
 beforeAll(async () => {
   stage = await startHttpStage({ history: true });
-  const worker = await runWorker({ connect: stage.connect, handlers: { rounds, parent }, signals: [] });
+  const worker = await runWorker({ connect: stage.connect, handlers: { rounds, parent, quote }, signals: [] });
   atTestEnd(() => worker.stop());
 });
 
@@ -156,14 +158,14 @@ test('the token of an archived task gets nothing, and the tries of its steps are
   expect((await task.steps()).entries).toMatchObject([{ failedTries: [{ attempt: 1 }], lastTry: {} }]);
 });
 
-describe('createToken() for an outbox row', () => {
+describe('for an outbox row,', () => {
   beforeAll(async () => {
     const { connection, layout } = getSession(stage.reeve);
     // An outbox without a report may hold any row.
     await connection.run((client) => ensurePath(client, `${layout.outboxes}/shop`));
   });
 
-  test.each(['reeve', 'reeve/http'])('waits in %s until the task is submitted', async (module) => {
+  test.each(['reeve', 'reeve/http'])('createToken() waits in %s until the task is submitted', async (module) => {
     const reeve = module === 'reeve' ? stage.reeve : connect({ console: `${stage.url}/#key=${stage.console.key}` });
     const id = newTaskId();
     const joinPath = getSession(stage.reeve).layout.outboxJoin(id);
@@ -176,7 +178,24 @@ describe('createToken() for an outbox row', () => {
     expect((await readUntil<FollowedEvent>(browser.follow())).at(-1)).toMatchObject({ result: 'relayed' });
   });
 
-  test('rejects with task_unknown if the relay is down', async () => {
+  test.each<[string, (task: SubmittedTask) => Promise<unknown>]>([
+    ['createToken()', (task) => task.createToken()],
+    ['describe()', (task) => task.describe()],
+    ['steps()', (task) => task.steps()],
+  ])('%s finds a task that is submitted and finishes during the search of history', async (_, read) => {
+    const { history } = getSession(stage.reeve);
+    const id = newTaskId();
+    jest.spyOn(history, 'get').mockImplementationOnce(async () => {
+      await stage.reeve.submit('quote', null, { id });
+      await eventually(async () => (await history.get([id])).size > 0, { what: 'history has the task' });
+      return history.get([id]);
+    });
+    const task = stage.reeve.task(id) as SubmittedTask;
+    const [raced, later] = [await read(task), await read(task)];
+    expect(raced).toEqual(typeof later === 'string' ? expect.any(String) : later);
+  });
+
+  test('createToken() rejects with task_unknown if the relay is down', async () => {
     await expect(stage.reeve.task(newTaskId()).createToken()).rejects.toMatchObject({
       facts: { code: 'task_unknown', reason: 'outbox_pending' },
     });

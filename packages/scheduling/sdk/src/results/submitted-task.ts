@@ -1,4 +1,5 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import type { ArchivedRun } from '@reeve/task-index';
 import {
   type GuardedOptions,
@@ -78,6 +79,9 @@ import type {
   TaskSteps,
 } from './task-handle.ts';
 import { unknownTaskError, unwrapResult } from './task-result.ts';
+
+/** Returns undefined if the task is not in the tree. */
+type TreeRead<T> = (client: Coordination, request: RequestOptions) => Promise<T | undefined>;
 
 /** The state shared by all handles of one connection. */
 export interface HandleContext {
@@ -354,10 +358,10 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   steps(options?: CallOptions): Promise<TaskSteps> {
-    const { connection, layout } = this.#context;
-    return connection
-      .run((client, request) => readSteps(client, { layout, taskId: this.taskId }, request), options)
-      .catch(async (error: unknown) => toArchivedSteps(await this.#findArchived(error, options)));
+    const target = { layout: this.#context.layout, taskId: this.taskId };
+    const read: TreeRead<TaskSteps> = (client, request) =>
+      readSteps(client, target, request).catch(ignoreCodes('task_unknown'));
+    return this.#readLiveOrArchived(read, toArchivedSteps, options);
   }
 
   async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
@@ -403,14 +407,27 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return { connection, layout, taskId: this.taskId, awaitStatus: (signal) => this.#wait({ signal }, result) };
   }
 
-  async #describe(options?: CallOptions): Promise<TaskReport> {
+  #describe(options?: CallOptions): Promise<TaskReport> {
+    const read: TreeRead<TaskReport> = async (client, request) => {
+      const found = await new TaskStore(client, this.#context.layout).describe(this.taskId, request);
+      return found !== undefined && this.#isOwn(found) ? found : undefined;
+    };
+    return this.#readLiveOrArchived(read, toArchivedReport, options);
+  }
+
+  async #readLiveOrArchived<T>(read: TreeRead<T>, fromRun: (run: ArchivedRun) => T, options?: CallOptions): Promise<T> {
     const { connection, layout } = this.#context;
-    const found = await connection.run(
-      (client, request) => new TaskStore(client, layout).describe(this.taskId, request),
-      options,
-    );
-    if (found !== undefined && this.#isOwn(found)) return found;
-    return toArchivedReport(await this.#findArchived(unknownTaskError(this.taskId), options));
+    const live = await connection.run(read, options);
+    if (live !== undefined) return live;
+    const archived = this.#findArchived(unknownTaskError(this.taskId), options);
+    const run = await archived.catch(ignoreCodes('task_unknown'));
+    // A relay may have submitted the task meanwhile. History has it as soon as it finishes, while it is still in the tree.
+    const late = await connection.run(async (client, request) => {
+      // History's coordinator may be ahead of this client's.
+      if (run !== undefined) await client.sync(layout.root, request);
+      return read(client, request);
+    }, options);
+    return late ?? fromRun(await archived);
   }
 
   #isOwn({ spec }: Pick<TaskDescription, 'spec'>): boolean {

@@ -2,7 +2,7 @@ import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/global
 import type { Coordination } from '@reeve/client';
 import { runWorker } from '@reeve/library/worker';
 import { ensurePath } from '@reeve/recipes';
-import { durableHandler, type OpenWait, type TaskHandle } from '@reeve/sdk';
+import { durableHandler, type OpenWait, ReeveError, type TaskHandle } from '@reeve/sdk';
 import { getSession, type SubmittedTask } from '@reeve/sdk/following';
 import { connect, type FollowedEvent, newTaskId, openTask } from '@reeve/sdk/http';
 import { TaskChangesStore } from '@reeve/task-store';
@@ -193,6 +193,20 @@ describe('for an outbox row,', () => {
     const task = stage.reeve.task(id) as SubmittedTask;
     const [raced, later] = [await read(task), await read(task)];
     expect(raced).toEqual(typeof later === 'string' ? expect.any(String) : later);
+  });
+
+  test.each([
+    ['describe', 1],
+    ['createToken', 3],
+  ] as const)('%s() finds a task that is submitted during failed search %i of history', async (method, search) => {
+    const id = newTaskId();
+    let searches = 0;
+    jest.spyOn(getSession(stage.reeve).history, 'get').mockImplementation(async () => {
+      if (++searches === search) await stage.reeve.submit('echo', 'relayed', { id });
+      throw new ReeveError({ code: 'history_unavailable' }, 'Task history is unavailable.');
+    });
+    await stage.reeve.task(id)[method]();
+    expect(searches).toBe(search);
   });
 
   test('createToken() rejects with task_unknown if the relay is down', async () => {

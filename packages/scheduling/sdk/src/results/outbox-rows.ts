@@ -59,8 +59,11 @@ export function readOnceRelayed<T>(read: () => Promise<T>, timeoutMs = RELAY_WAI
   return retry(read, {
     backoff: RELAY_POLL,
     onError: (error, { waitMs }) => {
-      const isPending = error instanceof ReeveError && error.facts.reason === 'outbox_pending';
-      if (!isPending || performance.now() + waitMs > giveUpAt) throw error;
+      // While history is down, every id without a task in the tree fails with `history_unavailable`.
+      const mayBePending =
+        error instanceof ReeveError &&
+        (error.facts.reason === 'outbox_pending' || error.code === 'history_unavailable');
+      if (!mayBePending || performance.now() + waitMs > giveUpAt) throw error;
     },
   });
 }

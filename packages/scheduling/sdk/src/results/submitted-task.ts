@@ -420,7 +420,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const live = await connection.run(read, options);
     if (live !== undefined) return live;
     const archived = this.#findArchived(unknownTaskError(this.taskId), options);
-    const run = await archived.catch(ignoreCodes('task_unknown'));
+    const run = await archived.catch(ignoreCodes('task_unknown', 'history_unavailable'));
     // A relay may have submitted the task meanwhile. History has it as soon as it finishes, while it is still in the tree.
     const late = await connection.run(async (client, request) => {
       // History's coordinator may be ahead of this client's.

@@ -114,7 +114,8 @@ beforeAll(async () => {
   urls = [...ofCoordinators, ...ofOthers];
   // Exercise every feature, because most metrics have labels only after their first event.
   await run('submit', '--wait', '--', 'true');
-  const backups = ['--connect', ensemble.connect, '--to', temporaryDirectory(), '--every', '1h'];
+  // A schedule starts after a random delay of up to a tenth of its period.
+  const backups = ['--connect', ensemble.connect, '--to', temporaryDirectory(), '--every', '1m'];
   await startProcess(reeve('backup', ...backups), {});
   // That directory has no server, so the relay reports a failure.
   const database = `postgres:///none?host=${temporaryDirectory()}`;
@@ -145,11 +146,11 @@ describe('the alert rules and the dashboard', () => {
         missing = await missingNow();
         return missing.length === 0;
       },
-      { what: 'all events arrive', deadlineMs: 20_000 },
+      { what: 'all events arrive', deadlineMs: 60_000 },
     ).catch(() => undefined);
     expect(missing).toEqual([]);
     expect(queries.flatMap(([, query]) => metricsIn(query)).length).toBeGreaterThan(50);
-  }, 60_000);
+  }, 120_000);
 
   (hasPromtool ? test : test.skip)(
     'Prometheus has something to show in each panel',

@@ -42,7 +42,9 @@ describe('shellWord()', () => {
     const word = shellWord(text);
     expect(word).not.toMatch(/\p{C}/u);
     const env = { ...process.env, LC_ALL: 'C.UTF-8' };
-    expect(execFileSync('bash', ['-c', `printf '<%s>' ${word}`], { env, encoding: 'utf8' })).toBe(`<${text}>`);
+    expect(execFileSync('bash', ['--norc', '-c', `printf '<%s>' ${word}`], { env, encoding: 'utf8' })).toBe(
+      `<${text}>`,
+    );
   });
 
   test.each(texts)('quotes %j as one POSIX shell word', (text) => {

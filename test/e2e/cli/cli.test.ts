@@ -164,7 +164,7 @@ describe('reeve up', () => {
 
   test('tolerates a closed stdout', async () => {
     const list = reeve('tasks', 'list', '--limit', '1000', '--json', '--connect', cluster.connect).join(' ');
-    const shell = new TestProcess(['bash', '-c', `set -o pipefail; ${list} | head -n 1`], {});
+    const shell = new TestProcess(['bash', '--norc', '-c', `set -o pipefail; ${list} | head -n 1`], {});
     expect(await shell.exited).toEqual({ code: 0, signal: null });
     expect(shell.stdout.trim().split('\n')).toHaveLength(1);
     expect(shell.stderr).toBe('');

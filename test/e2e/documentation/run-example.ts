@@ -67,7 +67,8 @@ function withConnection(source: string): string {
 }
 
 async function run(argv: readonly string[], cwd: string, env: Readonly<Record<string, string>>) {
-  const child = new TestProcess(['bash', '-c', 'exec "$@" 2>&1', 'bash', ...argv], { cwd, env });
+  // With a socket as its input, `bash -c` may read ~/.bashrc, which can put other programs first on the PATH.
+  const child = new TestProcess(['bash', '--norc', '-c', 'exec "$@" 2>&1', 'bash', ...argv], { cwd, env });
   const late = setTimeout(() => child.kill('SIGKILL'), EXAMPLE_MS_MAX);
   const { code, signal } = await child.exited;
   clearTimeout(late);

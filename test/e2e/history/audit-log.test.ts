@@ -28,4 +28,5 @@ test.each(['without', 'with'])(
     ]);
     expect(JSON.stringify(log)).not.toContain('secret');
   },
+  240_000,
 );

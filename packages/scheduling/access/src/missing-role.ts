@@ -16,6 +16,8 @@ export interface MissingRole {
 
 /** Splits a path in a non-default namespace into the namespace and the path within it. */
 const INNER = /\/namespaces\/([^/]+)(?:\/(.+))?$/s;
+/** Version 1.2 does not know these folders, and makes them read-only whenever it changes the roles. */
+const NEWER_FOLDERS = /^(?:links|requests|permits|outboxes|sensitive|audit-log)\//;
 
 /**
  * Explains an authorization failure below `root`. Returns undefined for any other error.
@@ -33,9 +35,12 @@ export function missingRoleFor({ op, path }: Refused, root: string, wanted?: str
   const [, inner, below = ''] = INNER.exec(path) ?? [];
   // Namespaces are created and deleted by operators of the default namespace.
   const namespace = below === '' && /create|delete/.test(op) ? undefined : inner;
-  const roles = rolesFor(op, namespace === undefined ? path.slice(root.length + 1) : below);
-  const named = formatRoles(roles, wanted);
-  return { message: `This requires the ${named} role.`, advice: adviceOnRole(named, namespace) };
+  const relative = namespace === undefined ? path.slice(root.length + 1) : below;
+  const named = formatRoles(rolesFor(op, relative), wanted);
+  const advice = [adviceOnRole(named, namespace)];
+  if (NEWER_FOLDERS.test(relative) && /worker|submitter|master/.test(named))
+    advice.push(`If the role is granted, an earlier version has set the ACLs. Run: ${accessCommand(namespace)} apply`);
+  return { message: `This requires the ${named} role.`, advice: advice.join('. ') };
 }
 
 /** Finds the denied operation in an error or its causes. */
@@ -57,11 +62,15 @@ function formatRoles(roles: readonly string[], wanted: string | undefined): stri
   return (roles.length > 1 ? roles.filter((role) => role !== 'operator') : roles).join(' or ');
 }
 
+function accessCommand(namespace: string | undefined): string {
+  return namespace === undefined ? 'reeve access' : `reeve -n ${namespace} access`;
+}
+
 /** Returns advice on getting a role, by default in the default namespace. */
 export function adviceOnRole(roles: string, namespace?: string): string {
   // The last role has the fewest other permissions.
   const role = roles.split(' ').at(-1);
-  const command = namespace === undefined ? 'reeve access' : `reeve -n ${namespace} access`;
+  const command = accessCommand(namespace);
   const advice = `Authenticate with --auth or REEVE_AUTH, or ask an operator to run: ${command} grant ${role} IDENTITY`;
   // A caller that cannot even read has no role, and may need more than viewer.
   return role === 'viewer' ? `${advice}. Submitting and cancelling tasks requires the submitter role.` : advice;

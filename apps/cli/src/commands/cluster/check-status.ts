@@ -190,7 +190,9 @@ export function checkOverview(
     ...(backups?.problems ?? []).map(({ message }) => message),
     ...outboxes.flatMap(({ problems }) => problems.map(({ message }) => message)),
     ...(hasOutdatedRights
-      ? ['an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply"']
+      ? [
+          'an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply" in this namespace',
+        ]
       : []),
   ];
   const problems = [...new Set([...critical, ...warnings])];

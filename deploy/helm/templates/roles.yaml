@@ -11,7 +11,7 @@
   "reeve access grant master \"$MASTER\""
   "reeve access grant worker \"$WORKER\""
   "reeve access grant submitter \"$SUBMITTER\" \"$WORKER\""
-  "reeve access apply"))) }}
+  "reeve access apply --all-namespaces"))) }}
 apiVersion: batch/v1
 kind: Job
 metadata:

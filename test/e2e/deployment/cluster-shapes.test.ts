@@ -26,6 +26,17 @@ describeMachines('reeve cluster', () => {
     await network.run('npx reeve history verify');
   });
 
+  test('an upgrade renews the ACLs of every namespace', async () => {
+    const network = await Network.start();
+    await network.run(`npm install reeve; npx reeve init cluster --hosts 10.0.0.1
+      npx reeve cluster apply cluster; ${LOG_IN}
+      npx reeve namespaces create team; npx reeve znode create /reeve/namespaces/team/open`);
+    const check = async () => JSON.parse(await network.run('npx reeve -n team access check world:anyone --json'));
+    expect(await check()).toMatchObject({ open: 1 });
+    await network.run('npx reeve cluster apply cluster --upgrade');
+    expect(await check()).toMatchObject({ open: 0 });
+  });
+
   test('on one host, a restart also replaces the fleet workers, and leaves nothing to apply', async () => {
     const network = await Network.start();
     await network.run(`npm install reeve; npx reeve init cluster --hosts 10.0.0.1

@@ -1,5 +1,6 @@
 import { refusal } from '../../cli-error.ts';
 import { withAccess } from '../../commands/access/actions.ts';
+import { renewOtherNamespaces } from '../../commands/access/other-namespaces.ts';
 import { readMembers } from '../../commands/coordinator/members-actions.ts';
 import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';
 import type { Deployment } from './deployment.ts';
@@ -37,8 +38,9 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   await deployment.save(markApplied(deployment.files));
   if (!deployment.options.upgrade) return;
   // A new version may add znodes that need their ACLs.
-  await withAccess(deployment.operator, async (store, signal) => {
+  await withAccess(deployment.operator, async (store, signal, client) => {
     if ((await store.read({ signal })).state !== 'planned') await store.apply({ signal });
+    await renewOtherNamespaces(deployment.operator, client, (other) => other.apply({ signal }));
   });
 }
 

@@ -1,8 +1,7 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
-import { codeOf, ignoreCodes } from '@reeve/base';
+import { codeOf } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -76,15 +75,29 @@ export async function checkAccess(context: Context, identity: string): Promise<E
   });
 }
 
-export async function applyAccess(context: Context, { roles }: { readonly roles?: string }): Promise<ExitCode> {
+export interface RawApply {
+  readonly roles?: string;
+  readonly allNamespaces?: boolean;
+}
+
+export async function applyAccess(context: Context, { roles, allNamespaces }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
+  const { renewOtherNamespaces, warnAboutOtherNamespaces } = await import('./other-namespaces.ts');
   return withAccess(context, async (store, signal, client) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
-    const closing = await applyRoles(context, store, signal);
-    const text = `Updated the ACLs of ${closing.changed} znodes`;
-    await context.output.show(closing, () => text);
-    warnAboutSkipped(context, closing);
-    await warnAboutOpenNamespaces(context, client);
+    const apply = (target: Store) => applyRoles(context, target, signal);
+    const closing = await apply(store);
+    const others = allNamespaces ? await renewOtherNamespaces(context, client, apply) : undefined;
+    const applied = [{ namespace: context.settings.place.namespace, ...closing }, ...(others ?? [])].filter(
+      (result) => 'changed' in result,
+    );
+    await context.output.show({ ...closing, ...(others && { others }) }, () =>
+      applied
+        .map(({ namespace, changed }) => `Updated the ACLs of ${changed} znodes in namespace ${namespace}`)
+        .join('\n'),
+    );
+    for (const result of applied) warnAboutSkipped(context, result);
+    await warnAboutOtherNamespaces(context, client);
     return EXIT_CODES.ok;
   });
 }
@@ -131,26 +144,6 @@ function warnAboutSkipped({ output }: Context, { refused }: Closing): void {
   const { znodes, first } = refused;
   const which = znodes === 1 ? `${first}` : `${first} and ${znodes - 1} more`;
   output.note(`Skipped ${which}: a custom ACL prevents the update. Remove with "reeve znode delete".`);
-}
-
-/** A namespace inherits roles only when it is created. One that the caller may not read is not open. */
-async function warnAboutOpenNamespaces({ settings, output, signal }: Context, client: Client): Promise<void> {
-  const [{ AccessStore }, { NamespaceStore }] = await Promise.all([
-    import('@reeve/access'),
-    import('@reeve/task-store'),
-  ]);
-  const { root } = settings.place;
-  const names = await new NamespaceStore(client, root, { signal }).names().catch(ignoreCodes('no_auth'));
-  const open: string[] = [];
-  for (const namespace of names ?? []) {
-    const store = new AccessStore(client, namespaceRoot({ root, namespace }));
-    const record = await store.read({ signal }).catch(ignoreCodes('no_auth'));
-    if (record?.state === 'planned') open.push(namespace);
-  }
-  if (open.length === 0) return;
-  output.note(
-    `Warning: access control is not enabled in ${count(open.length, 'other namespace')}: ${open.join(', ')}. Grant and apply roles in each, with --namespace.`,
-  );
 }
 
 function warnIfNotEnforced({ output }: Context, { state }: AccessRecord): void {

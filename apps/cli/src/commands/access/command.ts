@@ -1,11 +1,11 @@
 import { ROLES, type Role } from '@reeve/access/roles';
-import { Argument, type Command } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
 import { withThousands } from '../../output/format.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { applyAccess, changeAccess, checkAccess, INSPECTED_ZNODES_MAX, listAccess } from './actions.ts';
+import { applyAccess, changeAccess, checkAccess, INSPECTED_ZNODES_MAX, listAccess, type RawApply } from './actions.ts';
 
 /** `reeve access`: role-based access control. */
 export function addAccess(program: Command, act: Act): void {
@@ -44,17 +44,16 @@ export function addAccess(program: Command, act: Act): void {
       .command('apply')
       .summary('Enforce the roles')
       .description('Enforce the roles by setting the ACL of every znode. Safe to interrupt and run again.')
-      .option(
-        '--roles <file>',
-        'Replace all role assignments with those in this JSON file, as written by "reeve init"',
+      .option('--roles <file>', 'Replace all role assignments with those in this JSON file, as written by "reeve init"')
+      .addOption(
+        new Option(
+          '--all-namespaces',
+          'Also update the ACLs of every other namespace whose roles are in effect, as an upgrade requires',
+        ).conflicts('roles'),
       ),
   )
     .addHelpText('after', examples('reeve access apply --auth sasl:root:secret'))
     .action((raw: RawApply, self: Command) => act(self, (context) => applyAccess(context, raw)));
-}
-
-interface RawApply {
-  readonly roles?: string;
 }
 
 interface Change {

@@ -161,6 +161,18 @@ describe('changed()', () => {
     expect((await run(flow(true), { steps })).result).toEqual([false, true]);
   });
 
+  test('is false behind a wait that old code repeats in a manual retry, if the next step had failed', async () => {
+    const head = sequence(
+      ({ step }) => step('reserve', () => 1, { undo: () => {} }),
+      ({ waitForSignal }) => waitForSignal('go', { timeout: '1d' }),
+    );
+    const old = sequence(head, ({ step }) => step('charge', fail));
+    const retried = toResumedJournal(listAllEntries((await run(old)).steps));
+    const waiting = await run(old, { steps: retried, stopAfter: '1h' });
+    expect(waiting.outcome).toBe('suspended');
+    expect((await run(sequence(head, ask), { steps: waiting.steps })).result).toBe(false);
+  });
+
   test('leads the replay for an undo into the branch that the task took', async () => {
     const undone: string[] = [];
     const charge =

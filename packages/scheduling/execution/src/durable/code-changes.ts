@@ -7,6 +7,7 @@ import {
   isBlankJournal,
   JOURNAL_ENTRIES_MAX,
   listCleanUp,
+  listDiscardedCalls,
   parseUndoName,
   readChange,
   toChangeEntryName,
@@ -167,24 +168,25 @@ export class CodeChanges {
     const { replay } = this.#options;
     const isReceived = ({ name, state, order }: JournalEntry) => {
       if (order === undefined) return state === 'succeeded' && replay.hasClaimed(name);
-      const isReached =
-        replay.hasClaimed(name) || (name.startsWith(RESERVED_PREFIX) && parseUndoName(name) === undefined);
+      const isInternal = name.startsWith(RESERVED_PREFIX) && parseUndoName(name) === undefined;
+      const isReached = replay.hasClaimed(name) || (isInternal && !replay.order.hasBypassed(order));
       return isReached && order <= replay.order.lastDelivered;
     };
     return replay.entries.all.filter(isReceived).sort(({ order: a = 0 }, { order: b = 0 }) => a - b);
   }
 
   /**
-   * Finds how far the replay has come in the history of the older code. Ignores calls that this code has added, steps
+   * Finds how far the replay has come in the history of the older code. Ignores calls that this code has added, calls
    * that a manual retry repeats, and children, whose links do not name the submitting code: older records may lie
    * beyond any of them.
    */
   #findPosition(received: readonly JournalEntry[], change: string): Position {
     const { loaded } = this.#options;
     const indexes = new Map(loaded.entries.map(({ name }, index) => [name, index]));
+    const repeated = new Set(listDiscardedCalls(loaded.entries).map(({ name }) => name));
     const last = received.findLast(({ name }) => {
       const stored = loaded.entries[indexes.get(name) ?? -1];
-      return stored?.generation === undefined && this.#isOfOlderCode(stored, change);
+      return stored?.generation === undefined && !repeated.has(name) && this.#isOfOlderCode(stored, change);
     });
     if (last === undefined) return { index: -1, at: Number.NEGATIVE_INFINITY };
     const index = indexes.get(last.name) as number;
@@ -198,10 +200,10 @@ export class CodeChanges {
     const { replay, loaded } = this.#options;
     const { cleanUp, suspected } = listCleanUp(loaded.entries);
     const cleanUps = new Set<number | undefined>([...cleanUp, ...suspected]);
-    return loaded.entries
-      .slice(index + 1)
-      .filter(({ name }) => !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name))
-      .some(({ startedAt, order }) => startedAt >= at && !cleanUps.has(order));
+    const later = loaded.entries.slice(index + 1).filter(({ order }) => !cleanUps.has(order));
+    return [...later, ...listDiscardedCalls(loaded.entries)].some(
+      ({ name, startedAt }) => startedAt >= at && !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
+    );
   }
 }
 

@@ -83,6 +83,8 @@ export class OutcomeOrder {
   readonly #taken: Set<number>;
   /** The recorded numbers that the handler has not reached, ascending. */
   readonly #unreached: Set<number>;
+  /** The numbers that the pass does not wait for, until the handler reaches them after all. */
+  readonly #bypassed: Set<number>;
   readonly #lastRecorded: number;
   /** The last outcome that an earlier pass of this manual retry has recorded. */
   readonly #lastOfRun: number;
@@ -109,6 +111,7 @@ export class OutcomeOrder {
     const awaited = recorded.filter((order) => !skipped.has(order));
     this.#taken = new Set(recorded);
     this.#unreached = new Set(awaited);
+    this.#bypassed = skipped;
     this.#lastRecorded = recorded.at(-1) ?? 0;
     this.#lastTaken = Math.floor(this.#lastRecorded);
     this.#lastOfRun =
@@ -149,6 +152,11 @@ export class OutcomeOrder {
     return !this.#taken.has(this.lastDelivered + 1);
   }
 
+  /** Whether later outcomes are delivered although the handler has not made the call of this one. */
+  hasBypassed(order: number): boolean {
+    return this.#bypassed.has(order);
+  }
+
   /** Whether an outcome with a higher number is recorded, or about to be. */
   isRecordedAfter(order: number): boolean {
     return Math.max(this.#lastTaken, this.#lastRecorded, this.#position) > order;
@@ -168,6 +176,7 @@ export class OutcomeOrder {
   /** The turn of a recorded outcome. @param rank orders the outcomes that share a number */
   claim(order: number, rank = 0): Turn {
     const place = this.#toPlace(order, rank);
+    this.#bypassed.delete(order);
     if (place.loose === undefined && this.#unreached.delete(place.order)) this.#endPause();
     if (order !== UNNUMBERED && place.order < this.lastDelivered) this.#retracedAt = this.lastDelivered;
     this.#places.push(place);
@@ -371,6 +380,7 @@ export class OutcomeOrder {
       if (this.#pause !== pause) return;
       this.#pause = undefined;
       this.#options.onSkip?.([...this.#unreached]);
+      for (const order of this.#unreached) this.#bypassed.add(order);
       this.#unreached.clear();
       this.notify();
     });

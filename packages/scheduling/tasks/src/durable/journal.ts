@@ -7,6 +7,7 @@ export type { CodeStamp, StepLimits, StepWait } from '../records/journal-records
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './change-answers.ts';
 export * from './clean-up.ts';
+export * from './discarded-calls.ts';
 export * from './discarded-signals.ts';
 export * from './entry-names.ts';
 export * from './kept-outcomes.ts';

@@ -1,6 +1,7 @@
 import type { JournalEntry } from '../records/task.ts';
 import { reopenChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
+import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
 import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
@@ -36,7 +37,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     wait.closed === true && !caught.has(wait.order) && repeatedFailures.some((call) => hasOvertaken(call, wait));
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
-    if (name === EARLIER_RUNS_ENTRY || parseUndoName(name) !== undefined) return [];
+    if ([EARLIER_RUNS_ENTRY, DISCARDED_CALLS_ENTRY].includes(name) || parseUndoName(name) !== undefined) return [];
     // Keep the record of a child's failed undo, because the retry may end before it reads that child again.
     if (findFailedUndo(entry) !== undefined) return [entry];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
@@ -52,10 +53,8 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const kept = new Set(resumed);
   const first = entries.findIndex((entry) => entry.order !== undefined && !kept.has(entry));
   const keptBefore = entries.slice(0, first).filter((entry) => kept.has(entry)).length;
-  return [
-    ...(first === -1 ? resumed : reopenChanges(resumed, keptBefore - 1)),
-    ...describeEarlierRuns(entries, resumed),
-  ];
+  const all = [...resumed, ...describeDiscardedCalls(entries, resumed)];
+  return [...(first === -1 ? all : reopenChanges(all, keptBefore - 1)), ...describeEarlierRuns(entries, resumed)];
 }
 
 /**

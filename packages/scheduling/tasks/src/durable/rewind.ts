@@ -2,6 +2,7 @@
 import type { JournalEntry } from '../records/task.ts';
 import { readChange, reopenChanges } from './change-answers.ts';
 import { findRunEnd } from './clean-up.ts';
+import { DISCARDED_CALLS_ENTRY } from './discarded-calls.ts';
 import {
   EARLIER_RUNS_ENTRY,
   isRetryStep,
@@ -95,7 +96,7 @@ export function rewindJournal(
     (firstCall === -1 || at < firstCall) && readChange(entry)?.kind === 'new';
   const discarded = new Set([...later.filter((entry, at) => !isReopened(entry, at)), ...entries.filter(isOvertaken)]);
   const kept = entries.filter(
-    (entry) => !discarded.has(entry) && ![REWIND_ENTRY, LEFTOVERS_ENTRY].includes(entry.name),
+    (entry) => !discarded.has(entry) && ![REWIND_ENTRY, LEFTOVERS_ENTRY, DISCARDED_CALLS_ENTRY].includes(entry.name),
   );
   const steps = listRetrySteps(later).filter(({ kind }) => kind === 'step');
   const rewound = [...Object.entries(findRewoundSteps(entries) ?? {}), ...steps.map(({ name }) => [toHash(name), run])];

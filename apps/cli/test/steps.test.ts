@@ -24,6 +24,13 @@ test('renderSteps() shows undos, undone steps and hand-written clean-up steps', 
   expect(text).toMatch(/^reserve +step +undone.*\nstop +clean-up +succeeded.*\nundo reserve +undo +succeeded/m);
 });
 
+test('renderSteps() does not show the submit of a child as its success', () => {
+  const submit = { name: 'reeve:child ship', kind: 'step', state: 'succeeded', startedAt: 0 } as const;
+  expect(renderSteps([submit], { colors, width: 80 }, { now: 9, isFinished: true })).toMatch(
+    /^child ship +step +submitted/m,
+  );
+});
+
 test('renderSteps() shows the release that began a wait, and each one that has run a step', () => {
   const takenOver = { state: 'succeeded', startedAt: 0, release: 'v2', beganOn: 'v1', takenOver: true } as const;
   const steps = [

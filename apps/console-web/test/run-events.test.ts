@@ -32,6 +32,11 @@ describe('listEvents()', () => {
     ]);
   });
 
+  test('does not show the submit of a child as its success', () => {
+    const steps = [{ name: 'reeve:child ship', kind: 'step', state: 'succeeded', startedAt: 2_000 } as const];
+    expect(listEvents(reportOf({}), { steps, signals: [] }, NOW).at(-1)).toMatchObject({ word: 'submitted' });
+  });
+
   test('shows the delay, the queue, the attempt and the backoff of a retrying task', () => {
     expect(rowsOf(reportOf({ attempts: [failed], retry }, { notBefore: 2_000 }))).toEqual([
       ['Delay', 'delayed', 1_000, 2_000],

@@ -1,5 +1,5 @@
 import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
-import { listEntryReleases, listUndoneSteps, toStepLabel } from '@reeve/tasks/journal';
+import { listEntryReleases, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { formatElapsed } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
@@ -91,8 +91,9 @@ function toKind({ kind, undoes, cleanUp }: JournalEntry): string {
   return undoes === undefined ? (cleanUp ? 'clean-up' : kind) : 'undo';
 }
 
-function toState({ kind, state, signal, error, closed }: JournalEntry, { isFinished }: StepsView): string {
+function toState({ name, kind, state, signal, error, closed }: JournalEntry, { isFinished }: StepsView): string {
   if (state === 'failed') return error?.code === 'aborted' ? 'cancelled' : state;
+  if (state === 'succeeded' && parseChildEntryName(name) !== undefined) return 'submitted';
   if (state === 'succeeded') return kind === 'signal' && signal === undefined ? 'timed out' : state;
   if (isFinished) return 'discarded';
   if (closed) return 'closed';

@@ -114,7 +114,9 @@ export function listEvents(task: TaskReport, journal: Journal | undefined, now: 
   const undone = listUndoneSteps(userSteps(journal));
   const recorded = userSteps(journal).map((entry): RunEvent => {
     const event = toStepEvent(entry, task.status?.finishedAt, now);
-    return undone.has(entry.name) ? { ...event, status: 'cancelled', word: 'undone' } : event;
+    if (undone.has(entry.name)) return { ...event, status: 'cancelled', word: 'undone' };
+    const isSubmit = entry.state === 'succeeded' && parseChildEntryName(entry.name) !== undefined;
+    return isSubmit ? { ...event, word: 'submitted' } : event;
   });
   const steps = withLimitWaits(withRunningSteps(recorded, task), task);
   const signals = (journal?.signals ?? []).map(toSignalEvent);

@@ -98,6 +98,26 @@ test('changed() is false if only the first of two failed runs had passed it', as
   expect(await retryOnNewCode([passedOnce], { failures: 2 })).toEqual([false]);
 }, 60_000);
 
+test('changed() is false behind a finally block that a second failed run has repeated', async () => {
+  const flaky = failingIn(2, 'reserve');
+  const guarded: Flow = async (context) => {
+    try {
+      await flaky(context);
+    } finally {
+      await context.step('unlock', () => 0);
+    }
+  };
+  const passedOnce = { name: 'passed once', before: [guarded], after: [charge, failingMail] };
+  expect(await retryOnNewCode([passedOnce], { failures: 2 })).toEqual([false]);
+}, 60_000);
+
+test('changed() is true behind a child that was undone in two runs that failed before it', async () => {
+  let calls = 0;
+  const check: Flow = ({ step }) => step('check', () => ++calls > 2 || fail());
+  const early = { name: 'early', before: [child('pack', 'reserve', { undo }), check], after: [] };
+  expect(await retryOnNewCode([early], { failures: 2 })).toEqual([true]);
+}, 60_000);
+
 test('changed() is true if the task had failed before it', async () => {
   const early = { name: 'early', before: [reserve, failingIn(1, 'quote')], after: [] };
   expect(await retryOnNewCode([early])).toEqual([true]);

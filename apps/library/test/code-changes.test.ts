@@ -173,6 +173,46 @@ describe('changed()', () => {
     expect((await run(sequence(head, ask), { steps: waiting.steps })).result).toBe(false);
   });
 
+  test('is false in a manual retry, if a parallel branch replays a record that is later than the old step', async () => {
+    const check: Flow = ({ step }) =>
+      step('check', ({ attempt }) => attempt > 1 || fail(), { undo: () => {}, retries: 1, backoff: '1m' });
+    const flow =
+      (pay: Flow, mail: () => unknown): Flow =>
+      (context) =>
+        Promise.all([sequence(check, pay)(context), sequence(nap, ({ step }) => step('mail', mail))(context)]);
+    const steps = toResumedJournal(listAllEntries((await run(flow(quote, fail))).steps));
+    expect(
+      (
+        await run(
+          flow(ask, () => 0),
+          { steps },
+        )
+      ).result,
+    ).toEqual([false, 0]);
+  });
+
+  test('is false in a manual retry, if the old step followed the failure and so looks like a clean-up', async () => {
+    const flow =
+      (pay: Flow, check: () => unknown): Flow =>
+      async (context) => {
+        await context.step('reserve', () => 1, { undo: () => {} });
+        const checking = context.step('check', check);
+        await nap(context);
+        const paid = pay === ask ? await ask(context) : await context.step('charge', () => 1);
+        await checking;
+        return paid;
+      };
+    const steps = toResumedJournal(listAllEntries((await run(flow(quote, fail))).steps));
+    expect(
+      (
+        await run(
+          flow(ask, () => 0),
+          { steps },
+        )
+      ).result,
+    ).toBe(false);
+  });
+
   test('leads the replay for an undo into the branch that the task took', async () => {
     const undone: string[] = [];
     const charge =

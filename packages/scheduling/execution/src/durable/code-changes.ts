@@ -8,9 +8,11 @@ import {
   JOURNAL_ENTRIES_MAX,
   listCleanUp,
   listDiscardedCalls,
+  parseChildEntryName,
   parseUndoName,
   readChange,
   toChangeEntryName,
+  toRunKey,
 } from '@reeve/tasks/journal';
 import { checkName, isRetired, RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
@@ -51,6 +53,8 @@ interface Position {
   readonly index: number;
   readonly at: number;
 }
+
+const START: Position = { index: -1, at: Number.NEGATIVE_INFINITY };
 
 /**
  * Implements `context.changed()`. An answer has no number among the outcomes. It is delivered before any other outcome, so
@@ -150,6 +154,7 @@ export class CodeChanges {
     if (this.#hasRecordAfter(position)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
       ...keys,
+      ...listRunKeys(replay),
       ...listCleanUpChildren(loaded),
     ]);
     if (lastSubmitAt !== undefined && lastSubmitAt >= position.at) return true;
@@ -176,30 +181,26 @@ export class CodeChanges {
   }
 
   /**
-   * Finds how far the replay has come in the history of the older code. Ignores calls that this code has added, calls
-   * that a manual retry repeats, and children, whose links do not name the submitting code: older records may lie
-   * beyond any of them.
+   * Finds how far the replay has come in the history of the older code. Ignores calls that this code has added, and
+   * children, whose links do not name the submitting code: older records may lie beyond any of them. A manual retry
+   * that repeats calls leaves the recorded order, so then any record that the pass has not reached may lie ahead.
    */
   #findPosition(received: readonly JournalEntry[], change: string): Position {
     const { loaded } = this.#options;
+    if (hasRepeatedCalls(loaded)) return START;
     const indexes = new Map(loaded.entries.map(({ name }, index) => [name, index]));
-    const repeated = new Set(listDiscardedCalls(loaded.entries).map(({ name }) => name));
-    const last = received.findLast(({ name }) => {
-      const stored = loaded.entries[indexes.get(name) ?? -1];
-      return stored?.generation === undefined && !repeated.has(name) && this.#isOfOlderCode(stored, change);
-    });
-    if (last === undefined) return { index: -1, at: Number.NEGATIVE_INFINITY };
+    const last = received.findLast(({ name }) => this.#isOfOlderCode(loaded.entries[indexes.get(name) ?? -1], change));
+    if (last === undefined) return START;
     const index = indexes.get(last.name) as number;
     // For a call that other code has taken over, use its start: a manual retry may have finished it long after the
     // later calls.
     return { index, at: (loaded.entries[index]?.takenOver ? undefined : last.finishedAt) ?? last.startedAt };
   }
 
-  /** Whether a step or wait that this pass has not reached began after the position. The clean-up of a failure is no progress. */
+  /** Whether a step or wait that this pass has not reached began after the position. A certain clean-up is no progress. */
   #hasRecordAfter({ index, at }: Position): boolean {
     const { replay, loaded } = this.#options;
-    const { cleanUp, suspected } = listCleanUp(loaded.entries);
-    const cleanUps = new Set<number | undefined>([...cleanUp, ...suspected]);
+    const cleanUps = new Set<number | undefined>(listCleanUp(loaded.entries).cleanUp);
     const later = loaded.entries.slice(index + 1).filter(({ order }) => !cleanUps.has(order));
     return [...later, ...listDiscardedCalls(loaded.entries)].some(
       ({ name, startedAt }) => startedAt >= at && !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
@@ -210,4 +211,20 @@ export class CodeChanges {
 function listCleanUpChildren({ entries }: LoadedJournal): readonly string[] {
   const inherited = findEarlierRuns(entries)?.children.map(({ key }) => key) ?? [];
   return [...inherited, ...(findRunEnd(entries)?.cleanUpChildren ?? [])];
+}
+
+function hasRepeatedCalls({ entries }: LoadedJournal): boolean {
+  const hasDiscarded = findEarlierRuns(entries) !== undefined || listDiscardedCalls(entries).length > 0;
+  return hasDiscarded || entries.some(({ generation }) => generation !== undefined);
+}
+
+/** The keys in all runs of the children with an `undo` that this pass has submitted. */
+function listRunKeys(replay: Replay): readonly string[] {
+  return replay.entries.all.flatMap((entry) => {
+    const key = parseChildEntryName(entry.name);
+    if (key === undefined || !replay.hasClaimed(entry.name)) return [];
+    return Array.from({ length: (entry.generation ?? 0) + 1 }, (_, generation) =>
+      toRunKey(key, { ...entry, generation }),
+    );
+  });
 }

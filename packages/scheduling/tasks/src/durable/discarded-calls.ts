@@ -21,8 +21,7 @@ export function describeDiscardedCalls(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const { cleanUp, suspected } = listCleanUp(entries);
-  const cleanUps = new Set<number | undefined>([...cleanUp, ...suspected]);
+  const cleanUps = new Set<number | undefined>(listCleanUp(entries).cleanUp);
   const kept = new Set(resumed.map(({ name }) => name));
   const added = entries.filter((entry) => isRetryStep(entry) && !kept.has(entry.name) && !cleanUps.has(entry.order));
   const calls = new Map<string, DiscardedCall>(

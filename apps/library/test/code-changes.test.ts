@@ -176,10 +176,12 @@ describe('changed()', () => {
   test('is false in a manual retry, if a parallel branch replays a record that is later than the old step', async () => {
     const check: Flow = ({ step }) =>
       step('check', ({ attempt }) => attempt > 1 || fail(), { undo: () => {}, retries: 1, backoff: '1m' });
+    const pack: Flow = ({ step }) =>
+      step('pack', ({ attempt }) => attempt > 1 || fail(), { retries: 1, backoff: '1d' });
     const flow =
       (pay: Flow, mail: () => unknown): Flow =>
       (context) =>
-        Promise.all([sequence(check, pay)(context), sequence(nap, ({ step }) => step('mail', mail))(context)]);
+        Promise.all([sequence(check, pay)(context), sequence(pack, ({ step }) => step('mail', mail))(context)]);
     const steps = toResumedJournal(listAllEntries((await run(flow(quote, fail))).steps));
     expect(
       (
@@ -428,6 +430,26 @@ describe('a task that has taken the new branch', () => {
     const onOld = await run(sequence(quote, startLater, effect('old'), nap), { steps, stopAfter: '1h' });
     await run(v2, { steps: onOld.steps });
     expect(effects).toEqual(['old']);
+  });
+
+  test('is not retried by rolled-back code behind an undone step, until the retry discards its new step', async () => {
+    const order = durableHandler({
+      run: async (isUp: boolean, context) => {
+        await effect('reserve')(context);
+        if (await context.changed('pricing')) await context.step('new', () => effects.push('new'));
+        await context.step('ship', () => isUp || fail());
+      },
+    });
+    const isNew = ({ name }: JournalEntry) => Number(['new', 'ship'].includes(name));
+    const inRecordedOrder = (steps: readonly JournalEntry[]) =>
+      listAllEntries(steps).toSorted((a, b) => isNew(a) - isNew(b));
+    const steps = toResumedJournal(inRecordedOrder((await runHandler(order, false)).steps));
+    const rolledBack = sequence(effect('reserve'), effect('old'));
+    effects.length = 0;
+    expect([await run(rolledBack, { steps }), effects]).toMatchObject([handedBack, []]);
+    expect([(await runHandler(order, true, { steps })).outcome, effects.splice(0)]).toEqual(['succeeded', ['reserve']]);
+    await run(rolledBack, { steps: toResumedJournal(rewindJournal(steps, { step: 'new', run: 2, toHash: String })) });
+    expect(effects).toEqual(['reserve', 'old']);
   });
 
   test('stays bound after a plain retry, unless that repeats a step before the call', async () => {

@@ -101,7 +101,12 @@ export class CodeChanges {
     if (recorded !== undefined && recorded.kind !== 'reopened') return recorded.kind !== 'old';
     const taken: ChangeAnswer = retired
       ? { kind: 'retired' }
-      : { kind: 'new', submits: history.children.length, ...(this.#mayBeSkipped(past) && { isInBlock: true }) };
+      : {
+          kind: 'new',
+          submits: history.children.length,
+          ...(this.#mayBeSkipped(past) && { isInBlock: true }),
+          ...(identity.hasLiteralCall(name) && { isLiteral: true }),
+        };
     // Let parallel branches make their calls first. Their records would otherwise look like progress beyond this call.
     await turn.reach();
     if (over.aborted) return undefined;

@@ -45,6 +45,11 @@ export class CodeIdentity {
     this.#coversHelpers = (release ?? codeId) !== undefined;
   }
 
+  /** Whether `changed(name)` stands in the handler's own text. */
+  hasLiteralCall(name: string): boolean {
+    return this.#changes.has(name);
+  }
+
   /** Whether the code that made a record is known to have had the call `changed(name)`. */
   hadCall(record: CodeStamp | undefined, name: string): boolean {
     if (record === undefined || record.sourceHash !== this.stamp.sourceHash) return false;

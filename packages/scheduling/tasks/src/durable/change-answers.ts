@@ -1,5 +1,6 @@
 /** The recorded answers of `context.changed()`. */
 import type { JournalEntry } from '../records/task.ts';
+import { listCleanUp } from './clean-up.ts';
 import { ORDER_PREFIX } from './entry-names.ts';
 
 const CHANGE_PREFIX = `${ORDER_PREFIX}of change `;
@@ -12,12 +13,14 @@ export type ChangeAnswer =
       readonly submits: number;
       /** Marks a call in a `catch` or `finally` block that a replay may skip, because no failed step has led there. */
       readonly isInBlock?: true;
+      /** Marks a call that stands in the handler's own text. */
+      readonly isLiteral?: true;
     }
   | { readonly kind: 'old' }
   /** The task takes the new branch, which is the only one that is left. */
   | { readonly kind: 'retired' }
   /** A manual retry has started the new branch over. Code without the call may take the task, and leave records after `since`. */
-  | { readonly kind: 'reopened'; readonly since: number };
+  | { readonly kind: 'reopened'; readonly since: number; readonly isLiteral?: true };
 
 export function toChangeEntryName(change: string): string {
   return CHANGE_PREFIX + change;
@@ -35,6 +38,19 @@ export function readChange({ name, value }: JournalEntry): (ChangeAnswer & { rea
  */
 export function reopenChanges(entries: readonly JournalEntry[], index: number): readonly JournalEntry[] {
   const since = entries.reduce((last, { startedAt, finishedAt = startedAt }) => Math.max(last, finishedAt), 0) + 1;
-  const value: ChangeAnswer = { kind: 'reopened', since };
-  return entries.map((entry, at) => (at > index && readChange(entry)?.kind === 'new' ? { ...entry, value } : entry));
+  return entries.map((entry, at) => {
+    const answer = readChange(entry);
+    if (at <= index || answer?.kind !== 'new') return entry;
+    const value: ChangeAnswer = { kind: 'reopened', since, ...(answer.isLiteral && { isLiteral: true }) };
+    return { ...entry, value };
+  });
+}
+
+/** Whether the retry that has reopened the answer at `index` keeps a step that may belong to the new branch. */
+export function keepsNewBranch(entries: readonly JournalEntry[], index: number, since: number): boolean {
+  const cleanUps = new Set<number | undefined>(listCleanUp(entries).cleanUp);
+  return entries
+    .slice(index + 1)
+    .filter(({ kind, name }) => kind === 'step' && !name.startsWith('reeve:'))
+    .some(({ state, startedAt, order }) => state === 'succeeded' && startedAt < since && !cleanUps.has(order));
 }

@@ -131,3 +131,30 @@ test.each([{ from: 'reserve' }, { fresh: true }])(
   },
   60_000,
 );
+
+test.each(['step', 'child'])(
+  'a caught failure of a %s outlasts a retry that fails before it',
+  async (kind) => {
+    const effects: string[] = [];
+    const card = () => effects.push('card') > 1 || fail();
+    const pay: Flow = kind === 'step' ? ({ step }) => step('card', card) : child('card', 'card');
+    const [flakyReserve, ship] = [failingIn(2, 'reserve'), failingIn(1, 'ship')];
+    const order = durableHandler({
+      async run(_: null, context) {
+        await flakyReserve(context);
+        await pay(context).catch(() => context.step('invoice', () => effects.push('invoice')));
+        await ship(context);
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order, card } });
+    atTestEnd(stop);
+    const task = await reeve.submit('order', null);
+    for (const step of ['ship', 'reserve']) {
+      expect((await task.finished()).error?.message).toContain(step);
+      await task.retry();
+    }
+    await task.result();
+    expect(effects).toEqual(['card', 'invoice']);
+  },
+  60_000,
+);

@@ -339,6 +339,7 @@ describe('a task that has taken the new branch', () => {
       async (context) => {
         try {
           await context.step('price', () => isUp || fail());
+          await quote(context);
         } catch {
           await context.changed('pricing');
           throw new Error('no price');
@@ -432,27 +433,40 @@ describe('a task that has taken the new branch', () => {
     expect(effects).toEqual(['old']);
   });
 
-  test('is not retried by rolled-back code behind an undone step, until the retry discards its new step', async () => {
-    const order = durableHandler({
-      run: async (isUp: boolean, context) => {
-        await effect('reserve')(context);
-        if (await context.changed('pricing')) await context.step('new', () => effects.push('new'));
-        await context.step('ship', () => isUp || fail());
-      },
-    });
-    const isNew = ({ name }: JournalEntry) => Number(['new', 'ship'].includes(name));
-    const inRecordedOrder = (steps: readonly JournalEntry[]) =>
-      listAllEntries(steps).toSorted((a, b) => isNew(a) - isNew(b));
-    const steps = toResumedJournal(inRecordedOrder((await runHandler(order, false)).steps));
-    const rolledBack = sequence(effect('reserve'), effect('old'));
-    effects.length = 0;
-    expect([await run(rolledBack, { steps }), effects]).toMatchObject([handedBack, []]);
-    expect([(await runHandler(order, true, { steps })).outcome, effects.splice(0)]).toEqual(['succeeded', ['reserve']]);
-    await run(rolledBack, { steps: toResumedJournal(rewindJournal(steps, { step: 'new', run: 2, toHash: String })) });
-    expect(effects).toEqual(['reserve', 'old']);
+  const reserve = effect('reserve');
+  const retryAfter = async (flow: Flow) => toResumedJournal(listAllEntries(await begin(sequence(flow, fail))));
+
+  test.each<[string, Flow]>([
+    ['step', effect('old')],
+    ['child', child('old')],
+    ['wait', nap],
+  ])('repeats an undone step on code without the call, but is handed back at the old %s', async (_, old) => {
+    const saga = sequence(reserve, branch(quote, old));
+    const held = await run(sequence(reserve, old), { steps: await retryAfter(saga), children });
+    expect([held, effects]).toMatchObject([handedBack, ['reserve']]);
+    expect([(await run(saga, { steps: held.steps })).result, effects]).toEqual([1, ['reserve']]);
   });
 
-  test('stays bound after a plain retry, unless that repeats a step before the call', async () => {
+  test('cleans up and fails if a retry gets no further than an undone step before the call', async () => {
+    const failing: Flow = async (context) => {
+      try {
+        await context.step('reserve', fail);
+      } finally {
+        await context.step('unlock', () => effects.push('unlock'));
+      }
+    };
+    const { outcome } = await run(failing, { steps: await retryAfter(sequence(reserve, ask)) });
+    expect([outcome, effects]).toEqual(['failed', ['unlock']]);
+  });
+
+  test('starts a new step of a parallel branch once a retry has reached the call', async () => {
+    const saga = sequence(reserve, effect('check'), ask);
+    const parallel: Flow = (context) => Promise.all([effect('mail')(context), saga(context)]);
+    const { outcome } = await run(parallel, { steps: await retryAfter(saga) });
+    expect([outcome, effects]).toEqual(['succeeded', ['reserve', 'check', 'mail']]);
+  });
+
+  test('stays bound after a plain retry', async () => {
     const retry = async (flow: Flow) => toResumedJournal(listAllEntries(await begin(sequence(flow, ask, fail))));
     expect(await run(v1, { steps: await retry(quote) })).toMatchObject(handedBack);
     const saga = sequence(effect('reserve'), ask);
@@ -503,4 +517,15 @@ test('changed() is false behind an added call if a submit or its result, which l
   atTestEnd(stop);
   const tasks = await Promise.all(cases.map((_, index) => reeve.submit('order', index)));
   expect(await Promise.all(tasks.map((task) => task.result()))).toEqual(cases.map(() => false));
+}, 60_000);
+
+test('a worker with an error listener still identifies the text of a handler', async () => {
+  const order = durableHandler({
+    run: async (_: null, context) => (await context.changed('pricing')) && quote(context),
+  });
+  const { reeve, stop } = await startReeve({ handlers: { order }, onError: () => {} });
+  atTestEnd(stop);
+  const task = await reeve.submit('order', null);
+  await task.result();
+  expect((await task.steps()).entries).toMatchObject([{ sourceHash: expect.any(String) }]);
 }, 60_000);

@@ -1,6 +1,6 @@
 import { deferred } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import { keepsNewBranch, readChange } from '@reeve/tasks/journal';
+import { readChange } from '@reeve/tasks/journal';
 import type { CodeIdentity } from './code-identity.ts';
 import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
@@ -22,22 +22,13 @@ export class ChangeGate implements Gate {
    * call, which may be commented out or behind a flag. One exception: a replay may never enter a `catch` or `finally`
    * block that an unrecorded error led to. A call there is not required if this code is known to be the code that
    * recorded it.
-   *
-   * A manual retry that repeats an earlier step has to run it before the call, so there only the text can show a rollback.
    */
   static wrap(replay: Replay, identity: CodeIdentity, inner: Gate | undefined): Gate | undefined {
-    const toMissing = (
-      entry: JournalEntry,
-      index: number,
-      entries: readonly JournalEntry[],
-    ): (readonly [string, number])[] => {
+    const toMissing = (entry: JournalEntry) => {
       const answer = readChange(entry);
-      if (answer?.kind === 'reopened') {
-        const isRolledBack = answer.isLiteral === true && !identity.hasLiteralCall(answer.change);
-        return isRolledBack && keepsNewBranch(entries, index, answer.since) ? [[answer.change, 0]] : [];
-      }
-      const isMissing = answer?.kind === 'new' && !(answer.isInBlock && identity.hadCall(entry, answer.change));
-      return isMissing ? [[answer.change, answer.submits]] : [];
+      const isMissing =
+        answer?.kind === 'new' && !answer.isRetried && !(answer.isInBlock && identity.hadCall(entry, answer.change));
+      return isMissing ? [[answer.change, answer.submits] as const] : [];
     };
     const missing = replay.entries.all.flatMap(toMissing);
     return missing.length === 0 ? inner : new ChangeGate(replay, new Map(missing), inner);

@@ -79,6 +79,7 @@ export class CodeChanges {
     }
     const retired = isRetired(name, options);
     replay.gate?.confirm?.(name);
+    replay.pendingChanges?.confirm(name);
     const turn = replay.order.claim(UNNUMBERED, call.index);
     const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired, past });
     this.#answers.set(name, answering);
@@ -98,24 +99,22 @@ export class CodeChanges {
     const entry = { name: toChangeEntryName(name), kind: 'step', state: 'succeeded', ...identity.stamp } as const;
     const stored = entries.find(entry.name);
     const recorded = stored && readChange(stored);
-    if (recorded !== undefined && recorded.kind !== 'reopened') return recorded.kind !== 'old';
+    const isRetried = recorded?.kind === 'new' && recorded.isRetried === true;
+    if (recorded !== undefined && recorded.kind !== 'reopened' && !isRetried) return recorded.kind !== 'old';
     const taken: ChangeAnswer = retired
       ? { kind: 'retired' }
-      : {
-          kind: 'new',
-          submits: history.children.length,
-          ...(this.#mayBeSkipped(past) && { isInBlock: true }),
-          ...(identity.hasLiteralCall(name) && { isLiteral: true }),
-        };
+      : { kind: 'new', submits: history.children.length, ...(this.#mayBeSkipped(past) && { isInBlock: true }) };
     // Let parallel branches make their calls first. Their records would otherwise look like progress beyond this call.
     await turn.reach();
     if (over.aborted) return undefined;
     const hasPassed = () =>
-      recorded === undefined ? this.#mayHavePassed(name) : this.#hasRecordAfter({ index: -1, at: recorded.since });
+      recorded?.kind === 'reopened'
+        ? this.#hasRecordAfter({ index: -1, at: recorded.since })
+        : this.#mayHavePassed(name);
     return suspender.work(async () => {
       // A retired call always takes the new branch. Tasks begun by a later release, which has dropped the call, have no
       // answer recorded, and would be mistaken for tasks on the old branch.
-      const isNew = retired || !(await hasPassed());
+      const isNew = retired || isRetried || !(await hasPassed());
       await entries.record({ ...entry, value: isNew ? taken : { kind: 'old' }, startedAt: journal.now() });
       return isNew;
     });
@@ -179,7 +178,7 @@ export class CodeChanges {
     const isReceived = ({ name, state, order }: JournalEntry) => {
       if (order === undefined) return state === 'succeeded' && replay.hasClaimed(name);
       const isInternal = name.startsWith(RESERVED_PREFIX) && parseUndoName(name) === undefined;
-      const isReached = replay.hasClaimed(name) || (isInternal && !replay.order.hasBypassed(order));
+      const isReached = replay.hasClaimed(name) || (isInternal && replay.order.hasReached(order));
       return isReached && order <= replay.order.lastDelivered;
     };
     return replay.entries.all.filter(isReceived).sort(({ order: a = 0 }, { order: b = 0 }) => a - b);

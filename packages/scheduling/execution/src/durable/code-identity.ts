@@ -45,9 +45,9 @@ export class CodeIdentity {
     this.#coversHelpers = (release ?? codeId) !== undefined;
   }
 
-  /** Whether `changed(name)` stands in the handler's own text. */
-  hasLiteralCall(name: string): boolean {
-    return this.#changes.has(name);
+  /** Whether this code is known to have the call `changed(name)` that has recorded an answer. */
+  hasCall(answer: CodeStamp, name: string): boolean {
+    return this.#changes.has(name) || this.hadCall(answer, name);
   }
 
   /** Whether the code that made a record is known to have had the call `changed(name)`. */

@@ -297,6 +297,7 @@ export class DurableAttempt {
     const replay = new Replay({
       ...options,
       createGate: (pass) => ChangeGate.wrap(pass, this.#identity, options.createGate?.(pass)),
+      identity: this.#identity,
       host,
       pace: this.#hooks?.pace ?? createPace(this.#journal),
       attemptSignal: attempt.signal,
@@ -388,6 +389,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
         return toSkippedWait(name, recorded?.signals ?? request.signals);
       const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
       if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
+      if (replay.pendingChanges?.holds(name, call)) await replay.pendingChanges.wait();
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
     };
@@ -420,7 +422,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       const past = history.begin({ child: String(options?.childKey), work });
       const submit = (call: Call) => {
         if (!call.isCancellable && history.continuesBatch(past)) return replay.interruption.hold(call);
-        const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given });
+        const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given, past });
         return (options && replay.repeatedCleanUps?.submit(past, options, send)) ?? send(options);
       };
       return replay.expose(replay.track('work', submit), past);

@@ -49,6 +49,7 @@ interface SubmitRequest {
   readonly handler: SubmittedHandler;
   readonly payload: unknown;
   readonly options: DurableChildOptions | undefined;
+  readonly past: PastCall;
 }
 
 type Statuses = Readonly<Partial<Record<TaskId, TaskStatus>>>;
@@ -95,7 +96,7 @@ export class DurableChildren {
    *
    * @throws MisuseError
    */
-  submit(call: Call, { handler, payload, options: passed }: SubmitRequest): Promise<DurableChild> {
+  submit(call: Call, { handler, payload, options: passed, past }: SubmitRequest): Promise<DurableChild> {
     const options = passed ?? ({} as DurableChildOptions);
     const { replay, outcomes, steps } = this.#parent;
     const { detach = false, undo, ...given } = options;
@@ -114,7 +115,9 @@ export class DurableChildren {
     if (key !== childKey) given.childKey = this.#claim(key, handlerName);
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
-    const place = () => request(replay, () => this.#place(key, submission, entry));
+    const send = () => request(replay, () => this.#place(key, submission, entry));
+    const isHeld = replay.pendingChanges?.holds(toChildEntryName(childKey), call, past) === true;
+    const place = isHeld ? () => awaitChanges(this.#parent, key).then(send) : send;
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || replay.gate?.isOpen !== false
         ? place()
@@ -377,6 +380,12 @@ async function admitSubmit(
   if ((await gate.skipsCall?.()) && (await request(replay, () => hasChild(parent, key)))) return true;
   await gate.enter(call);
   return gate.isOpen;
+}
+
+/** A child without an `undo` has no entry, so only its task shows that an earlier run has submitted it. */
+async function awaitChanges(parent: Parent, key: string): Promise<void> {
+  const { replay } = parent;
+  if (!(await request(replay, () => hasChild(parent, key)))) await replay.pendingChanges?.wait();
 }
 
 async function hasChild(parent: Parent, key: string): Promise<boolean> {

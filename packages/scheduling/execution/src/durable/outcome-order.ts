@@ -152,9 +152,9 @@ export class OutcomeOrder {
     return !this.#taken.has(this.lastDelivered + 1);
   }
 
-  /** Whether later outcomes are delivered although the handler has not made the call of this one. */
-  hasBypassed(order: number): boolean {
-    return this.#bypassed.has(order);
+  /** Whether the handler has made the call of a recorded outcome. Later ones may have been delivered without it. */
+  hasReached(order: number): boolean {
+    return !this.#bypassed.has(order) && !this.#unreached.has(order);
   }
 
   /** Whether an outcome with a higher number is recorded, or about to be. */

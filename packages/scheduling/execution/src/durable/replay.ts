@@ -10,6 +10,7 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import { CallHistory, type PastCall } from './call-history.ts';
+import type { CodeIdentity } from './code-identity.ts';
 import { ABORTED, DurableWaits } from './durable-waits.ts';
 import type { Gate } from './gate.ts';
 import { Interruption } from './interruption.ts';
@@ -20,6 +21,7 @@ import { MisuseError, misuse } from './misuse-error.ts';
 import { OpenBlock } from './open-block.ts';
 import { OrderLog } from './order-log.ts';
 import { OutcomeOrder } from './outcome-order.ts';
+import { PendingChanges } from './pending-changes.ts';
 import { Rejections, WatchedPromise } from './rejections.ts';
 import { RepeatedCleanUps } from './repeated-clean-ups.ts';
 import { runThen } from './run-then.ts';
@@ -60,6 +62,7 @@ export interface ReplayOptions {
   /** Frees the attempt's slot until the returned function is called. */
   readonly onIdle: (() => () => void) | undefined;
   readonly createGate?: ((replay: Replay) => Gate | undefined) | undefined;
+  readonly identity: CodeIdentity;
   /** Set if this pass runs the `undo` functions that the other one has collected. */
   readonly undoesFor?: Replay | undefined;
 }
@@ -85,6 +88,7 @@ export class Replay {
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
   readonly gate: Gate | undefined;
+  readonly pendingChanges: PendingChanges | undefined;
   readonly undoesFor: Replay | undefined;
   /** Present after a manual retry that has inherited a clean-up, a caught failure, a step to undo or outcomes that followed an undone one. */
   readonly earlierRuns: EarlierRuns | undefined;
@@ -164,6 +168,7 @@ export class Replay {
     });
     this.waits = new DurableWaits(this);
     this.gate = options.createGate?.(this);
+    this.pendingChanges = PendingChanges.create(this, options.identity);
   }
 
   /** Aborted when the pass has ended. */

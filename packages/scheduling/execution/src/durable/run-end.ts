@@ -8,6 +8,7 @@ import {
   INTERRUPTION_ENTRY,
   isHandlerStep,
   isSignalTimeout,
+  isStepEntry,
   KEPT_MAX,
   RUN_END_ENTRY,
   type RunEnd,
@@ -85,11 +86,16 @@ export async function recordRunEnd(
   ];
   const awaited = roles.caughtChildren.flatMap(({ taskIds }) => taskIds);
   const children = awaited.length <= SETTLED_CHILDREN_MAX ? roles.caughtChildren : [];
-  const settledChildren = children.length === 0 ? [] : awaited;
+  const unreached = listUnreachedFailures(replay);
+  const inherited = unreached.every(isStepEntry) ? [] : (earlierRuns?.settledChildren ?? []);
+  const settledChildren = [...new Set([...inherited, ...(children.length === 0 ? [] : awaited)])].slice(
+    0,
+    SETTLED_CHILDREN_MAX,
+  );
   const lists = {
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
-    caught: [...merge('caught'), ...children.map(({ order }) => order)],
+    caught: [...merge('caught'), ...[...children, ...unreached].flatMap(({ order }) => order ?? [])],
     doubtful: merge('doubtful'),
     guarded: [...new Set([...previous.guarded, ...toOrders(roles.guarded)])],
     cleanUpChildren: [
@@ -120,6 +126,14 @@ export async function recordRunEnd(
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }
 
+/** The caught failures of earlier runs that this pass has not come to. What the handler has built on them still stands. */
+function listUnreachedFailures({ entries, earlierRuns, order: outcomes }: Replay): readonly JournalEntry[] {
+  if (earlierRuns === undefined) return [];
+  return entries.all
+    .filter((entry) => entry.state === 'failed' || isSignalTimeout(entry))
+    .filter(({ order }) => order !== undefined && order <= earlierRuns.lastOrder && !outcomes.hasReached(order));
+}
+
 /** The entry is `failed`, so that a manual retry deletes it. */
 export async function writeRunEnd({ entries, journal }: Replay, value: RunEnd): Promise<void> {
   await entries.record({ name: RUN_END_ENTRY, kind: 'step', state: 'failed', value, startedAt: journal.now() });
@@ -143,8 +157,7 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
     isSignalTimeout(entry) ? toReopenedWait(entry) : { ...toReopened(entry, entry.generation), ...pickUndoable(entry) };
   if (doubtful.length === 0) return false;
   const { all } = entries;
-  // Reopen the later `changed()` answers too. Otherwise `ChangeGate` would block these calls until the replay reached
-  // those.
+  // `ChangeGate` would otherwise block these calls until the replay reached the later `changed()` answers.
   const answers = reopenChanges(all, all.indexOf(doubtful[0] as JournalEntry)).filter((entry, at) => entry !== all[at]);
   await Promise.all([...answers, ...doubtful.map(reopen)].map((entry) => entries.record(entry)));
   return true;

@@ -174,7 +174,8 @@ function withErrorListener(
         return report(error, context);
       }
     };
-    return [name, { ...one, run, onFailure }] as const;
+    // Copies `HANDLER_SOURCE`, which identifies the code of a durable handler.
+    return [name, { ...one, run: Object.assign(run, isDurable(one) && one.run), onFailure }] as const;
   });
   return new Map(wrapped);
 }

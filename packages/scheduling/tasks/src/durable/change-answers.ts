@@ -1,6 +1,5 @@
 /** The recorded answers of `context.changed()`. */
 import type { JournalEntry } from '../records/task.ts';
-import { listCleanUp } from './clean-up.ts';
 import { ORDER_PREFIX } from './entry-names.ts';
 
 const CHANGE_PREFIX = `${ORDER_PREFIX}of change `;
@@ -13,14 +12,14 @@ export type ChangeAnswer =
       readonly submits: number;
       /** Marks a call in a `catch` or `finally` block that a replay may skip, because no failed step has led there. */
       readonly isInBlock?: true;
-      /** Marks a call that stands in the handler's own text. */
-      readonly isLiteral?: true;
+      /** Set until a manual retry that repeats earlier calls has reached this one again. */
+      readonly isRetried?: true;
     }
   | { readonly kind: 'old' }
   /** The task takes the new branch, which is the only one that is left. */
   | { readonly kind: 'retired' }
   /** A manual retry has started the new branch over. Code without the call may take the task, and leave records after `since`. */
-  | { readonly kind: 'reopened'; readonly since: number; readonly isLiteral?: true };
+  | { readonly kind: 'reopened'; readonly since: number };
 
 export function toChangeEntryName(change: string): string {
   return CHANGE_PREFIX + change;
@@ -38,19 +37,27 @@ export function readChange({ name, value }: JournalEntry): (ChangeAnswer & { rea
  */
 export function reopenChanges(entries: readonly JournalEntry[], index: number): readonly JournalEntry[] {
   const since = entries.reduce((last, { startedAt, finishedAt = startedAt }) => Math.max(last, finishedAt), 0) + 1;
-  return entries.map((entry, at) => {
-    const answer = readChange(entry);
-    if (at <= index || answer?.kind !== 'new') return entry;
-    const value: ChangeAnswer = { kind: 'reopened', since, ...(answer.isLiteral && { isLiteral: true }) };
-    return { ...entry, value };
-  });
+  const value: ChangeAnswer = { kind: 'reopened', since };
+  return entries.map((entry, at) => (at > index && readChange(entry)?.kind === 'new' ? { ...entry, value } : entry));
 }
 
-/** Whether the retry that has reopened the answer at `index` keeps a step that may belong to the new branch. */
-export function keepsNewBranch(entries: readonly JournalEntry[], index: number, since: number): boolean {
-  const cleanUps = new Set<number | undefined>(listCleanUp(entries).cleanUp);
-  return entries
-    .slice(index + 1)
-    .filter(({ kind, name }) => kind === 'step' && !name.startsWith('reeve:'))
-    .some(({ state, startedAt, order }) => state === 'succeeded' && startedAt < since && !cleanUps.has(order));
+/**
+ * Like `reopenChanges`, for a plain retry, which is expected to reach the calls again and stays bound to them. Only a call to
+ * which a failure may have led frees the task, because the retry takes another path if that failure does not recur.
+ *
+ * @param afterFailure the names of the entries that follow a failure which the retry repeats
+ */
+export function retryChanges(
+  entries: readonly JournalEntry[],
+  index: number,
+  afterFailure: ReadonlySet<string>,
+): readonly JournalEntry[] {
+  const reopened = reopenChanges(entries, index);
+  return entries.map((entry, at) => {
+    const answer = readChange(entry);
+    if (at <= index || answer?.kind !== 'new' || answer.isRetried) return entry;
+    if (answer.isInBlock || afterFailure.has(entry.name)) return reopened[at] as JournalEntry;
+    const value: ChangeAnswer = { kind: 'new', submits: answer.submits, isRetried: true };
+    return { ...entry, value };
+  });
 }

@@ -79,6 +79,8 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
   readonly submits?: number;
   /** The caught failures that run again if the retry ends with the same error of the handler's own. */
   readonly doubtful: readonly number[];
+  /** The children whose failures the retry has kept. */
+  readonly settledChildren?: readonly TaskId[];
   readonly kept?: readonly KeptOutcome[];
 }
 

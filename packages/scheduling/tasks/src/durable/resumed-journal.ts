@@ -1,5 +1,5 @@
 import type { JournalEntry } from '../records/task.ts';
-import { reopenChanges } from './change-answers.ts';
+import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
@@ -54,7 +54,18 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const first = entries.findIndex((entry) => entry.order !== undefined && !kept.has(entry));
   const keptBefore = entries.slice(0, first).filter((entry) => kept.has(entry)).length;
   const all = [...resumed, ...describeDiscardedCalls(entries, resumed)];
-  return [...(first === -1 ? all : reopenChanges(all, keptBefore - 1)), ...describeEarlierRuns(entries, resumed)];
+  return [
+    ...(first === -1 ? all : retryChanges(all, keptBefore - 1, listAfterFailure(entries, kept))),
+    ...describeEarlierRuns(entries, resumed),
+  ];
+}
+
+/** The names of the entries that were recorded after the first failure or timeout that is not kept. */
+function listAfterFailure(entries: readonly JournalEntry[], kept: ReadonlySet<JournalEntry>): ReadonlySet<string> {
+  const first = entries.findIndex(
+    (entry) => entry.order !== undefined && !kept.has(entry) && (entry.state === 'failed' || isSignalTimeout(entry)),
+  );
+  return new Set(first === -1 ? [] : entries.slice(first).map(({ name }) => name));
 }
 
 /**
@@ -92,7 +103,13 @@ function describeEarlierRuns(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const { doubtful = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
+  const {
+    doubtful = [],
+    cleanUpChildren = [],
+    settledChildren = [],
+    thrownAt,
+    submits = 0,
+  } = findRunEnd(entries) ?? {};
   const kept = new Set(resumed.map(({ order }) => order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
@@ -128,6 +145,7 @@ function describeEarlierRuns(
     children: children.slice(-CHILDREN_MAX),
     submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
     doubtful,
+    ...(settledChildren.length > 0 && { settledChildren }),
     ...(thrownAt !== undefined && { thrownAt }),
     ...(keptOutcomes.length > 0 && { kept: keptOutcomes }),
   };

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
+import { DISCARDED_CALLS_ENTRY } from '@reeve/tasks/journal';
 import type { DurableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -117,7 +118,10 @@ describe('a journal', () => {
     await task.sendSignal('yes');
     await stage.finish([task.taskId], { outcome: 'failed' });
     await task.retry();
-    expect((await openJournal(task, 1)).opened).toMatchObject({ record: { firstRun: 0 }, entries: [{ name: 'a' }] });
+    expect((await openJournal(task, 1)).opened).toMatchObject({
+      record: { firstRun: 0 },
+      entries: [{ name: 'a' }, { name: DISCARDED_CALLS_ENTRY, value: [{ name: 'b' }] }],
+    });
     await stage.finish([task.taskId], { outcome: 'failed' });
     await task.retry({ fresh: true });
     expect(await task.steps()).toEqual({ entries: [], signals: [] });

@@ -466,6 +466,68 @@ describe('a task that has taken the new branch', () => {
     expect([outcome, effects]).toEqual(['succeeded', ['reserve', 'check', 'mail']]);
   });
 
+  test('stays bound in a retry, if its cancellation first reached code without the call', async () => {
+    const [before, after] = [effect('old'), branch(effect('new'), effect('old'))].map((pay) =>
+      sequence(reserve, pay, nap),
+    ) as [Flow, Flow];
+    const signal = AbortSignal.abort();
+    const held = await run(before, { steps: await begin(after), signal });
+    const { steps } = await run(after, { steps: held.steps, signal });
+    expect(steps.map(({ name }) => name)).not.toContain('old');
+    expect(await run(before, { steps: toResumedJournal(listAllEntries(steps)) })).toMatchObject(handedBack);
+    expect(effects).toEqual(['undo new', 'undo reserve', 'reserve']);
+  });
+
+  test('repeats a caught failure before the call in each of several retries', async () => {
+    const flow = sequence(
+      ({ step }) => step('coupon', fail).catch(() => {}),
+      ask,
+      ({ step }) => step('ship', fail),
+    );
+    const second = await run(flow, { steps: await retryAfter(flow) });
+    // The second run has recorded its steps after the answer.
+    const steps = toResumedJournal(listAllEntries(second.steps).toReversed());
+    expect((await run(flow, { steps })).outcome).toBe('failed');
+  });
+
+  test('is not bound to an older change that only code without the call reaches', async () => {
+    const older: Flow = async (context) => effect((await context.changed('tax')) ? 'taxed' : 'old')(context);
+    const saga = sequence(
+      reserve,
+      branch(async () => {}, older),
+    );
+    const held = await run(sequence(reserve, older), { steps: await retryAfter(saga) });
+    expect(held).toMatchObject(handedBack);
+    expect((await run(saga, { steps: held.steps })).outcome).toBe('succeeded');
+  });
+
+  test('takes a new path to the call in a retry, once the handler has made that call for any task', async () => {
+    const steps = await retryAfter(sequence(reserve, ask));
+    const order = durableHandler({ run: (_: null, context) => sequence(reserve, quote, ask)(context) });
+    expect(await runHandler(order, null, { steps })).toMatchObject(handedBack);
+    await runHandler(order, null);
+    expect((await runHandler(order, null, { steps })).result).toBe(true);
+  });
+
+  test('leaves the call of a catch block behind, if fixed code no longer throws in the retry', async () => {
+    const flow =
+      (check: Flow): Flow =>
+      async (context) => {
+        try {
+          await sequence(quote, check)(context);
+        } catch (error) {
+          await ask(context);
+          throw error;
+        }
+        try {
+          await context.step('ship', () => 0);
+        } finally {
+          await context.step('unlock', () => 0);
+        }
+      };
+    expect((await run(flow(nap), { steps: await retryAfter(flow(fail)) })).outcome).toBe('succeeded');
+  });
+
   test('stays bound after a plain retry', async () => {
     const retry = async (flow: Flow) => toResumedJournal(listAllEntries(await begin(sequence(flow, ask, fail))));
     expect(await run(v1, { steps: await retry(quote) })).toMatchObject(handedBack);

@@ -1,7 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
-import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { findCleanUpSteps, findEarlierRuns, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
 import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { VirtualTime } from '../src/testing/virtual-time.ts';
@@ -662,10 +662,12 @@ test("a later attempt asks for a child's result again if its failure has ended t
   expect([first.outcome, second.result]).toEqual(['failed', 'ok']);
 });
 
-test('a failed step without a clean-up leaves no record for a retry to heed', async () => {
+test('a failed step without a clean-up leaves nothing for a retry to heed', async () => {
   const { act } = createService('charge');
   const ended = await run(({ step }) => step('reserve', act('reserve')).then(() => step('charge', act('charge'))));
-  expect(listAllEntries(ended.steps).map(({ name }) => name)).toEqual(['reserve', 'charge']);
+  const entries = listAllEntries(ended.steps);
+  expect(entries.map(({ name }) => name)).toEqual(['reserve', 'charge', RUN_END_ENTRY]);
+  expect([findCleanUpSteps(entries), findEarlierRuns(toResumedJournal(entries))]).toEqual([[], undefined]);
 });
 
 test('a retry does not ask to reverse a step that it keeps, and that a later failure undoes', async () => {

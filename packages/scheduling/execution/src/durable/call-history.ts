@@ -135,6 +135,18 @@ export class CallHistory {
     return place === 'clean-up' || place === 'catch';
   }
 
+  /** Whether the call stands in code that handles a failure, or follows the interruption. */
+  isReaction(call: PastCall): boolean {
+    if (this.isInBlock(call) || (this.#interruptedAt > 0 && call.startedAt > this.#interruptedAt)) return true;
+    return call.trace !== undefined && findSurroundings(call.trace).isInFailureBranch;
+  }
+
+  /** The number of steps, submits and failed waits so far, without those of blocks and those after the interruption. */
+  measureProgress(): number {
+    const end = this.#interruptedAt || this.#time;
+    return [...this.#calls].filter((call) => call.startedAt <= end && !this.isInBlock(call)).length;
+  }
+
   /** Call it before the handler learns of a cancellation or limit. */
   markInterruption(): void {
     this.#interruptedAt = this.#time;

@@ -78,6 +78,7 @@ export class CodeChanges {
       throw misuse('step_limit', message);
     }
     const retired = isRetired(name, options);
+    this.#options.identity.noteCall(name);
     replay.gate?.confirm?.(name);
     replay.pendingChanges?.confirm(name);
     const turn = replay.order.claim(UNNUMBERED, call.index);
@@ -103,14 +104,21 @@ export class CodeChanges {
     if (recorded !== undefined && recorded.kind !== 'reopened' && !isRetried) return recorded.kind !== 'old';
     const taken: ChangeAnswer = retired
       ? { kind: 'retired' }
-      : { kind: 'new', submits: history.children.length, ...(this.#mayBeSkipped(past) && { isInBlock: true }) };
+      : {
+          kind: 'new',
+          submits: history.children.length,
+          after: replay.order.lastDelivered,
+          progress: history.measureProgress(),
+          ...(history.isReaction(past) && { isReaction: true }),
+          ...(this.#mayBeSkipped(past) && { isInBlock: true }),
+        };
     // Let parallel branches make their calls first. Their records would otherwise look like progress beyond this call.
     await turn.reach();
     if (over.aborted) return undefined;
     const hasPassed = () =>
       recorded?.kind === 'reopened'
-        ? this.#hasRecordAfter({ index: -1, at: recorded.since })
-        : this.#mayHavePassed(name);
+        ? this.#hasRecordAfter({ index: -1, at: recorded.since }, past)
+        : this.#mayHavePassed(name, past);
     return suspender.work(async () => {
       // A retired call always takes the new branch. Tasks begun by a later release, which has dropped the call, have no
       // answer recorded, and would be mistaken for tasks on the old branch.
@@ -137,7 +145,7 @@ export class CodeChanges {
    * recorded outcomes alone, unless the code that received them had the call too, and was cut off before it recorded
    * the answer.
    */
-  async #mayHavePassed(name: string): Promise<boolean> {
+  async #mayHavePassed(name: string, past: PastCall): Promise<boolean> {
     const { replay, loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
     if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
@@ -155,11 +163,11 @@ export class CodeChanges {
     );
     const hasNewOutcome = newOrder === lastDelivered || latest.some(isNew);
     const position = this.#findPosition(received, name);
-    if (this.#hasRecordAfter(position)) return true;
+    if (this.#hasRecordAfter(position, past)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
       ...keys,
       ...listRunKeys(replay),
-      ...listCleanUpChildren(loaded),
+      ...(replay.history.isReaction(past) ? [] : listCleanUpChildren(loaded)),
     ]);
     if (lastSubmitAt !== undefined && lastSubmitAt >= position.at) return true;
     if (hasNewOutcome || (lastFinishedAt !== undefined && lastFinishedAt >= lastAttemptEndedAt)) return false;
@@ -201,14 +209,24 @@ export class CodeChanges {
     return { index, at: (loaded.entries[index]?.takenOver ? undefined : last.finishedAt) ?? last.startedAt };
   }
 
-  /** Whether a step or wait that this pass has not reached began after the position. A certain clean-up is no progress. */
-  #hasRecordAfter({ index, at }: Position): boolean {
+  /**
+   * Whether a step, wait or other change that this pass has not reached began after the position. A certain clean-up is no
+   * progress, unless this call belongs to one.
+   */
+  #hasRecordAfter({ index, at }: Position, past: PastCall): boolean {
     const { replay, loaded } = this.#options;
+    const countsCleanUps = replay.history.isReaction(past);
     const cleanUps = new Set<number | undefined>(listCleanUp(loaded.entries).cleanUp);
-    const later = loaded.entries.slice(index + 1).filter(({ order }) => !cleanUps.has(order));
-    return [...later, ...listDiscardedCalls(loaded.entries)].some(
-      ({ name, startedAt }) => startedAt >= at && !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
+    const later = loaded.entries.slice(index + 1).filter(({ order }) => countsCleanUps || !cleanUps.has(order));
+    const discarded = listDiscardedCalls(loaded.entries).filter(({ isCleanUp }) => countsCleanUps || !isCleanUp);
+    const isUnreachedChange = (entry: JournalEntry) => {
+      const answer = readChange(entry);
+      return answer?.kind === 'new' && (countsCleanUps || !answer.isReaction) && !this.#answers.has(answer.change);
+    };
+    const calls = [...later, ...discarded].filter(
+      ({ name }) => !name.startsWith(RESERVED_PREFIX) && !replay.hasClaimed(name),
     );
+    return [...calls, ...later.filter(isUnreachedChange)].some(({ startedAt }) => startedAt >= at);
   }
 }
 

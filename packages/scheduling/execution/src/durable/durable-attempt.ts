@@ -36,7 +36,13 @@ import { resolvePayload } from './recorded-payload.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { Restart } from './restart.ts';
 import { RetryGuard } from './retry-guard.ts';
-import { describeReplacedFailures, findStepRoles, recordRunEnd, reopenDoubtfulFailures } from './run-end.ts';
+import {
+  describeReplacedFailures,
+  findStepRoles,
+  hasCallsToRepeat,
+  recordRunEnd,
+  reopenDoubtfulFailures,
+} from './run-end.ts';
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
 import { describeUnreachedWork } from './unreached-work.ts';
@@ -267,7 +273,9 @@ export class DurableAttempt {
       const replaced = describeReplacedFailures(roles);
       if (replaced !== undefined) replay.warn(replaced);
       if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
-      await recordRunEnd(replay, { roles, isRequired: isGuarded && this.#isFromOldWorker });
+      // Without the record, a retry assumes that the run was cut off, or that it ended on a worker of version 1.2.
+      const isRequired = (end.kind !== 'returned' && hasCallsToRepeat(replay)) || (isGuarded && this.#isFromOldWorker);
+      await recordRunEnd(replay, { roles, isRequired });
       return end;
     };
     return this.#writeOutsideTimeout(record);
@@ -389,7 +397,8 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
         return toSkippedWait(name, recorded?.signals ?? request.signals);
       const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
       if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
-      if (replay.pendingChanges?.holds(name, call)) await replay.pendingChanges.wait();
+      const admit = replay.pendingChanges?.findAdmission(name, call);
+      if (admit !== undefined && !(await admit(call))) return replay.interruption.hold(call);
       const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
       return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
     };

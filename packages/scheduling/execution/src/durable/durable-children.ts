@@ -116,8 +116,10 @@ export class DurableChildren {
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const send = () => request(replay, () => this.#place(key, submission, entry));
-    const isHeld = replay.pendingChanges?.holds(toChildEntryName(childKey), call, past) === true;
-    const place = isHeld ? () => awaitChanges(this.#parent, key).then(send) : send;
+    const admit = replay.pendingChanges?.findAdmission(toChildEntryName(childKey), call, past);
+    // A child without an `undo` has no entry, so only its task shows that an earlier run has submitted it.
+    const isSubmitted = () => request(replay, () => hasChild(this.#parent, key));
+    const place = admit ? async () => ((await isSubmitted()) || (await admit(call)) ? send() : undefined) : send;
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || replay.gate?.isOpen !== false
         ? place()
@@ -380,12 +382,6 @@ async function admitSubmit(
   if ((await gate.skipsCall?.()) && (await request(replay, () => hasChild(parent, key)))) return true;
   await gate.enter(call);
   return gate.isOpen;
-}
-
-/** A child without an `undo` has no entry, so only its task shows that an earlier run has submitted it. */
-async function awaitChanges(parent: Parent, key: string): Promise<void> {
-  const { replay } = parent;
-  if (!(await request(replay, () => hasChild(parent, key)))) await replay.pendingChanges?.wait();
 }
 
 async function hasChild(parent: Parent, key: string): Promise<boolean> {

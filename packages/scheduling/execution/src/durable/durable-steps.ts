@@ -111,7 +111,8 @@ export class DurableSteps {
     if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
     if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
       await replay.gate.enter(step);
-    if (replay.pendingChanges?.holds(name, call, request.past)) await replay.pendingChanges.wait();
+    const admit = replay.pendingChanges?.findAdmission(name, call, request.past);
+    if (admit !== undefined && !(await admit(step ?? call))) return replay.interruption.hold(call);
     const blockWrite =
       step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;

@@ -29,6 +29,7 @@ export interface InterruptedPass {
   readonly calls: number;
   readonly openCalls: number;
   readonly isComplete: boolean;
+  readonly missingChange: string | undefined;
   readonly betweenCallsSince: number | undefined;
   readonly pace: { pause(ms: number, signal: AbortSignal): Promise<void> };
   pause(signal: AbortSignal, minMs: number): Promise<void>;
@@ -102,11 +103,13 @@ export class Interruption {
 
   /** Ends a call that the cancellation or the end of the pass has interrupted. Records that in `entry`. */
   async hold(call: Call, entry?: JournalEntry): Promise<never> {
-    const { over, order, suspender, entries, journal } = this.#replay;
+    const { over, order, suspender, entries, journal, missingChange } = this.#replay;
     if (over.aborted) return new Promise(() => {});
     if (call.isCancellable) {
       this.begin();
-      if (entry?.state === 'pending') await suspender.work(() => entries.record(toInterrupted(entry, journal.now())));
+      // While a change is missing, a new call may be its old branch. An entry would let a retry run it.
+      if (entry?.state === 'pending' && (missingChange === undefined || entries.find(entry.name) !== undefined))
+        await suspender.work(() => entries.record(toInterrupted(entry, journal.now())));
       this.#held += 1;
       order.notify();
     }

@@ -1,6 +1,5 @@
-import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { listDiscardedCalls, readChange } from '@reeve/tasks/journal';
+import { type ChangeAnswer, listDiscardedCalls, readChange } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
 import type { CallHistory, PastCall } from './call-history.ts';
 import type { CodeIdentity } from './code-identity.ts';
@@ -15,60 +14,81 @@ interface Pass extends GatedPass {
   leaveToOtherCode(change: string): void;
 }
 
+type Answer = Extract<ChangeAnswer, { kind: 'new' }>;
+
+/** Resolves to true when the call may proceed, or to false if it has to be interrupted. Never settles if the pass ends. */
+type Admission = (call: Pick<Call, 'isCancellable'>) => Promise<boolean>;
+
 /**
  * Keeps a manual retry on the new branch of its changes while it repeats the calls before them, which `ChangeGate` would
- * hold. Those calls and their clean-up may run on any code. A call that no run has made may be the old branch, so it waits
- * until the pass has reached the changes.
+ * hold. Any code may repeat a call. A call that no run has made may be the old branch, so it waits until the pass has
+ * reached the changes.
  */
 export class PendingChanges {
   readonly #replay: Pass;
-  readonly #names: Set<string>;
+  readonly #answers: Map<string, Answer>;
   readonly #discarded: ReadonlySet<string>;
-  readonly #reached = deferred<void>();
-  #isHolding = false;
+  /** By change. All calls that one change holds share a wait. */
+  readonly #waits = new Map<string, Promise<void>>();
 
   /** Leaves out the calls that this code is known to have, because a repeated step may lead it on another path. */
   static create(replay: Pass, identity: CodeIdentity): PendingChanges | undefined {
-    const names = replay.entries.all.flatMap((entry) => {
+    const answers = replay.entries.all.flatMap((entry) => {
       const answer = readChange(entry);
       const isPending = answer?.kind === 'new' && answer.isRetried === true;
-      return isPending && !identity.hasCall(entry, answer.change) ? answer.change : [];
+      return isPending && !identity.hasCall(entry, answer.change) ? [[answer.change, answer] as const] : [];
     });
-    return names.length === 0 ? undefined : new PendingChanges(replay, new Set(names));
+    return answers.length === 0 ? undefined : new PendingChanges(replay, new Map(answers));
   }
 
-  private constructor(replay: Pass, names: Set<string>) {
+  private constructor(replay: Pass, answers: Map<string, Answer>) {
     this.#replay = replay;
-    this.#names = names;
+    this.#answers = answers;
     this.#discarded = new Set(listDiscardedCalls(replay.entries.all).map(({ name }) => name));
   }
 
   /** Reports a `changed()` call. */
   confirm(change: string): void {
-    if (this.#names.delete(change) && this.#names.size === 0) this.#reached.resolve();
+    if (this.#answers.delete(change)) this.#replay.order.notify();
   }
 
-  /** Whether the call with this entry name has to `wait`. */
-  holds(name: string, call: Call, past?: PastCall): boolean {
-    const { entries, history, isCancelled } = this.#replay;
-    if (this.#names.size === 0 || isCancelled || !call.isCancellable) return false;
-    if (entries.find(name) !== undefined || this.#discarded.has(name)) return false;
-    return past === undefined || history.findPlace(past) !== 'clean-up';
+  /** Returns undefined if the call with this entry name need not wait. */
+  findAdmission(name: string, call: Call, past?: PastCall): Admission | undefined {
+    if (this.#replay.entries.find(name) !== undefined || this.#discarded.has(name)) return undefined;
+    const changes = [...this.#answers].flatMap(([change, answer]) =>
+      this.#mayBeOldBranch(answer, call, past) ? change : [],
+    );
+    if (changes.length === 0) return undefined;
+    return async ({ isCancellable }) => {
+      if (isCancellable && this.#replay.isCancelled) return false;
+      for (const change of changes) {
+        if (!this.#waits.has(change)) this.#waits.set(change, this.#awaitCall(change));
+        await this.#waits.get(change);
+      }
+      return true;
+    };
   }
 
-  /** Never settles if the pass ends instead. */
-  wait(): Promise<void> {
-    if (!this.#isHolding) void this.#replay.suspender.work(() => this.#leaveIfStuck());
-    this.#isHolding = true;
-    return this.#reached.promise;
+  #mayBeOldBranch(answer: Answer, call: Call, past: PastCall | undefined): boolean {
+    const { history } = this.#replay;
+    const isReaction = past === undefined ? !call.isCancellable : history.isReaction(past);
+    if (!isReaction) return !answer.isReaction;
+    const isBeyond = history.measureProgress() > answer.progress;
+    // A retry that fails before the change has to clean up without reaching it.
+    if (!answer.isReaction) return isBeyond;
+    // A retry that no longer fails leaves the change behind, and may come to other `finally` blocks.
+    return !isBeyond || past === undefined || !call.isCancellable || history.followsFailure(past);
   }
 
-  async #leaveIfStuck(): Promise<void> {
+  #awaitCall(change: string): Promise<void> {
     const replay = this.#replay;
-    if (replay.over.aborted) return;
-    const over = new Promise<void>((resolve) => onAbort(replay.over.signal, resolve));
-    await Promise.race([awaitReplayed(replay, () => this.#names.size === 0), over]);
-    const [missing] = this.#names;
-    if (missing !== undefined && !replay.over.aborted) replay.leaveToOtherCode(missing);
+    const isReached = () => !this.#answers.has(change);
+    void replay.suspender.work(async () => {
+      if (replay.over.aborted) return;
+      const over = new Promise<void>((resolve) => onAbort(replay.over.signal, resolve));
+      await Promise.race([awaitReplayed(replay, isReached), over]);
+      if (!isReached() && !replay.over.aborted) replay.leaveToOtherCode(change);
+    });
+    return replay.order.until(isReached);
   }
 }

@@ -12,7 +12,7 @@ import {
   KEPT_MAX,
   RUN_END_ENTRY,
   type RunEnd,
-  reopenChanges,
+  retryChanges,
   toReopened,
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
@@ -70,7 +70,11 @@ function listUndoable({ entries }: Replay): ReadonlySet<string> {
   return new Set(entries.all.flatMap(({ name, undoable }) => (undoable === true ? name : [])));
 }
 
-/** Writes nothing if a retry needs to know nothing. @param isRequired whether a missing record would be mistaken for one of version 1.2 */
+export function hasCallsToRepeat({ entries }: Replay): boolean {
+  return entries.all.some(({ state, undoable }) => state === 'failed' || undoable === true);
+}
+
+/** Writes nothing if a retry needs to know nothing. @param isRequired whether a missing record would be misread */
 export async function recordRunEnd(
   replay: Replay,
   { roles, isRequired }: { readonly roles: Roles; readonly isRequired: boolean },
@@ -158,7 +162,7 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   if (doubtful.length === 0) return false;
   const { all } = entries;
   // `ChangeGate` would otherwise block these calls until the replay reached the later `changed()` answers.
-  const answers = reopenChanges(all, all.indexOf(doubtful[0] as JournalEntry)).filter((entry, at) => entry !== all[at]);
+  const answers = retryChanges(all, doubtful).filter((entry, at) => entry !== all[at]);
   await Promise.all([...answers, ...doubtful.map(reopen)].map((entry) => entries.record(entry)));
   return true;
 }

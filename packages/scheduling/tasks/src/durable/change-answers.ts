@@ -10,6 +10,12 @@ export type ChangeAnswer =
   | {
       readonly kind: 'new';
       readonly submits: number;
+      /** The highest number of an outcome that the handler had received. */
+      readonly after: number;
+      /** How far the handler had got; see `CallHistory.measureProgress`. */
+      readonly progress: number;
+      /** Marks a call in code that handles a failure or a cancellation, which a manual retry may never enter. */
+      readonly isReaction?: true;
       /** Marks a call in a `catch` or `finally` block that a replay may skip, because no failed step has led there. */
       readonly isInBlock?: true;
       /** Set until a manual retry that repeats earlier calls has reached this one again. */
@@ -42,22 +48,20 @@ export function reopenChanges(entries: readonly JournalEntry[], index: number): 
 }
 
 /**
- * Like `reopenChanges`, for a plain retry, which is expected to reach the calls again and stays bound to them. Only a call to
- * which a failure may have led frees the task, because the retry takes another path if that failure does not recur.
+ * Marks the answers that a retry does not reach by replay alone, because it repeats a call before them or may not fail again.
+ * The task stays bound to them. An entry that does not change keeps its identity.
  *
- * @param afterFailure the names of the entries that follow a failure which the retry repeats
+ * @param repeated the entries of the outcomes that the retry has discarded
  */
 export function retryChanges(
   entries: readonly JournalEntry[],
-  index: number,
-  afterFailure: ReadonlySet<string>,
+  repeated: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const reopened = reopenChanges(entries, index);
-  return entries.map((entry, at) => {
+  const first = repeated.reduce((lowest, { order = lowest }) => Math.min(lowest, order), Number.POSITIVE_INFINITY);
+  return entries.map((entry) => {
     const answer = readChange(entry);
-    if (at <= index || answer?.kind !== 'new' || answer.isRetried) return entry;
-    if (answer.isInBlock || afterFailure.has(entry.name)) return reopened[at] as JournalEntry;
-    const value: ChangeAnswer = { kind: 'new', submits: answer.submits, isRetried: true };
-    return { ...entry, value };
+    if (answer?.kind !== 'new' || answer.isRetried || (answer.after < first && !answer.isReaction)) return entry;
+    const { change: _, ...value } = answer;
+    return { ...entry, value: { ...value, isRetried: true } satisfies ChangeAnswer };
   });
 }

@@ -1,7 +1,7 @@
 /** The steps and waits whose entries a manual retry has deleted. They still show `changed()` how far the task has got. */
 import type { JournalEntry } from '../records/task.ts';
 import { listCleanUp } from './clean-up.ts';
-import { isRetryStep, ORDER_PREFIX } from './entry-names.ts';
+import { isRetryStep, ORDER_PREFIX, RUN_END_ENTRY } from './entry-names.ts';
 
 /** Its value is a list of `DiscardedCall`, oldest first. */
 export const DISCARDED_CALLS_ENTRY = `${ORDER_PREFIX}of discarded calls`;
@@ -9,26 +9,48 @@ export const DISCARDED_CALLS_ENTRY = `${ORDER_PREFIX}of discarded calls`;
 /** Keeps the entry below the size limit. The latest calls are the furthest. */
 const CALLS_MAX = 100;
 
-export type DiscardedCall = Pick<JournalEntry, 'name' | 'startedAt'>;
+/** Stands for a step that may have been running, without an entry, when a run was cut off. No step can have this name. */
+const UNRECORDED_STEP = '';
+
+export interface DiscardedCall extends Pick<JournalEntry, 'name' | 'startedAt'> {
+  readonly isCleanUp?: true;
+}
 
 export function listDiscardedCalls(entries: readonly JournalEntry[]): readonly DiscardedCall[] {
   const calls = entries.find(({ name }) => name === DISCARDED_CALLS_ENTRY)?.value;
   return (calls as readonly DiscardedCall[] | undefined) ?? [];
 }
 
-/** Adds the calls that `resumed` lacks to the list, and returns its entry unless it is empty. A clean-up is no progress. */
+/** Adds the calls that `resumed` lacks to the list, and returns its entry unless it is empty. */
 export function describeDiscardedCalls(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
   const cleanUps = new Set<number | undefined>(listCleanUp(entries).cleanUp);
   const kept = new Set(resumed.map(({ name }) => name));
-  const added = entries.filter((entry) => isRetryStep(entry) && !kept.has(entry.name) && !cleanUps.has(entry.order));
-  const calls = new Map<string, DiscardedCall>(
-    [...listDiscardedCalls(entries), ...added].map(({ name, startedAt }) => [name, { name, startedAt }]),
-  );
+  const calls = new Map(listDiscardedCalls(entries).map((call) => [call.name, call]));
+  for (const { name, startedAt, order } of entries.filter((entry) => isRetryStep(entry) && !kept.has(entry.name))) {
+    if (!cleanUps.has(order)) calls.set(name, { name, startedAt });
+    else if (!calls.has(name)) calls.set(name, { name, startedAt, isCleanUp: true });
+  }
+  if (losesPosition(entries, resumed)) {
+    const startedAt = entries.reduce((last, entry) => Math.max(last, entry.startedAt), 0);
+    calls.set(UNRECORDED_STEP, { name: UNRECORDED_STEP, startedAt });
+  }
   const value = [...calls.values()].sort((a, b) => a.startedAt - b.startedAt).slice(-CALLS_MAX);
   const last = value.at(-1);
   if (last === undefined) return [];
   return [{ name: DISCARDED_CALLS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: last.startedAt }];
+}
+
+/**
+ * Whether the handler did not get to record its end, as after a forced cancellation, and the retry repeats a call. A mere
+ * replay would stop where the run did, but a new outcome looks like progress beyond that point.
+ */
+function losesPosition(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): boolean {
+  const kept = new Set(resumed);
+  const end = entries.find(({ name }) => name === RUN_END_ENTRY);
+  // An automatic retry may have continued after the recorded end.
+  const isCutOff = end === undefined || entries.some((entry) => isRetryStep(entry) && entry.startedAt > end.startedAt);
+  return isCutOff && entries.some((entry) => entry.order !== undefined && !kept.has(entry));
 }

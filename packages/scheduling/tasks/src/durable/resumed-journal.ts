@@ -51,21 +51,9 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     return generation === undefined ? [] : [toReopened(entry, generation)];
   });
   const kept = new Set(resumed);
-  const first = entries.findIndex((entry) => entry.order !== undefined && !kept.has(entry));
-  const keptBefore = entries.slice(0, first).filter((entry) => kept.has(entry)).length;
+  const repeated = entries.filter((entry) => !kept.has(entry) && parseUndoName(entry.name) === undefined);
   const all = [...resumed, ...describeDiscardedCalls(entries, resumed)];
-  return [
-    ...(first === -1 ? all : retryChanges(all, keptBefore - 1, listAfterFailure(entries, kept))),
-    ...describeEarlierRuns(entries, resumed),
-  ];
-}
-
-/** The names of the entries that were recorded after the first failure or timeout that is not kept. */
-function listAfterFailure(entries: readonly JournalEntry[], kept: ReadonlySet<JournalEntry>): ReadonlySet<string> {
-  const first = entries.findIndex(
-    (entry) => entry.order !== undefined && !kept.has(entry) && (entry.state === 'failed' || isSignalTimeout(entry)),
-  );
-  return new Set(first === -1 ? [] : entries.slice(first).map(({ name }) => name));
+  return [...retryChanges(all, repeated), ...describeEarlierRuns(entries, resumed)];
 }
 
 /**

@@ -610,9 +610,9 @@ export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[])
     failedUndos.length > 0 &&
       `The ${toList(failedUndos)} did not complete. This retry does not reverse that work. It reuses it if the handler makes the same call again, so check that it is still in place. On another path, the work is left behind.`,
     ran.length > 0 &&
-      `The clean-up ${toList(ran)} ${ran.length === 1 ? 'has' : 'have'} run. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
+      `The ${toList(ran)} may have run as a clean-up. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
     // Starting over would repeat the work of a failed undo.
-    failedUndos.length === 0 && `To start over instead, cancel the task and run "reeve tasks retry ${root} --fresh".`,
+    failedUndos.length === 0 && `If work was reversed, cancel the task and run "reeve tasks retry ${root} --fresh", which repeats every step.`,
   ]
     .filter(Boolean)
     .join(' ');

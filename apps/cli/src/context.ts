@@ -27,6 +27,8 @@ export interface ReportedChange {
   readonly error?: unknown;
   /** The number of selected tasks. */
   readonly tasks?: number;
+  /** The root of another namespace that the command has changed. Its log gets the entry too. */
+  readonly root?: string;
 }
 
 export function createContext(raw: RawSettings, stop: AbortSignal): Context {

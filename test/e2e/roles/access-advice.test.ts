@@ -37,12 +37,14 @@ test('access apply renews other namespaces with --all-namespaces, and otherwise 
 
   expect((await run('access apply')).text).toContain('applied the roles in 1 other namespace: newer.');
   expect(await storeOf('newer').hasOutdatedRights()).toBe(true);
+  expect((await run('-n newer status')).text).toContain('an earlier version has applied the roles');
 
   const { code, text } = await run('access apply --all-namespaces');
   expect(code).toBe(0);
   expect(text).toContain('znodes in namespace newer');
   expect(text).toContain('skipped namespace foreign');
   expect(await storeOf('newer').hasOutdatedRights()).toBe(false);
+  expect((await run('-n newer audit --all')).text).toContain('role.apply');
   expect(await storeOf('older').read()).toMatchObject({ state: 'planned' });
 }, 180_000);
 

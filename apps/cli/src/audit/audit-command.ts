@@ -24,7 +24,11 @@ export async function runAudited(invocation: Invocation, context: Context, work:
   const { dryRun, wait } = invocation.command.opts();
   if (dryRun === true) return work(context);
   const changes: ReportedChange[] = [];
-  const record = (ending: Ending) => store(context, invocation, listEvents(invocation, changes, ending));
+  const record = async (ending: Ending) => {
+    const own = invocation.audited.isClusterWide ? withoutNamespace(context) : context;
+    await store(own, own.settings.root, listEvents(invocation, changes, ending));
+    for (const { root } of changes) if (root !== undefined) await store(own, root, listEvents(invocation, [], {}));
+  };
   try {
     const exitCode = await work({ ...context, onChange: (change) => void changes.push(change) });
     // A non-zero exit code does not show that nothing changed: it may come from a wait after the change, or from a
@@ -66,11 +70,11 @@ function listEvents({ path, command, audited }: Invocation, changes: readonly Re
   return objects.map((one) => ({ ...event, ...one.ending, object: `${kind}:${one.name}` }));
 }
 
-async function store(context: Context, { audited }: Invocation, events: readonly AuditEvent[]): Promise<void> {
+async function store(context: Context, root: string, events: readonly AuditEvent[]): Promise<void> {
   if (events.length === 0) return;
   // Use a fresh stop signal, so that Ctrl-C does not skip the entry of a change that has taken effect.
-  const own = { ...(audited.isClusterWide ? withoutNamespace(context) : context), stop: new AbortController().signal };
-  const layout = new Layout(own.settings.root);
+  const own = { ...context, stop: new AbortController().signal };
+  const layout = new Layout(root);
   const problem = await withClient(own, async (client) => {
     // The coordinators may hold only configuration, and no namespace with a log.
     if ((await client.exists(layout.primary)) === undefined) return undefined;

@@ -27,6 +27,7 @@ export async function renewOtherNamespaces(
       output.note(
         `Warning: skipped namespace ${namespace}. Ask its operator to run: reeve -n ${namespace} access apply`,
       );
+    else context.onChange?.({ root: namespaceRoot({ ...settings.place, namespace }) });
     renewals.push({ namespace, ...(closing ?? { skipped: true }) });
   }
   return renewals;

@@ -36,6 +36,9 @@ const CHECK_MS_MAX = 9_000;
 const CONNECT_MS_MAX = 4_000;
 const REQUEST_MS_MAX = 3_000;
 
+export const OUTDATED_RIGHTS =
+  'an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply" in this namespace';
+
 /** Waiting reasons that need an operator to resolve them. */
 const STUCK: ReadonlySet<string> = new Set([
   'queue_not_served',
@@ -189,11 +192,7 @@ export function checkOverview(
     ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
     ...(backups?.problems ?? []).map(({ message }) => message),
     ...outboxes.flatMap(({ problems }) => problems.map(({ message }) => message)),
-    ...(hasOutdatedRights
-      ? [
-          'an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply" in this namespace',
-        ]
-      : []),
+    ...(hasOutdatedRights ? [OUTDATED_RIGHTS] : []),
   ];
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };

@@ -21,6 +21,7 @@ import type { StepHold } from './journal.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { toHash } from './order-log.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
+import { recordFallback } from './record-fallback.ts';
 import type { Replay } from './replay.ts';
 import { pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
@@ -116,6 +117,8 @@ export class DurableSteps {
     const blockWrite =
       step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;
+    const fallbackWrite = step && !replay.overOrCancelled.aborted && recordFallback(replay, name, request.past);
+    if (fallbackWrite) await fallbackWrite;
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' && this.#isIdle(entry))

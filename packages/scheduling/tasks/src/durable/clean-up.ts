@@ -3,6 +3,7 @@ import type { JournalEntry, TaskId } from '../records/task.ts';
 import {
   EARLIER_RUNS_ENTRY,
   INTERRUPTION_ENTRY,
+  isRetryStep,
   isStepEntry,
   parseChildEntryName,
   parseUndoName,
@@ -86,6 +87,13 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
 
 export function findRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {
   return entries.find(({ name }) => name === RUN_END_ENTRY)?.value as RunEnd | undefined;
+}
+
+/** Whether a run with calls to repeat did not get to record its end, as after a forced cancellation. */
+export function isCutOff(entries: readonly JournalEntry[]): boolean {
+  const end = entries.find(({ name }) => name === RUN_END_ENTRY);
+  // An automatic retry may have continued after the recorded end.
+  return end === undefined || entries.some((entry) => isRetryStep(entry) && entry.startedAt > end.startedAt);
 }
 
 export function findEarlierRuns(entries: readonly JournalEntry[]): EarlierRuns | undefined {

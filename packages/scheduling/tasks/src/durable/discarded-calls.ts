@@ -1,7 +1,7 @@
 /** The steps and waits whose entries a manual retry has deleted. They still show `changed()` how far the task has got. */
 import type { JournalEntry } from '../records/task.ts';
-import { listCleanUp } from './clean-up.ts';
-import { isRetryStep, ORDER_PREFIX, RUN_END_ENTRY } from './entry-names.ts';
+import { isCutOff, listCleanUp } from './clean-up.ts';
+import { isRetryStep, ORDER_PREFIX } from './entry-names.ts';
 
 /** Its value is a list of `DiscardedCall`, oldest first. */
 export const DISCARDED_CALLS_ENTRY = `${ORDER_PREFIX}of discarded calls`;
@@ -44,13 +44,10 @@ export function describeDiscardedCalls(
 }
 
 /**
- * Whether the handler did not get to record its end, as after a forced cancellation, and the retry repeats a call. A mere
- * replay would stop where the run did, but a new outcome looks like progress beyond that point.
+ * Whether the run was cut off, and the retry repeats a call. A mere replay would stop where the run did, but a
+ * new outcome looks like progress beyond that point.
  */
 function losesPosition(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): boolean {
   const kept = new Set(resumed);
-  const end = entries.find(({ name }) => name === RUN_END_ENTRY);
-  // An automatic retry may have continued after the recorded end.
-  const isCutOff = end === undefined || entries.some((entry) => isRetryStep(entry) && entry.startedAt > end.startedAt);
-  return isCutOff && entries.some((entry) => entry.order !== undefined && !kept.has(entry));
+  return isCutOff(entries) && entries.some((entry) => entry.order !== undefined && !kept.has(entry));
 }

@@ -10,6 +10,7 @@ export * from './clean-up.ts';
 export * from './discarded-calls.ts';
 export * from './discarded-signals.ts';
 export * from './entry-names.ts';
+export * from './fallbacks.ts';
 export * from './kept-outcomes.ts';
 export * from './release-work.ts';
 export * from './resumed-journal.ts';

@@ -3,6 +3,7 @@ import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
+import { listReplacedFailures } from './fallbacks.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
 import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
 
@@ -29,7 +30,7 @@ export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean 
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const end = findRunEnd(entries);
   const undone = listUndoneSteps(entries);
-  const caught = new Set<number | undefined>(end?.caught);
+  const caught = new Set<number | undefined>([...(end?.caught ?? []), ...listReplacedFailures(entries)]);
   const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
   const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));

@@ -1,0 +1,50 @@
+import { once } from 'node:events';
+import { expect, test } from '@jest/globals';
+import { durableHandler, type StepContext } from '@reeve/sdk';
+import { atTestEnd } from '@reeve/testkit';
+import { startReeve } from '../src/testing.ts';
+
+const INVOICED = ['card', 'wallet', 'invoice'];
+
+test.each([
+  { force: true, hasUndo: false, cancelledIn: ['ship'], tries: INVOICED },
+  { force: true, hasUndo: true, cancelledIn: ['ship', 'ship'], tries: INVOICED },
+  { force: true, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
+  { force: false, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
+  { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'card'] },
+  { force: false, hasUndo: true, cancelledIn: ['ship'], tries: [...INVOICED, 'undo', 'card'] },
+])(
+  'the retry of a cancelled task repeats a caught failure only if its fallback was undone: %j',
+  async ({ force, hasUndo, cancelledIn, tries }) => {
+    const tried: string[] = [];
+    let retries = 0;
+    const order = durableHandler({
+      async run(_: null, { step, taskId }): Promise<void> {
+        const pay = (name: string) => () => {
+          tried.push(name);
+          if (retries === 0) throw new Error('declined');
+        };
+        const cancelIn = (name: string, { signal }: StepContext) =>
+          cancelledIn[retries] === name && Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel({ force })]);
+        try {
+          await step('card', pay('card')).catch(() => step('wallet', pay('wallet')));
+        } catch {
+          const options = hasUndo ? { undo: () => void tried.push('undo') } : {};
+          await step('invoice', (own) => tried.push('invoice') && cancelIn('invoice', own), options);
+        }
+        await step('ship', (own) => cancelIn('ship', own));
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order } });
+    atTestEnd(stop);
+    const task = await reeve.submit('order', null);
+    while (retries < cancelledIn.length) {
+      expect((await task.finished()).outcome).toBe('cancelled');
+      retries += 1;
+      await task.retry();
+    }
+    await task.result();
+    expect(tried).toEqual(tries);
+  },
+  60_000,
+);

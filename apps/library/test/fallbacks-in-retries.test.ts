@@ -48,3 +48,40 @@ test.each([
   },
   60_000,
 );
+
+test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card', 'invoice'] }])(
+  'the retry after a forced cancellation keeps a fallback with the children $children',
+  async ({ children }) => {
+    const tried: string[] = [];
+    let isRetried = false;
+    const pay = (name: string) => {
+      if (tried.push(name) === 1) throw new Error('declined');
+    };
+    const order = durableHandler({
+      async run(_: null, { step, submit, taskId }): Promise<void> {
+        const call = async (name: string) =>
+          children.includes(name)
+            ? (await submit('pay', name, { childKey: name })).result()
+            : step(name, () => pay(name));
+        try {
+          await call('card');
+        } catch {
+          await call('invoice');
+        }
+        await step(
+          'ship',
+          ({ signal }) => isRetried || Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel({ force: true })]),
+        );
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order, pay } });
+    atTestEnd(stop);
+    const task = await reeve.submit('order', null);
+    expect((await task.finished()).outcome).toBe('cancelled');
+    isRetried = true;
+    await task.retry();
+    await task.result();
+    expect(tried).toEqual(['card', 'invoice']);
+  },
+  60_000,
+);

@@ -36,6 +36,8 @@ export interface PastCall {
   readonly startedAt: number;
   /** The last call whose failure the handler had received by then. */
   readonly lastFailure: PastCall | undefined;
+  /** The last step or call about children that had failed by then. Unlike `lastFailure`, it has an entry. */
+  readonly cause: Cause | undefined;
   /** Only steps, submits and `changed()` calls have one. */
   readonly trace: Trace | undefined;
   endedAt?: number;
@@ -48,8 +50,12 @@ interface CallSubject extends Partial<Pick<PastCall, 'step' | 'child' | 'wait' |
 }
 
 /** The stored failure of a call about children. */
-export interface ChildFailure {
+export interface ChildFailure extends Cause {
   readonly order: number;
+}
+
+interface Cause {
+  readonly entryName: string;
   /** The children that the call waited for. */
   readonly taskIds: readonly TaskId[];
 }
@@ -105,6 +111,7 @@ export class CallHistory {
   readonly #children: string[] = [];
   /** The sites of the calls that queues have made before the interruption. */
   #queuedSites: ReadonlySet<string | undefined> | undefined;
+  #cause: Cause | undefined;
   #interruptedAt = 0;
   #time = 0;
 
@@ -202,7 +209,16 @@ export class CallHistory {
     const isTraced =
       isChange || step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
     const trace = isTraced ? captureTrace() : undefined;
-    const call = { step, child, wait, work, startedAt: this.#time, lastFailure: this.#failures.at(-1), trace };
+    const call = {
+      step,
+      child,
+      wait,
+      work,
+      startedAt: this.#time,
+      lastFailure: this.#failures.at(-1),
+      cause: this.#cause,
+      trace,
+    };
     if (isWork(call)) this.#calls.add(call);
     if (wait !== undefined) this.#waits.push(call);
     return call;
@@ -216,10 +232,12 @@ export class CallHistory {
     call.errors = [rejection.error, ...(call.errors ?? [])];
     this.#calls.add(call);
     this.#failures.push(call);
+    if (call.step !== undefined) this.#cause = { entryName: call.step, taskIds: [] };
   }
 
   addChildFailure(failure: ChildFailure): void {
     this.#childFailures.set(failure, this.#time);
+    this.#cause = failure;
   }
 
   findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome }: Ending): StepRoles {

@@ -186,7 +186,7 @@ export class ChildOutcomes {
 
   #onFailure(failure: { readonly key: string; readonly order: number }, { taskIds = [] }: ChildCall<unknown>): void {
     this.#lastFailure = failure;
-    this.#replay.history.addChildFailure({ order: failure.order, taskIds });
+    this.#replay.history.addChildFailure({ order: failure.order, entryName: toFailureName(failure.key), taskIds });
   }
 
   /**

@@ -26,6 +26,7 @@ import type { DurableSteps } from './durable-steps.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
+import { recordFallback } from './record-fallback.ts';
 import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
@@ -115,7 +116,11 @@ export class DurableChildren {
     if (key !== childKey) given.childKey = this.#claim(key, handlerName);
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
-    const send = () => request(replay, () => this.#place(key, submission, entry));
+    const send = () => {
+      // Send the record first, but do not wait for it: that would let later submits overtake this one.
+      recordFallback(replay, toChildEntryName(childKey), past)?.catch((error: unknown) => replay.fail(error));
+      return request(replay, () => this.#place(key, submission, entry));
+    };
     const admit = replay.pendingChanges?.findAdmission(toChildEntryName(childKey), call, past);
     // A child without an `undo` has no entry, so only its task shows that an earlier run has submitted it.
     const isSubmitted = () => request(replay, () => hasChild(this.#parent, key));

@@ -117,7 +117,7 @@ export class DurableSteps {
     const blockWrite =
       step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;
-    const fallbackWrite = step && !replay.overOrCancelled.aborted && recordFallback(replay, name, request.past);
+    const fallbackWrite = step && recordFallback(replay, name, request.past);
     if (fallbackWrite) await fallbackWrite;
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);

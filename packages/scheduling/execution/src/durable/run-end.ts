@@ -13,6 +13,7 @@ import {
   RUN_END_ENTRY,
   type RunEnd,
   retryChanges,
+  SETTLED_CHILDREN_MAX,
   toReopened,
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
@@ -20,7 +21,6 @@ import { toReopenedWait } from './durable-waits.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
 /** Keeps the entry well below the size limit. */
-const SETTLED_CHILDREN_MAX = 2_000;
 const CLEAN_UP_CHILDREN_MAX = 100;
 const NAMES_MAX = 5;
 

@@ -9,7 +9,13 @@ import {
   readJournalZnodes,
 } from '@reeve/task-store';
 import { findRunEnd, isSettledChild, listUndoneSteps, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { findCleanUpSteps, isHandlerStep, listUndoableChildKeys, ORDER_PREFIX } from '@reeve/tasks/journal';
+import {
+  findCleanUpSteps,
+  isHandlerStep,
+  listSettledChildren,
+  listUndoableChildKeys,
+  ORDER_PREFIX,
+} from '@reeve/tasks/journal';
 import type { ParentReaction } from '@reeve/workflows';
 
 type Reactions = ReadonlyMap<TaskId, ParentReaction | undefined>;
@@ -59,7 +65,7 @@ async function readDurableReactions(
   const hasUndone = !hasSucceeded && listUndoneSteps(entries).size > 0;
   const hasCleanedUp = !hasSucceeded && findCleanUpSteps(entries).length > 0;
   const end = findRunEnd(entries);
-  const [settled, cleanUpKeys] = [new Set(end?.settledChildren), new Set(end?.cleanUpChildren)];
+  const [settled, cleanUpKeys] = [new Set(listSettledChildren(entries)), new Set(end?.cleanUpChildren)];
   const undoable = findChildIds(family, listUndoableChildKeys(entries));
   const find = ({ taskId, spec, status, znode }: FamilyTask): ParentReaction | undefined => {
     if ((spec.attached !== true && !undoable.has(taskId)) || cleanUpKeys.has(spec.childKey ?? '')) return undefined;

@@ -612,7 +612,8 @@ export function describeCleanUps(root: TaskId, cleanUps: readonly CleanUpStep[])
     ran.length > 0 &&
       `The ${toList(ran)} may have run as a clean-up. This retry keeps the steps that succeeded, even if a clean-up has reversed them, and may run the clean-up again.`,
     // Starting over would repeat the work of a failed undo.
-    failedUndos.length === 0 && `If work was reversed, cancel the task and run "reeve tasks retry ${root} --fresh", which repeats every step.`,
+    failedUndos.length === 0 &&
+      `If work was reversed, cancel the task and run "reeve tasks retry ${root} --fresh", which repeats every step.`,
   ]
     .filter(Boolean)
     .join(' ');

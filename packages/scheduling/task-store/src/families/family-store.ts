@@ -5,7 +5,6 @@ import {
   decideStop,
   type FamilyEntry,
   FamilyRecord,
-  findRunEnd,
   hasStandingWork,
   isSettledChild,
   type JournalEntry,
@@ -17,6 +16,7 @@ import {
   type Stop,
   type TaskId,
 } from '@reeve/tasks';
+import { listSettledChildren } from '@reeve/tasks/journal';
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
@@ -119,7 +119,7 @@ export class FamilyStore {
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
     const entries = (await this.#readJournal(taskId, options)).map(({ entry }) => entry);
-    const settled = new Set(findRunEnd(entries)?.settledChildren);
+    const settled = new Set(listSettledChildren(entries));
     const isStopping = decideStop(parent)?.cancellation !== undefined;
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),

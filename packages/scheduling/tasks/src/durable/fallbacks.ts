@@ -1,36 +1,60 @@
 /**
- * The steps that a `catch` block runs in place of a failed one. They are recorded before they run, because a handler that
- * is cut off cannot report which failures it has caught.
+ * The steps and children that a `catch` block runs in place of a failed one. They are recorded before they run, because a
+ * handler that is cut off cannot report which failures it has caught.
  */
-import type { JournalEntry } from '../records/task.ts';
-import { isCutOff, isHandlerStep } from './clean-up.ts';
+import type { JournalEntry, TaskId } from '../records/task.ts';
+import { findRunEnd, isCutOff, isHandlerStep } from './clean-up.ts';
 import { INTERRUPTION_ENTRY, ORDER_PREFIX } from './entry-names.ts';
 import { isInterrupted } from './release-work.ts';
 import { listUndoneSteps } from './undo.ts';
 
-/** @param failure the number of the failed step's outcome. The entry's value lists the names of the fallback's steps. */
+/** The value of a fallback's entry. */
+export interface Fallback {
+  /** The entry names of its steps and children. */
+  readonly calls: readonly string[];
+  /** The children that the failed call waited for. */
+  readonly taskIds: readonly TaskId[];
+}
+
+interface Failure extends Fallback {
+  readonly order: number;
+}
+
+/** @param failure the number of the failed call's outcome */
 export function toFallbackName(failure: number): string {
   return `${ORDER_PREFIX}of the fallback for ${failure}`;
 }
 
+/** The numbers of the failures that a manual retry keeps, because the handler has built on them. */
+export function listCaughtFailures(entries: readonly JournalEntry[]): readonly number[] {
+  return [...(findRunEnd(entries)?.caught ?? []), ...listReplaced(entries).map(({ order }) => order)];
+}
+
+/** The children behind those failures, which the retry leaves as they are. */
+export function listSettledChildren(entries: readonly JournalEntry[]): readonly TaskId[] {
+  const replaced = listReplaced(entries).flatMap(({ taskIds }) => taskIds);
+  return [...new Set([...(findRunEnd(entries)?.settledChildren ?? []), ...replaced])];
+}
+
 /**
- * For a run that was cancelled or cut off, returns the numbers of the failed steps up to the last one whose fallback may
- * have had an effect. A retry that ran them again could take both paths.
+ * For a run that was cancelled or cut off, returns the failures up to the last one whose fallback may have had an effect.
+ * A retry that ran them again could take both paths.
  */
-export function listReplacedFailures(entries: readonly JournalEntry[]): readonly number[] {
+function listReplaced(entries: readonly JournalEntry[]): readonly Failure[] {
   const byName = new Map(entries.map((entry) => [entry.name, entry]));
   if (!byName.has(INTERRUPTION_ENTRY) && !isCutOff(entries)) return [];
   const undone = listUndoneSteps(entries);
   const mayHaveEffect = (name: string) => {
     const entry = byName.get(name);
-    if (undone.has(name)) return false;
-    return entry?.state !== 'failed' || entry.undoable === true || (isInterrupted(entry) && !entry.wasIdle);
+    const hasRun = entry?.state !== 'failed' || entry.undoable === true || (isInterrupted(entry) && !entry.wasIdle);
+    return hasRun && !undone.has(name);
   };
-  const isReplaced = (failure: number) =>
-    (byName.get(toFallbackName(failure))?.value as readonly string[] | undefined)?.some(mayHaveEffect);
-  const failures = entries
-    .filter(isHandlerStep)
-    .flatMap(({ state, order }) => (state === 'failed' ? (order ?? []) : []));
-  const last = Math.max(...failures.filter(isReplaced));
-  return failures.filter((order) => order <= last);
+  const failures = entries.flatMap((entry): Failure[] => {
+    const { state, order, undoes } = entry;
+    if (state !== 'failed' || order === undefined || undoes !== undefined) return [];
+    const fallback = byName.get(toFallbackName(order))?.value as Fallback | undefined;
+    return fallback !== undefined || isHandlerStep(entry) ? [{ order, calls: [], taskIds: [], ...fallback }] : [];
+  });
+  const last = Math.max(...failures.flatMap(({ order, calls }) => (calls.some(mayHaveEffect) ? order : [])));
+  return failures.filter(({ order }) => order <= last);
 }

@@ -3,11 +3,13 @@ import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
-import { listReplacedFailures } from './fallbacks.ts';
+import { listCaughtFailures, listSettledChildren, toFallbackName } from './fallbacks.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
 import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
+/** Keeps an entry well below the size limit. */
+export const SETTLED_CHILDREN_MAX = 2_000;
 const DISCARDED_MAX = 10_000;
 const AFTER_UNDONE_MAX = 10_000;
 
@@ -28,16 +30,22 @@ export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean 
  * A wait that has lost a race to a failure begins again with that call.
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
-  const end = findRunEnd(entries);
   const undone = listUndoneSteps(entries);
-  const caught = new Set<number | undefined>([...(end?.caught ?? []), ...listReplacedFailures(entries)]);
+  const caught = new Set<number | undefined>(listCaughtFailures(entries));
   const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
   const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));
+  const obsoleteFallbacks = new Set(
+    repeatedFailures.flatMap(({ order, undoes }) =>
+      order === undefined || undoes !== undefined ? [] : toFallbackName(order),
+    ),
+  );
   const mayHaveLostToFailure = (wait: JournalEntry) =>
     wait.closed === true && !caught.has(wait.order) && repeatedFailures.some((call) => hasOvertaken(call, wait));
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
+    // The next run may give the number of a discarded failure to another outcome.
+    if (obsoleteFallbacks.has(name)) return [];
     if ([EARLIER_RUNS_ENTRY, DISCARDED_CALLS_ENTRY].includes(name) || parseUndoName(name) !== undefined) return [];
     // Keep the record of a child's failed undo, because the retry may end before it reads that child again.
     if (findFailedUndo(entry) !== undefined) return [entry];
@@ -92,13 +100,8 @@ function describeEarlierRuns(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const {
-    doubtful = [],
-    cleanUpChildren = [],
-    settledChildren = [],
-    thrownAt,
-    submits = 0,
-  } = findRunEnd(entries) ?? {};
+  const { doubtful = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
+  const settledChildren = listSettledChildren(entries).slice(0, SETTLED_CHILDREN_MAX);
   const kept = new Set(resumed.map(({ order }) => order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));

@@ -560,3 +560,38 @@ describe('a clean-up that is a child task', () => {
     expect([effects, ended.children.length, cleanUpOf(ended)]).toEqual([['reserve', 'check'], 2, ['child release']]);
   });
 });
+
+test('a retry that has repeated an undone fallback does not reopen the failure behind it', async () => {
+  const flow: Flow = async ({ step }, act) => {
+    try {
+      try {
+        await step('card', act('card'));
+      } catch {
+        await step('invoice', act('invoice'), { undo: act('void') });
+      }
+      await step('ship', act('ship')).catch(() => {
+        throw new Error('cannot ship');
+      });
+    } finally {
+      await step('unlock', () => {});
+    }
+  };
+  const { effects, run, retry } = createTask(flow, 'card', 'ship');
+  expect((await retry(await run())).outcome).toBe('succeeded');
+  expect(effects).toEqual(['invoice', 'void', 'invoice', 'ship']);
+});
+
+test('a retry first reopens the caught failure that only the clean-up has followed', async () => {
+  const flow: Flow = async ({ step }, act) => {
+    const fails = (name: string) => step(name, act(name)).catch(() => true);
+    try {
+      if (await fails('card')) await step('invoice', act('invoice'));
+      if (await fails('ship')) throw new Error('cannot ship');
+    } finally {
+      await step('unlock', () => {});
+    }
+  };
+  const { effects, run, retry } = createTask(flow, 'card', 'ship');
+  expect((await retry(await run())).outcome).toBe('succeeded');
+  expect(effects).toEqual(['invoice', 'ship']);
+});

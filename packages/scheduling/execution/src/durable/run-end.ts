@@ -10,6 +10,7 @@ import {
   isSignalTimeout,
   isStepEntry,
   KEPT_MAX,
+  listReplacedFailures,
   RUN_END_ENTRY,
   type RunEnd,
   retryChanges,
@@ -156,7 +157,16 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
   if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
   if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
-  const doubtful = calls.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order));
+  // A fallback that the last run has undone may have run again in this one.
+  const replaced = new Set(
+    listReplacedFailures(entries.all).flatMap(({ order, calls }) => (calls.length > 0 ? order : [])),
+  );
+  const candidates = calls.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order) && !replaced.has(order));
+  // Begin with the failures that only the clean-up has followed, because no work rests on those.
+  const work = calls.filter(({ kind, state, name }) => kind === 'step' && state === 'succeeded' && !cleanUp.has(name));
+  const lastWork = Math.max(0, ...work.map(({ order = 0 }) => order).filter((order) => order <= earlierRuns.lastOrder));
+  const latest = candidates.filter(({ order = 0 }) => order > lastWork);
+  const doubtful = latest.length > 0 ? latest : candidates;
   const reopen = (entry: JournalEntry) =>
     isSignalTimeout(entry) ? toReopenedWait(entry) : { ...toReopened(entry, entry.generation), ...pickUndoable(entry) };
   if (doubtful.length === 0) return false;

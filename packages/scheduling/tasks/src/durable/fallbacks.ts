@@ -27,22 +27,24 @@ export function toFallbackName(failure: number): string {
 
 /** The numbers of the failures that a manual retry keeps, because the handler has built on them. */
 export function listCaughtFailures(entries: readonly JournalEntry[]): readonly number[] {
-  return [...(findRunEnd(entries)?.caught ?? []), ...listReplaced(entries).map(({ order }) => order)];
+  return [...(findRunEnd(entries)?.caught ?? []), ...listUnreported(entries).map(({ order }) => order)];
 }
 
 /** The children behind those failures, which the retry leaves as they are. */
 export function listSettledChildren(entries: readonly JournalEntry[]): readonly TaskId[] {
-  const replaced = listReplaced(entries).flatMap(({ taskIds }) => taskIds);
+  const replaced = listUnreported(entries).flatMap(({ taskIds }) => taskIds);
   return [...new Set([...(findRunEnd(entries)?.settledChildren ?? []), ...replaced])];
 }
 
-/**
- * For a run that was cancelled or cut off, returns the failures up to the last one whose fallback may have had an effect.
- * A retry that ran them again could take both paths.
- */
-function listReplaced(entries: readonly JournalEntry[]): readonly Failure[] {
+/** The replaced failures of a run that was cancelled or cut off. Any other run has reported what it caught. */
+function listUnreported(entries: readonly JournalEntry[]): readonly Failure[] {
+  const isStopped = isCutOff(entries) || entries.some(({ name }) => name === INTERRUPTION_ENTRY);
+  return isStopped ? listReplacedFailures(entries) : [];
+}
+
+/** The failures up to the last one whose fallback may have had an effect. To run them again could take both paths. */
+export function listReplacedFailures(entries: readonly JournalEntry[]): readonly Failure[] {
   const byName = new Map(entries.map((entry) => [entry.name, entry]));
-  if (!byName.has(INTERRUPTION_ENTRY) && !isCutOff(entries)) return [];
   const undone = listUndoneSteps(entries);
   const mayHaveEffect = (name: string) => {
     const entry = byName.get(name);

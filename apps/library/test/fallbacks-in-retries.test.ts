@@ -12,9 +12,9 @@ test.each([
   { force: true, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
   { force: false, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
   { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'card'] },
-  { force: false, hasUndo: true, cancelledIn: ['ship'], tries: [...INVOICED, 'undo', 'card'] },
+  { force: false, hasUndo: true, cancelledIn: ['ship'], tries: [...INVOICED, 'undo', 'invoice'] },
 ])(
-  'the retry of a cancelled task repeats a caught failure only if its fallback was undone: %j',
+  'the retry of a cancelled task repeats a caught failure only if all later work was undone: %j',
   async ({ force, hasUndo, cancelledIn, tries }) => {
     const tried: string[] = [];
     let retries = 0;
@@ -82,6 +82,35 @@ test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card
     await task.retry();
     await task.result();
     expect(tried).toEqual(['card', 'invoice']);
+  },
+  60_000,
+);
+
+test.each([
+  { later: 'invoice', tries: ['card', 'invoice'] },
+  { later: 'report', tries: ['card', 'report', 'card'] },
+])(
+  'after an error of the handler, a retry repeats a failed child only if it has no alternative: $later',
+  async ({ later, tries }) => {
+    const tried: string[] = [];
+    const pay = (name: string) => {
+      if (tried.push(name) === 1) throw new Error('declined');
+    };
+    const order = durableHandler({
+      async run(_: null, { step, submit }): Promise<void> {
+        const { outcome } = await (await submit('pay', 'card', { childKey: 'card' })).finished();
+        if (later === 'invoice' && outcome !== 'succeeded') await step('invoice', () => pay(later));
+        await step('report', () => later === 'report' && pay(later));
+        throw new Error('no address');
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order, pay } });
+    atTestEnd(stop);
+    const task = await reeve.submit('order', null);
+    await task.finished();
+    await task.retry();
+    await task.finished();
+    expect(tried).toEqual(tries);
   },
   60_000,
 );

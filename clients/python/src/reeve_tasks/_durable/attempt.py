@@ -45,8 +45,8 @@ async def run_durable(run: Run, handler: Handler[Any, Any]) -> Json | None:
 
 
 async def _call_handler(run: Run, session: Session, handler: Handler[Any, Any]) -> None:
-    calls = Calls(session)
-    context = DurableContext(run, calls, handler, _call_handler.__code__)
+    calls = Calls(session, _call_handler.__code__)
+    context = DurableContext(run, calls, handler)
     try:
         payload = _read_payload(session, await session.start(), run.task.get("payload"), handler.payload_type)
         result = await handler(payload, context)

@@ -23,7 +23,6 @@ from .._worker.outcome import serialize
 from .._worker.run import Run
 from .calls import Call, Calls, DurableChild
 from .results import find_result_type
-from .source import find_site
 from .tries import Step, Work, current_try
 
 if TYPE_CHECKING:
@@ -91,9 +90,9 @@ class StepStream:
 class DurableContext(TaskContext):
     """The second argument of a durable handler. One call may be open at a time; `all` runs several."""
 
-    def __init__(self, run: Run, calls: Calls, handler: Handler[Any, Any], root: types.CodeType) -> None:
+    def __init__(self, run: Run, calls: Calls, handler: Handler[Any, Any]) -> None:
         super().__init__(run)
-        self._calls, self._session, self._handler, self._root = calls, calls.session, handler, root
+        self._calls, self._session, self._handler = calls, calls.session, handler
         self._has_restarted = False
 
     @overload
@@ -276,7 +275,7 @@ class DurableContext(TaskContext):
                 "do": "changed",
                 "name": name,
                 "options": {"retired": bool(retired)},
-                "site": find_site(self._root),
+                "site": self._calls.find_site(),
             }
         return await self._calls.ask(subject, request)
 
@@ -311,7 +310,7 @@ class DurableContext(TaskContext):
         if work.undo is not None:
             _require_function(work.undo, "Write undo=lambda seat: release(seat).")
             request = {**request, "undo": True}
-        return self._calls.create(subject, {**request, "site": find_site(self._root)}, work)
+        return self._calls.create(subject, {**request, "site": self._calls.find_site()}, work)
 
     @contextlib.contextmanager
     def _checking(self, subject: str, name: object) -> Generator[None, None, None]:

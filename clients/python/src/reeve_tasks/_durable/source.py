@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from .._definitions import Handler
 from .._worker.link import Json
+from .control_flow import Flow, find_flow
 
 CHANGES_MAX, NAME_LENGTH_MAX = 100, 200
 _PLACES = ("clean-up", "catch", "unknown")
@@ -47,9 +48,11 @@ def find_site(root: types.CodeType) -> Json:
     """Tells whether the caller stands in an `except` or `finally` block. `root` is the code that calls handlers."""
     kinds: set[str] = set()
     loops: list[str] = []
+    frames: list[types.FrameType] = []
     frame: types.FrameType | None = sys._getframe(1)  # pyright: ignore[reportPrivateUsage]
     while frame is not None and frame.f_code is not root:
         if frame.f_globals.get("__name__", "").partition(".")[0] != _OWN_PACKAGE:
+            frames.insert(0, frame)
             code = frame.f_code
             for kind, first, _ in _find_blocks(code.co_filename, code.co_firstlineno, code.co_name, frame.f_lineno):
                 kinds.add(kind)
@@ -59,9 +62,42 @@ def find_site(root: types.CodeType) -> Json:
     if frame is None:  # Another asyncio task, whose stack does not show who has started it.
         kinds.add("unknown")
     site: Json = {"place": next((place for place in _PLACES if place in kinds), "plain")}
+    if frame is not None:
+        site["route"] = _find_route(frames)
     if "failure" in kinds:
         site["isInFailureBranch"] = True
     return {**site, "loops": loops} if loops else site
+
+
+def _find_route(frames: Sequence[types.FrameType]) -> Json:
+    """Describes the decisions that have led to a call. `frames` begins with the handler."""
+    branches: list[str] = []
+    loop: Json = {}
+    unwinding: Json = {}
+    for depth, frame in enumerate(frames):
+        flow = _find_flow(frame.f_code.co_filename, frame.f_code, frame.f_lineno, frame.f_lasti)
+        # The position of the caller tells apart the calls of one helper, and the levels of a recursion.
+        prefix = "".join(f"{caller.f_lasti}/" for caller in frames[:depth])
+        branches += (prefix + branch for branch in flow.branches)
+        if flow.is_unwinding:
+            unwinding = {"isUnwinding": True}
+        if flow.loop is not None:
+            batch = {"loop": prefix + flow.loop, "call": "/".join(str(one.f_lasti) for one in frames)}
+            loop = {"search": batch["loop"]} if flow.is_search else {"batch": batch}
+    return {"branches": branches, **loop, **unwinding}
+
+
+@functools.lru_cache(maxsize=4096)
+def _find_flow(file: str, code: types.CodeType, line: int, offset: int) -> Flow:
+    tree = _parse(file)
+    if tree is None or code.co_name == "__aexit__":
+        return Flow((f"@{offset}",), is_unwinding=code.co_name == "__aexit__")
+
+    def surrounds(node: ast.AST) -> bool:
+        first, last = (node.pattern, node.body[-1]) if isinstance(node, ast.match_case) else (node, node)
+        return code.co_firstlineno <= getattr(first, "lineno", 0) <= line <= getattr(last, "end_lineno", 0)
+
+    return find_flow([node for node in ast.walk(tree) if surrounds(node)], line, offset)
 
 
 def find_called(function: Callable[..., Any]) -> object:

@@ -1,6 +1,7 @@
 import { types } from 'node:util';
-import type { TaskId } from '@reeve/tasks';
 import { type GuardedChild, toChildEntryName } from '@reeve/tasks/journal';
+import type { TracedCall } from './alternatives.ts';
+import { type CaughtFailures, type ChildFailure, findCaughtFailures, type Outcomes } from './caught-failures.ts';
 import {
   type CallPlace,
   captureTrace,
@@ -11,8 +12,9 @@ import {
   type Trace,
 } from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
+import { type PastCall, toNames } from './past-call.ts';
 
-/** A parent may have tens of thousands of children. Only the first submits keep their stack trace. */
+/** A parent may have tens of thousands of children. Only the first submits and waits keep their stack trace. */
 const TRACED_SUBMITS_MAX = 2_000;
 const CAUSES_MAX = 1_000;
 /** The first frame may be that of a helper such as `assert`. */
@@ -22,46 +24,12 @@ const NAME_DATA = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|(?<![a-z\d])[a-z
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
 
-/**
- * A call that the handler has made on its context. Its times are ticks of a counter that each start and end advances.
- */
-export interface PastCall {
-  readonly step: string | undefined;
-  /** The key, if the call is a submit. */
-  readonly child: string | undefined;
-  /** The name, if the call is a signal wait. */
-  readonly wait: string | undefined;
-  /** The function of a step, or the handler of a child. */
-  readonly work: unknown;
-  readonly startedAt: number;
-  /** The last call whose failure the handler had received by then. */
-  readonly lastFailure: PastCall | undefined;
-  /** The last step or call about children that had failed by then. Unlike `lastFailure`, it has an entry. */
-  readonly cause: Cause | undefined;
-  /** Only steps, submits and `changed()` calls have one. */
-  readonly trace: Trace | undefined;
-  endedAt?: number;
-  /** The error that the call rejected with, followed for `all()` by the errors of its other failed items. */
-  errors?: readonly unknown[];
-}
-
 interface CallSubject extends Partial<Pick<PastCall, 'step' | 'child' | 'wait' | 'work'>> {
   readonly isChange?: boolean;
 }
 
-/** The stored failure of a call about children. */
-export interface ChildFailure extends Cause {
-  readonly order: number;
-}
-
-interface Cause {
-  readonly entryName: string;
-  /** The children that the call waited for. */
-  readonly taskIds: readonly TaskId[];
-}
-
 /** Classifies the steps of a pass that has ended, by name, so that a retry knows which to repeat and which to keep. */
-export interface StepRoles {
+export interface StepRoles extends CaughtFailures {
   /** The steps that a `catch` or `finally` block has called in reaction to the failure that the handler threw. */
   readonly cleanUp: readonly string[];
   /** The other steps that may have been a clean-up. */
@@ -74,29 +42,16 @@ export interface StepRoles {
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
   readonly guardedChild: GuardedChild | undefined;
-  /** The failed steps and signal timeouts after which the handler has had further effects. */
-  readonly caught: readonly string[];
-  /** The `caught` failures that may have caused `ownError`. Excludes a failure whose fallback has succeeded. */
-  readonly doubtful: readonly string[];
-  /**
-   * The failures of children that the handler has caught and continued after. Those that may have caused `ownError` are
-   * left out, because a retry must choose the children to run again before the handler starts.
-   */
-  readonly caughtChildren: readonly ChildFailure[];
   /**
    * Present if the handler threw an error that has no failed call as its `cause`, but that one may still have led to.
    */
   readonly ownError: { readonly thrownAt: string } | undefined;
 }
 
-interface Ending {
+interface Ending extends Outcomes {
   /** Absent unless the handler threw. */
   readonly thrown: { readonly error: unknown } | undefined;
   readonly mayBeRetried: boolean;
-  /** Whether the step has an effect that outlasts the task's failure. */
-  readonly hasEffect: (step: string) => boolean;
-  /** The outcome of a signal wait, if it has one that a retry decides about. */
-  readonly findWaitOutcome: (wait: string) => 'signal' | 'timeout' | undefined;
 }
 
 /** Follows the calls of one pass, to tell afterwards which steps were a clean-up. */
@@ -105,13 +60,14 @@ export class CallHistory {
   readonly #calls = new Set<PastCall>();
   readonly #failures: PastCall[] = [];
   readonly #waits: PastCall[] = [];
+  readonly #childWaits: TracedCall[] = [];
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
   readonly #places = new Map<PastCall, CallPlace>();
   readonly #children: string[] = [];
   /** The sites of the calls that queues have made before the interruption. */
   #queuedSites: ReadonlySet<string | undefined> | undefined;
-  #cause: Cause | undefined;
+  #failedEntry: string | undefined;
   #interruptedAt = 0;
   #time = 0;
 
@@ -216,12 +172,20 @@ export class CallHistory {
       work,
       startedAt: this.#time,
       lastFailure: this.#failures.at(-1),
-      cause: this.#cause,
+      failedEntry: this.#failedEntry,
       trace,
     };
     if (isWork(call)) this.#calls.add(call);
     if (wait !== undefined) this.#waits.push(call);
     return call;
+  }
+
+  /** Like `begin`, it has to be called directly. Beyond the limit, a wait counts as a repetition of the last traced one. */
+  traceChildWait(): TracedCall {
+    const trace = this.#childWaits[TRACED_SUBMITS_MAX - 1]?.trace ?? captureTrace();
+    const wait = { trace, startedAt: this.#time };
+    this.#childWaits.push(wait);
+    return wait;
   }
 
   /** Call it when the handler receives the outcome. */
@@ -232,18 +196,17 @@ export class CallHistory {
     call.errors = [rejection.error, ...(call.errors ?? [])];
     this.#calls.add(call);
     this.#failures.push(call);
-    if (call.step !== undefined) this.#cause = { entryName: call.step, taskIds: [] };
+    if (call.step !== undefined) this.#failedEntry = call.step;
   }
 
   addChildFailure(failure: ChildFailure): void {
     this.#childFailures.set(failure, this.#time);
-    this.#cause = failure;
+    this.#failedEntry = failure.entryName;
   }
 
-  findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome }: Ending): StepRoles {
+  findRoles({ thrown, mayBeRetried, ...outcomes }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
-    const fatalAt = fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
     const named =
       thrown === undefined ? [] : [...this.#findCleanUp(fatal[0]?.endedAt), ...this.#findReactions(fatal[0]?.endedAt)];
     const isFatal = new Set<PastCall | undefined>(fatal);
@@ -254,38 +217,20 @@ export class CallHistory {
     const key = named.find(
       (call) => mayBeRetried && call.child !== undefined && this.findPlace(call) !== 'unknown',
     )?.child;
-    const effects = [...this.#calls].filter(({ step, child, errors }) =>
-      step === undefined ? child !== undefined && !errors : hasEffect(step),
-    );
-    const findLastStart = (calls: readonly PastCall[]) =>
-      calls.reduce((last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last), 0);
-    const lastEffectAt = findLastStart(effects);
-    const listWaits = (outcome: 'signal' | 'timeout') =>
-      this.#waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
-    // A received signal counts as progress too. Otherwise a retry of a loop that sends a reminder after each timeout
-    // would reopen the last timeout, and wait for a signal that the next iteration has already received.
-    const continuedAt = Math.max(lastEffectAt, findLastStart(listWaits('signal')));
-    const caught = [
-      ...this.#failures.filter(({ step, endedAt = 0 }) => step !== undefined && endedAt < lastEffectAt),
-      ...listWaits('timeout').filter(({ endedAt = continuedAt }) => endedAt < continuedAt),
-    ];
-    const fallbacks = isCauseUnknown
-      ? effects.filter((call) => call.lastFailure && this.findPlace(call) === 'catch')
-      : [];
-    const replaced = new Set(fallbacks.map(({ lastFailure }) => lastFailure));
-    const isDoubtful = (failure: PastCall | undefined) => isCauseUnknown && !(failure && replaced.has(failure));
-    const children = [...this.#childFailures].filter(
-      ([, at]) => at < lastEffectAt && !isDoubtful(this.#failures.find(({ endedAt = 0 }) => endedAt > at)),
-    );
+    const received = {
+      calls: [...this.#calls],
+      failures: this.#failures,
+      waits: this.#waits,
+      childWaits: this.#childWaits,
+      childFailures: this.#childFailures,
+    };
     return {
       cleanUp: toNames(named.filter(isCertain)),
       suspected: toNames(named.filter((call) => !isCertain(call))),
       guarded: toNames(guarded),
       cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
-      caught: toNames(caught),
-      caughtChildren: children.map(([failure]) => failure),
-      doubtful: toNames(caught.filter(isDoubtful)),
+      ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
   }
@@ -361,10 +306,6 @@ function toQueuedSite({ trace, work, step, child }: PastCall): string | undefine
   const code = typeof work === 'function' ? Function.prototype.toString.call(work) : String(work);
   const words = String(step ?? child).replace(NAME_DATA, '#');
   return `${site} ${words} ${code}`;
-}
-
-function toNames(calls: readonly PastCall[]): readonly string[] {
-  return calls.flatMap(({ step, wait }) => step ?? wait ?? []);
 }
 
 /** The error, its causes, and the members of an `AggregateError`. */

@@ -1,7 +1,8 @@
 import { measureJson } from '@reeve/base';
 import { type ChildPlacement, ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
 import type { TaskId } from '@reeve/tasks';
-import { ORDER_PREFIX } from '@reeve/tasks/journal';
+import { type AwaitedChildren, ORDER_PREFIX, SETTLED_CHILDREN_MAX } from '@reeve/tasks/journal';
+import type { TracedCall } from './alternatives.ts';
 import type { Call } from './call.ts';
 import {
   type ChildSummary,
@@ -42,6 +43,7 @@ export interface ChildCall<T> {
   readonly kind: 'submit' | 'wait' | 'change';
   /** The children that a wait is for. */
   readonly taskIds?: readonly TaskId[];
+  readonly origin?: TracedCall;
   /** The entry of a submit with an `undo`, which holds the number of its success. */
   readonly entry?: { readonly order: number | undefined; complete(order: number): Promise<void> } | undefined;
   /** Resolves to undefined if the call is interrupted. */
@@ -62,7 +64,7 @@ type Stored = { readonly value: unknown } | { readonly facts: ReeveFacts; readon
  * `at` is stored so that every replay of a manual retry agrees on whether the failure belongs to this run or an earlier
  * one.
  */
-type StoredFailure = Stored & Pick<Fetched<unknown>, 'at'>;
+type StoredFailure = Stored & AwaitedChildren & Pick<Fetched<unknown>, 'at'>;
 
 interface Outcome extends Pick<Fetched<unknown>, 'at'> {
   readonly stored: Stored;
@@ -184,9 +186,17 @@ export class ChildOutcomes {
     else if (at !== undefined) progress.lastFinishedAt = Math.max(at, progress.lastFinishedAt ?? at);
   }
 
-  #onFailure(failure: { readonly key: string; readonly order: number }, { taskIds = [] }: ChildCall<unknown>): void {
+  #onFailure(
+    failure: { readonly key: string; readonly order: number },
+    { taskIds = [], origin }: ChildCall<unknown>,
+  ): void {
     this.#lastFailure = failure;
-    this.#replay.history.addChildFailure({ order: failure.order, entryName: toFailureName(failure.key), taskIds });
+    this.#replay.history.addChildFailure({
+      order: failure.order,
+      entryName: toFailureName(failure.key),
+      taskIds,
+      origin,
+    });
   }
 
   /**
@@ -219,7 +229,7 @@ export class ChildOutcomes {
     outcome: Outcome,
     { call, key, child }: { call: Call; key: string; child: ChildCall<unknown> },
   ): Promise<Turn | undefined> {
-    const { kind } = child;
+    const { kind, taskIds = [] } = child;
     const replay = this.#replay;
     const { order, interruption, journal, suspender } = replay;
     const { stored, at } = outcome;
@@ -236,7 +246,11 @@ export class ChildOutcomes {
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(outcome);
     if (replay.over.aborted) return undefined;
-    const value: StoredFailure = at === undefined ? stored : { ...stored, at };
+    const value: StoredFailure = {
+      ...stored,
+      ...(at !== undefined && { at }),
+      ...(taskIds.length <= SETTLED_CHILDREN_MAX && { taskIds }),
+    };
     const isNewFailure = outcome.failure !== undefined && !outcome.isRestored;
     if (child.entry !== undefined && outcome.failure === undefined) return turn;
     const bytes = isNewFailure ? measureJson(value) : 0;

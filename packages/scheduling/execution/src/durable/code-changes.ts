@@ -16,12 +16,12 @@ import {
 } from '@reeve/tasks/journal';
 import { checkName, isRetired, RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
-import type { PastCall } from './call-history.ts';
 import type { ChildProgress } from './child-outcomes.ts';
 import type { CodeIdentity } from './code-identity.ts';
 import type { LoadedJournal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
+import type { PastCall } from './past-call.ts';
 import type { Replay } from './replay.ts';
 
 export interface CodeChangesOptions {

@@ -438,7 +438,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
     },
     all: (items) => {
       const past = history.begin();
-      return replay.expose(openChildren().all(items, past), past);
+      return replay.expose(openChildren().all(items, past, history.traceChildWait()), past);
     },
     changed: (name, options) => {
       const past = history.begin({ isChange: true });

@@ -16,17 +16,18 @@ import type { CallLimits } from '../handler/call-limits.ts';
 import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
 import type { Submission, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
+import type { TracedCall } from './alternatives.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
-import type { PastCall } from './call-history.ts';
 import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
 import type { DurableSteps } from './durable-steps.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
-import { recordFallback } from './record-fallback.ts';
+import type { PastCall } from './past-call.ts';
+import { recordContinuation } from './record-continuation.ts';
 import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
@@ -117,8 +118,9 @@ export class DurableChildren {
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
     const send = () => {
+      const work = { entryName: toChildEntryName(childKey), past, hasUndo: undo !== undefined };
       // Send the record first, but do not wait for it: that would let later submits overtake this one.
-      recordFallback(replay, toChildEntryName(childKey), past)?.catch((error: unknown) => replay.fail(error));
+      recordContinuation(replay, work)?.catch((error: unknown) => replay.fail(error));
       return request(replay, () => this.#place(key, submission, entry));
     };
     const admit = replay.pendingChanges?.findAdmission(toChildEntryName(childKey), call, past);
@@ -130,7 +132,7 @@ export class DurableChildren {
         ? place()
         : admitSubmit(this.#parent, { call, entry, key }).then((isAdmitted) => (isAdmitted ? place() : undefined));
     return outcomes
-      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry })
+      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry, origin: past })
       .then((placement) => new DurableChild(this.#parent, key, placement));
   }
 
@@ -152,7 +154,7 @@ export class DurableChildren {
   }
 
   /** @param past receives the failures of the items, of which the handler gets only the first */
-  async all(items: readonly unknown[], past: PastCall): Promise<unknown[]> {
+  async all(items: readonly unknown[], past: PastCall, origin: TracedCall): Promise<unknown[]> {
     const { replay } = this.#parent;
     replay.refuseInsideStep('all()');
     if (!Array.isArray(items)) {
@@ -167,7 +169,7 @@ export class DurableChildren {
     const statuses: Statuses =
       children.length === 0
         ? {}
-        : await replay.track('wait', (call) => this.#awaitAll({ ...call, isCancellable }, children));
+        : await replay.track('wait', (call) => this.#awaitAll({ ...call, isCancellable }, children, origin));
     return settled.map((item) => {
       if (item.status === 'rejected') throw item.reason;
       if (!(item.value instanceof DurableChild)) return item.value;
@@ -177,7 +179,7 @@ export class DurableChildren {
   }
 
   /** If children have failed, returns only the first of them, because the handler sees no other. */
-  #awaitAll(call: Call, children: readonly DurableChild[]): Promise<Statuses> {
+  #awaitAll(call: Call, children: readonly DurableChild[], origin: TracedCall): Promise<Statuses> {
     const group = {};
     const fetch = async (known: KnownOutcome): Promise<Fetched<Statuses> | undefined> => {
       const [failedBefore] = known.failure ?? [];
@@ -199,6 +201,7 @@ export class DurableChildren {
       subject,
       kind: 'wait',
       fetch,
+      origin,
       taskIds: children.map(({ taskId }) => taskId),
     });
   }
@@ -252,11 +255,14 @@ class DurableChild extends ChildTask<unknown> {
   }
 
   override finished(options?: CallLimits): Promise<TaskStatus> {
-    return this.#parent.replay.expose(this.#awaitStatus(options));
+    const { replay } = this.#parent;
+    return replay.expose(this.#awaitStatus(options, replay.history.traceChildWait()));
   }
 
   override result(options?: CallLimits): Promise<unknown> {
-    return this.#parent.replay.expose(this.#awaitStatus(options).then((status) => unwrapResult(this.taskId, status)));
+    const { replay } = this.#parent;
+    const finished = this.#awaitStatus(options, replay.history.traceChildWait());
+    return replay.expose(finished.then((status) => unwrapResult(this.taskId, status)));
   }
 
   override cancel(options?: CancelOptions): Promise<void> {
@@ -291,7 +297,7 @@ class DurableChild extends ChildTask<unknown> {
     return status;
   }
 
-  #awaitStatus(options: CallLimits | undefined): Promise<TaskStatus> {
+  #awaitStatus(options: CallLimits | undefined, origin: TracedCall): Promise<TaskStatus> {
     const { replay, outcomes } = this.#parent;
     return replay.track('wait', async (call) => {
       replay.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);
@@ -305,7 +311,13 @@ class DurableChild extends ChildTask<unknown> {
         const value = await this.readStatus({ call, ...known });
         return value && { value, at: value.finishedAt, failure: summarizeChild(value) };
       };
-      return outcomes.settle(call, { subject: `result ${this.key}`, kind: 'wait', fetch, taskIds: [this.taskId] });
+      return outcomes.settle(call, {
+        subject: `result ${this.key}`,
+        kind: 'wait',
+        fetch,
+        taskIds: [this.taskId],
+        origin,
+      });
     });
   }
 

@@ -14,14 +14,14 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
-import type { PastCall } from './call-history.ts';
 import { dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import type { StepHold } from './journal.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { toHash } from './order-log.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import { recordFallback } from './record-fallback.ts';
+import type { PastCall } from './past-call.ts';
+import { recordContinuation } from './record-continuation.ts';
 import type { Replay } from './replay.ts';
 import { pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
@@ -117,8 +117,9 @@ export class DurableSteps {
     const blockWrite =
       step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;
-    const fallbackWrite = step && recordFallback(replay, name, request.past);
-    if (fallbackWrite) await fallbackWrite;
+    const continuationWrite =
+      step && recordContinuation(replay, { entryName: name, past: request.past, hasUndo: step.isUndoable });
+    if (continuationWrite) await continuationWrite;
     const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
     if (!call.isCancellable) void this.#reportCleanUp(entry);
     if (entry.state === 'pending' && this.#isIdle(entry))

@@ -1,7 +1,8 @@
 import { OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
-import type { CallHistory, PastCall } from './call-history.ts';
+import type { CallHistory } from './call-history.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
+import type { PastCall } from './past-call.ts';
 import type { Suspender } from './suspender.ts';
 
 /** The members of `Replay` that this file uses. */

@@ -1,10 +1,11 @@
 import { onAbort } from '@reeve/base/signals';
 import { type ChangeAnswer, listDiscardedCalls, readChange } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
-import type { CallHistory, PastCall } from './call-history.ts';
+import type { CallHistory } from './call-history.ts';
 import type { CodeIdentity } from './code-identity.ts';
 import { awaitReplayed, type GatedPass } from './gate.ts';
 import type { JournalEntries } from './journal-entries.ts';
+import type { PastCall } from './past-call.ts';
 
 /** The members of `Replay` that this module uses. */
 interface Pass extends GatedPass {

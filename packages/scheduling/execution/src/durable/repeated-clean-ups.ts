@@ -1,10 +1,11 @@
 import type { JournalEntry, TaskId } from '@reeve/tasks';
 import { type EarlierRuns, isHandlerStep, isInherited, ORDER_PREFIX } from '@reeve/tasks/journal';
-import type { CallHistory, PastCall } from './call-history.ts';
+import type { CallHistory } from './call-history.ts';
 import { isInterrupted } from './durable-waits.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { toHash } from './order-log.ts';
+import type { PastCall } from './past-call.ts';
 import type { Suspender } from './suspender.ts';
 
 /** The members of `Replay` that this file uses. */

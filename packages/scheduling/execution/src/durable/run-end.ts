@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import {
+  buildEffectCheck,
   findRunEnd,
   guessCleanUp,
   INTERRUPTION_ENTRY,
@@ -10,7 +11,6 @@ import {
   isSignalTimeout,
   isStepEntry,
   KEPT_MAX,
-  listReplacedFailures,
   RUN_END_ENTRY,
   type RunEnd,
   retryChanges,
@@ -58,7 +58,8 @@ export function findStepRoles(
     return isSignalTimeout(entry) ? 'timeout' : 'signal';
   };
   const thrown = end.kind === 'threw' ? end : undefined;
-  const roles = history.findRoles({ thrown, mayBeRetried, hasEffect, findWaitOutcome });
+  const mayHaveEffect = isSuccess ? hasEffect : buildEffectCheck(entries.all);
+  const roles = history.findRoles({ thrown, mayBeRetried, hasEffect, mayHaveEffect, findWaitOutcome });
   const later = willUndo ? history.listChildrenAfter(listUndoable(replay)) : [];
   const laterChildren = later
     .filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
@@ -118,8 +119,10 @@ export async function recordRunEnd(
     guessCleanUp(entries.all).length > 0 ||
     earlierRuns !== undefined ||
     Object.values(lists).some(({ length }) => length > 0);
+  const provisional = toOrders(roles.provisional);
   const end = {
     ...lists,
+    ...(provisional.length > 0 && { provisional }),
     settledChildren,
     reached: allReached,
     submits: history.children.filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
@@ -157,11 +160,8 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
   if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
   if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
-  // A fallback that the last run has undone may have run again in this one.
-  const replaced = new Set(
-    listReplacedFailures(entries.all).flatMap(({ order, calls }) => (calls.length > 0 ? order : [])),
-  );
-  const candidates = calls.filter(({ order = 0 }) => earlierRuns.doubtful.includes(order) && !replaced.has(order));
+  const replaced = new Set(roles.replaced);
+  const candidates = calls.filter(({ name, order = 0 }) => earlierRuns.doubtful.includes(order) && !replaced.has(name));
   // Begin with the failures that only the clean-up has followed, because no work rests on those.
   const work = calls.filter(({ kind, state, name }) => kind === 'step' && state === 'succeeded' && !cleanUp.has(name));
   const lastWork = Math.max(0, ...work.map(({ order = 0 }) => order).filter((order) => order <= earlierRuns.lastOrder));
@@ -178,11 +178,21 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
 }
 
 /** Returns a warning if the handler's error may stem from a failure that no manual retry runs again. */
-export function describeReplacedFailures({ ownError, caught, doubtful }: StepRoles): string | undefined {
-  const names = ownError === undefined ? [] : caught.filter((name) => !doubtful.includes(name));
+export function describeReplacedFailures({
+  ownError,
+  caught,
+  replaced,
+  caughtChildren,
+}: StepRoles): string | undefined {
+  if (ownError === undefined) return undefined;
+  const isCaught = new Set(caught);
+  const names = [
+    ...replaced.filter((name) => isCaught.has(name)).map(quoteValue),
+    ...caughtChildren.map(({ taskIds }) => (taskIds.length === 1 ? `child ${taskIds[0]}` : 'a child')),
+  ];
   if (names.length === 0) return undefined;
-  const list = names.slice(0, NAMES_MAX).map(quoteValue).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
-  return `A retry keeps the failure of ${list}, because a step of its catch block has taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --fresh.`;
+  const list = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
+  return `A retry keeps the failure of ${list}, because later work may have taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --from or --fresh.`;
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

@@ -70,10 +70,10 @@ export type Call = { readonly id: number } & (
     }
   | SubmitCall
   /** `child` is from the answer to its submit. */
-  | { readonly do: 'result' | 'finished'; readonly child: string }
+  | { readonly do: 'result' | 'finished'; readonly child: string; readonly site?: CallSite | undefined }
   | { readonly do: 'cancel'; readonly child: string; readonly options?: CancelDetails | undefined }
   /** Each item is the id of a call with `inAll`, or a child. */
-  | { readonly do: 'all'; readonly items: readonly (number | string)[] }
+  | { readonly do: 'all'; readonly items: readonly (number | string)[]; readonly site?: CallSite | undefined }
   | { readonly do: 'write'; readonly write: Write }
   /** The worker has accepted the payload. Later attempts get `changes` back, which only the worker interprets. */
   | { readonly do: 'payload'; readonly changes?: unknown }

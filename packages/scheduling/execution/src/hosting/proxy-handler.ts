@@ -121,11 +121,13 @@ export class ProxyHandler {
         return this.#submit(context, call);
       case 'result':
       case 'finished':
-        return this.#children.get(call.child)?.[call.do]() ?? this.#failUnknown(call.child);
+        return atSite(call.site, () => this.#children.get(call.child)?.[call.do]()) ?? this.#failUnknown(call.child);
       case 'cancel':
         return this.#children.get(call.child)?.cancel(call.options) ?? this.#failUnknown(call.child);
-      case 'all':
-        return context.all(call.items.map((item) => this.#beginItem(context, item)));
+      case 'all': {
+        const items = call.items.map((item) => this.#beginItem(context, item));
+        return atSite(call.site, () => context.all(items));
+      }
       default:
         return unreachable(call);
     }

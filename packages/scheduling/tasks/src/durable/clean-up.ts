@@ -31,7 +31,9 @@ export interface RunEnd extends CleanUpSteps {
   readonly caught: readonly number[];
   /** The children behind those failures, which a retry of the task leaves as they are. */
   readonly settledChildren: readonly TaskId[];
-  /** Those of `caught` that may have made the handler throw an error of its own. */
+  /** Further failures that a retry keeps if their continuation may be in place, such as a step whose undo has failed. */
+  readonly provisional?: readonly number[];
+  /** Those of both lists that may have made the handler throw an error of its own. */
   readonly doubtful: readonly number[];
   /** Identifies the code that has created that error. */
   readonly thrownAt?: string;

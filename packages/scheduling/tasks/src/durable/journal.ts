@@ -7,10 +7,10 @@ export type { CodeStamp, StepLimits, StepWait } from '../records/journal-records
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
 export * from './change-answers.ts';
 export * from './clean-up.ts';
+export * from './continuations.ts';
 export * from './discarded-calls.ts';
 export * from './discarded-signals.ts';
 export * from './entry-names.ts';
-export * from './fallbacks.ts';
 export * from './kept-outcomes.ts';
 export * from './release-work.ts';
 export * from './resumed-journal.ts';

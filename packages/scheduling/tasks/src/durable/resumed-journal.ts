@@ -1,9 +1,9 @@
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
+import { listCaughtFailures, listSettledChildren, toContinuationName } from './continuations.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
-import { listCaughtFailures, listSettledChildren, toFallbackName } from './fallbacks.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
 import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
 
@@ -35,9 +35,9 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
   const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));
-  const obsoleteFallbacks = new Set(
+  const obsoleteContinuations = new Set(
     repeatedFailures.flatMap(({ order, undoes }) =>
-      order === undefined || undoes !== undefined ? [] : toFallbackName(order),
+      order === undefined || undoes !== undefined ? [] : toContinuationName(order),
     ),
   );
   const mayHaveLostToFailure = (wait: JournalEntry) =>
@@ -45,7 +45,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     // The next run may give the number of a discarded failure to another outcome.
-    if (obsoleteFallbacks.has(name)) return [];
+    if (obsoleteContinuations.has(name)) return [];
     if ([EARLIER_RUNS_ENTRY, DISCARDED_CALLS_ENTRY].includes(name) || parseUndoName(name) !== undefined) return [];
     // Keep the record of a child's failed undo, because the retry may end before it reads that child again.
     if (findFailedUndo(entry) !== undefined) return [entry];
@@ -100,9 +100,10 @@ function describeEarlierRuns(
   entries: readonly JournalEntry[],
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
-  const { doubtful = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
+  const { doubtful: doubted = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
   const settledChildren = listSettledChildren(entries).slice(0, SETTLED_CHILDREN_MAX);
   const kept = new Set(resumed.map(({ order }) => order));
+  const doubtful = doubted.filter((order) => kept.has(order));
   const listed = listCleanUp(entries);
   const cleanUp = listed.cleanUp.filter((order) => kept.has(order));
   const suspected = [...listed.suspected, ...guessCleanUp(entries)].filter((order) => kept.has(order));

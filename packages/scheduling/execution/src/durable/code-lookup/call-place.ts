@@ -5,9 +5,9 @@
 
 import { RACE_FRAME_PREFIX } from '../race-trace.ts';
 import { type Outline, outlineFunction, outlineScript, PARSED_CHARACTERS_MAX } from './catch-blocks.ts';
-import { type CallPlace, type CallSite, findReportedSite } from './reported-site.ts';
+import { type CallPlace, type CallSite, findReportedSite, type Route } from './reported-site.ts';
 import { readScript } from './script-texts.ts';
-import { contains } from './syntax-tree.ts';
+import { contains, type Range } from './syntax-tree.ts';
 
 /** What surrounds a call outside `catch` and `finally` blocks. */
 export interface Surroundings {
@@ -55,10 +55,13 @@ const FRAMES_MAX = 40;
 /** The frames of `captureTrace`, `CallHistory.begin` and the context method, which top every trace. */
 const OWN_FRAMES = 3;
 const SCRIPTS_MAX = 200;
+/** With this, any later call may be the alternative to a failed one. */
+const UNKNOWN_ROUTE: Route = { branches: ['unknown'], search: 'unknown' };
 
 const scripts = new Map<string, Script>();
 /** The hashes of the scripts that have started a worker. A bundle has many frames, and is read and hashed for only one. */
 const preloaded = new Set<string>();
+const routes = new WeakMap<Trace, Route>();
 let entry: Frame | undefined;
 
 /** Calls the handler. This function's frame marks where the handler's frames end in a stack trace. */
@@ -116,6 +119,50 @@ export function findSurroundings(trace: Trace): Surroundings {
   };
 }
 
+export function findRoute(trace: Trace): Route {
+  if ('place' in trace) return trace.route ?? { ...UNKNOWN_ROUTE, isUnwinding: trace.place === 'clean-up' };
+  const route = routes.get(trace) ?? toRoute(toStack(trace));
+  routes.set(trace, route);
+  return route;
+}
+
+function toRoute({ frames: all, isSequential }: Stack): Route {
+  // A queue starts its first job in another branch than the later ones.
+  const frames = all.filter((frame, depth) => isSequential || depth === 0 || !isInLibrary(frame));
+  if (frames.length === 0) return UNKNOWN_ROUTE;
+  const branches = new Set<string>();
+  let loop: Pick<Route, 'search' | 'batch'> = {};
+  const fixed: string[] = [];
+  let isUnwinding = false;
+  for (const [depth, frame] of [...frames.entries()].reverse()) {
+    const at = frame.getPosition();
+    const surrounds = (range: Range) => contains(range, at);
+    // Without an outline, only a call from the same position is known to share the branch.
+    const outline = findOutline(frame) ?? {
+      branches: [{ start: at, end: at + 1, isFixed: false }],
+      unwinding: [],
+      turns: [],
+      functions: [],
+    };
+    const functionStart = outline.functions.findLast(surrounds)?.start ?? -1;
+    const turn = outline.turns.findLast(surrounds);
+    for (const { start, end, isFixed } of outline.branches.filter(surrounds)) {
+      let branch = `${frame.getScriptHash()} ${start}-${end}`;
+      // A recursive function decides anew at each level. The code around its definition does not.
+      const isOwn = start > functionStart;
+      while (isOwn && branches.has(branch)) branch += '+';
+      const isInnermostLoop = turn?.start === start && (isOwn || (!isSequential && !branches.has(branch)));
+      branches.add(branch);
+      if (isFixed) fixed.push(branch);
+      if (!isInnermostLoop) continue;
+      const batch = { loop: branch, call: toSite(frames.slice(0, depth + 1)) };
+      loop = at < turn.decidesUntil ? { search: branch } : { ...(isSequential && { batch }) };
+    }
+    isUnwinding ||= outline.unwinding.some(surrounds);
+  }
+  return { branches: [...branches], fixed, isUnwinding, ...loop };
+}
+
 /**
  * Identifies the application's code through which a queue has made the call. Returns undefined if the handler awaits the call
  * itself. The frames of libraries are left out, because a queue starts its first job in another way than the later ones.
@@ -123,9 +170,16 @@ export function findSurroundings(trace: Trace): Surroundings {
 export function findQueuedSite(trace: Trace): string | undefined {
   if ('place' in trace) return undefined;
   const { frames, isCutOff } = toStack(trace);
-  const own = frames.filter((frame) => !frame.getFileName()?.includes('node_modules'));
-  if (!isCutOff || own.length === 0) return undefined;
-  return own.map((frame) => `${frame.getScriptHash()} ${frame.getPosition()}`).join();
+  const own = frames.filter((frame) => !isInLibrary(frame));
+  return isCutOff && own.length > 0 ? toSite(own) : undefined;
+}
+
+function toSite(frames: readonly Frame[]): string {
+  return frames.map((frame) => `${frame.getScriptHash()} ${frame.getPosition()}`).join();
+}
+
+function isInLibrary(frame: Frame): boolean {
+  return frame.getFileName()?.includes('node_modules') === true;
 }
 
 function toStack(trace: Error): Stack {

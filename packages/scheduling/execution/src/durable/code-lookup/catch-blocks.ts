@@ -1,5 +1,6 @@
 /** Finds the code that handles errors in a script: `catch` and `finally` blocks, and the callbacks that stand for them. */
 import { type AnyNode, type Options, Parser } from 'acorn';
+import { type ControlFlow, isLoop, outlineControlFlow } from './control-flow.ts';
 import { findFailureBranches } from './failure-branches.ts';
 import { isFunction, listNames, type Range, toMemberName, walk } from './syntax-tree.ts';
 
@@ -10,7 +11,7 @@ interface CatchBlock extends Range {
   readonly awaitsUntil: number;
 }
 
-export interface Outline {
+export interface Outline extends ControlFlow {
   readonly blocks: readonly CatchBlock[];
   /** Expressions such as `await book().catch(() => cleanUp())`. Once `cleanUp` has resumed, its stack lacks the callback. */
   readonly ambiguousAwaits: readonly Range[];
@@ -30,8 +31,6 @@ interface Callback {
 export const PARSED_CHARACTERS_MAX = 512 * 1024;
 const LOOK_BEHIND_CHARACTERS = 16 * 1024;
 const LOOK_BEHIND_CALLS = 5;
-
-const LOOPS = /^(For|While|DoWhile)/;
 
 /** These accept modules, scripts and single functions alike. */
 const OPTIONS: Options = {
@@ -123,19 +122,21 @@ function toOutline(root: AnyNode, offset: number): Outline {
     if (node.type === 'CatchClause') blocks.push({ node, kind: 'catch' });
     if (node.type === 'TryStatement' && node.finalizer) blocks.push({ node: node.finalizer, kind: 'finally' });
     if (node.type === 'AwaitExpression' && hasDelegatingCallback(node.argument)) ambiguousAwaits.push(node);
-    if (LOOPS.test(node.type)) loops.push(node);
+    if (isLoop(node)) loops.push(node);
     failureBranches.push(...findFailureBranches(node));
     const callback = findCallback(node);
     if (callback !== undefined) callbacks.push(callback);
   });
   const inline = callbacks.filter(({ node }) => isFunction(node));
   const named = root.type === 'Program' ? findNamedCallbacks(root, callbacks) : [];
+  const handlers = [...blocks, ...inline, ...named];
   const shift = ({ start, end }: Range) => ({ start: start + offset, end: end + offset });
   return {
-    blocks: [...blocks, ...inline, ...named].map((block) => toBlock(block, offset)),
+    blocks: handlers.map((block) => toBlock(block, offset)),
     ambiguousAwaits: ambiguousAwaits.map(shift),
     failureBranches: failureBranches.map(shift),
     loops: loops.map(shift),
+    ...outlineControlFlow(root, { handlers, offset }),
   };
 }
 

@@ -4,10 +4,11 @@ export {
   enterHandler,
   findPlace,
   findQueuedSite,
+  findRoute,
   findSurroundings,
   preloadScripts,
   type Surroundings,
   type Trace,
 } from './call-place.ts';
 export { assignsOutside } from './catch-blocks.ts';
-export type { CallPlace } from './reported-site.ts';
+export type { CallPlace, Route } from './reported-site.ts';

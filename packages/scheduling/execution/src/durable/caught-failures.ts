@@ -1,0 +1,149 @@
+/** Decides, when the handler has ended, which of its failures a manual retry keeps. */
+import type { TaskId } from '@reeve/tasks';
+import { Alternatives, type ReceivedFailure, type TracedCall } from './alternatives.ts';
+import { type PastCall, toNames } from './past-call.ts';
+
+/** The stored failure of a call about children. */
+export interface ChildFailure {
+  readonly order: number;
+  readonly entryName: string;
+  /** The children that the call waited for. */
+  readonly taskIds: readonly TaskId[];
+  readonly origin: TracedCall | undefined;
+}
+
+export interface CaughtFailures {
+  /** The failed steps and signal timeouts after which the handler has had lasting effects. */
+  readonly caught: readonly string[];
+  /**
+   * The same for children. Those that may have caused an error of the handler's own and have no alternative are left out,
+   * because a retry must choose the children to run again before the handler starts.
+   */
+  readonly caughtChildren: readonly ChildFailure[];
+  /** The entry names of further failures, whose later work was interrupted or has yet to be undone. */
+  readonly provisional: readonly string[];
+  /** The steps and timeouts of those lists that may have caused an error of the handler's own, and have no alternative. */
+  readonly doubtful: readonly string[];
+  /** The steps that may have caused it too, but have an alternative. */
+  readonly replaced: readonly string[];
+}
+
+/** What the journal says about the calls of a pass. */
+export interface Outcomes {
+  /** Whether the step has an effect that outlasts the task's failure. */
+  readonly hasEffect: (step: string) => boolean;
+  /** Whether it may have one before the undos run. */
+  readonly mayHaveEffect: (step: string) => boolean;
+  /** The outcome of a signal wait, if it has one that a retry decides about. */
+  readonly findWaitOutcome: (wait: string) => 'signal' | 'timeout' | undefined;
+}
+
+interface EndedPass extends Outcomes {
+  readonly calls: readonly PastCall[];
+  readonly waits: readonly PastCall[];
+  readonly childWaits: readonly TracedCall[];
+  /** The calls that have rejected, in that order. */
+  readonly failures: readonly PastCall[];
+  /** With the time at which the handler received each. */
+  readonly childFailures: ReadonlyMap<ChildFailure, number>;
+  /** The failures that the handler's error reports. */
+  readonly fatal: readonly PastCall[];
+  /** Whether the handler has thrown an error of its own, to which any failure may have led. */
+  readonly isCauseUnknown: boolean;
+}
+
+interface Failure extends ReceivedFailure {
+  readonly entryName: string;
+  readonly rejected: PastCall | undefined;
+  readonly child?: ChildFailure;
+}
+
+export function findCaughtFailures(pass: EndedPass): CaughtFailures {
+  const failures = listFailures(pass);
+  const possible = new LaterWork(pass, pass.mayHaveEffect);
+  const lasting = new LaterWork(pass, pass.hasEffect);
+  const kept = failures.filter(
+    (failure) => possible.restsOn(failure) && (!failure.child || !pass.isCauseUnknown || possible.replaces(failure)),
+  );
+  const isLasting = (failure: Failure) => lasting.restsOn(failure);
+  const listSteps = (select: (failure: Failure) => boolean) =>
+    kept.flatMap((failure) => (!failure.child && select(failure) ? failure.entryName : []));
+  const timeouts = toNames(lasting.listPassedTimeouts());
+  return {
+    caught: [...listSteps(isLasting), ...timeouts],
+    caughtChildren: kept.filter(isLasting).flatMap(({ child }) => child ?? []),
+    provisional: kept.flatMap((failure) => (isLasting(failure) ? [] : failure.entryName)),
+    doubtful: pass.isCauseUnknown ? [...listSteps((failure) => !possible.replaces(failure)), ...timeouts] : [],
+    replaced: pass.isCauseUnknown ? listSteps((failure) => possible.replaces(failure)) : [],
+  };
+}
+
+function listFailures({ failures, childFailures }: EndedPass): readonly Failure[] {
+  const steps = failures.flatMap((call) =>
+    call.step === undefined
+      ? []
+      : { entryName: call.step, origin: call, rejected: call, receivedAt: call.endedAt ?? 0 },
+  );
+  const byEnd = new Map(failures.map((call) => [call.endedAt, call]));
+  const children = [...childFailures].map(([child, receivedAt]) => {
+    const { entryName, origin = { trace: undefined, startedAt: receivedAt } } = child;
+    return { entryName, origin, rejected: byEnd.get(receivedAt + 1), receivedAt, child };
+  });
+  return [...steps, ...children];
+}
+
+/** The submits of a pass, and those of its steps that count as having an effect. */
+class LaterWork {
+  readonly #pass: EndedPass;
+  readonly #work: readonly PastCall[];
+  readonly #lastStart: number;
+  readonly #fatal: ReadonlySet<PastCall>;
+  #alternatives: Alternatives | undefined;
+
+  constructor(pass: EndedPass, counts: (step: string) => boolean) {
+    this.#pass = pass;
+    this.#fatal = new Set(pass.fatal);
+    this.#work = pass.calls.filter(({ step, child, errors }) =>
+      step === undefined ? child !== undefined && !errors : counts(step),
+    );
+    this.#lastStart = this.#findLastStart(this.#work);
+  }
+
+  /**
+   * Whether the handler has continued after the failure. After the fatal one, only an alternative that begins at once
+   * counts: other work may belong to a parallel branch, whose failures would then need one retry each.
+   */
+  restsOn(failure: Failure): boolean {
+    const { receivedAt, rejected } = failure;
+    if (receivedAt < this.#lastStart) return true;
+    if (this.#fatal.size === 0 || rejected === undefined || this.#fatal.has(rejected)) return false;
+    return this.#findAlternative(failure) === (rejected.endedAt ?? 0) + 1;
+  }
+
+  replaces(failure: Failure): boolean {
+    return this.#findAlternative(failure) !== undefined;
+  }
+
+  /**
+   * A received signal counts as progress too. Otherwise a retry of a loop that sends a reminder after each timeout would
+   * reopen the last timeout, and wait for a signal that the next iteration has already received.
+   */
+  listPassedTimeouts(): readonly PastCall[] {
+    const { waits, findWaitOutcome } = this.#pass;
+    const list = (outcome: 'signal' | 'timeout') => waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
+    const continuedAt = Math.max(this.#lastStart, this.#findLastStart(list('signal')));
+    return list('timeout').filter(({ endedAt = continuedAt }) => endedAt < continuedAt);
+  }
+
+  #findAlternative(failure: Failure): number | undefined {
+    const { calls, childWaits } = this.#pass;
+    this.#alternatives ??= new Alternatives({ calls: [...calls, ...childWaits], work: this.#work });
+    return this.#alternatives.findFirst(failure);
+  }
+
+  /** Leaves out the calls after the fatal failure. */
+  #findLastStart(calls: readonly PastCall[]): number {
+    const fatalAt = this.#pass.fatal[0]?.endedAt ?? Number.POSITIVE_INFINITY;
+    return calls.reduce((last, { startedAt }) => (startedAt < fatalAt ? Math.max(last, startedAt) : last), 0);
+  }
+}

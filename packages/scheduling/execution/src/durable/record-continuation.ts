@@ -1,0 +1,44 @@
+import { type Continuation, parseChildEntryName, toContinuationName } from '@reeve/tasks/journal';
+import { findRoute } from './code-lookup/index.ts';
+import type { PastCall } from './past-call.ts';
+import type { Replay } from './replay.ts';
+
+/** Bounds the size of the entry, and the number of writes after one failure. */
+const CALLS_MAX = 10;
+const EMPTY: Continuation = { calls: [], restarted: [] };
+
+interface Work {
+  readonly entryName: string;
+  readonly past: PastCall;
+  readonly hasUndo: boolean;
+}
+
+/** Call it before a step runs or a child is submitted. Returns a write if a retry must know that it followed a failure. */
+export function recordContinuation(replay: Replay, work: Work): Promise<unknown> | undefined {
+  const { entries, journal, suspender, overOrCancelled } = replay;
+  const { failedEntry, trace } = work.past;
+  const failure = failedEntry === undefined ? undefined : entries.find(failedEntry)?.order;
+  if (failure === undefined || overOrCancelled.aborted) return undefined;
+  const name = toContinuationName(failure);
+  const value = addWork(replay, (entries.find(name)?.value as Continuation | undefined) ?? EMPTY, work);
+  if (value === undefined || (trace !== undefined && findRoute(trace).isUnwinding)) return undefined;
+  return suspender.work(() =>
+    entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
+  );
+}
+
+/** Returns undefined if the record says enough. */
+function addWork({ entries }: Replay, { calls, restarted }: Continuation, work: Work): Continuation | undefined {
+  const isLasting = (name: string) => {
+    const entry = entries.find(name);
+    return entry === undefined
+      ? parseChildEntryName(name) !== undefined
+      : entry.state === 'succeeded' && !entry.undoable;
+  };
+  if (restarted.length > 0 || calls.some(isLasting)) return undefined;
+  const { entryName, hasUndo } = work;
+  if (calls.includes(entryName))
+    return hasUndo || entries.find(entryName) !== undefined ? undefined : { calls, restarted: [entryName] };
+  // Leave room for work without an `undo`, which is all that remains after the undos.
+  return calls.length < (hasUndo ? CALLS_MAX / 2 : CALLS_MAX) ? { calls: [...calls, entryName], restarted } : undefined;
+}

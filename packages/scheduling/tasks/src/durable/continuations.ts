@@ -1,0 +1,80 @@
+/**
+ * The work with which a handler continues after a failed step or child. A manual retry keeps the failure while that work may
+ * be in place. It is recorded before it runs, because a handler that is cut off cannot report which failures it has caught.
+ */
+import type { JournalEntry, TaskId } from '../records/task.ts';
+import { findRunEnd, isCutOff, isHandlerStep } from './clean-up.ts';
+import { INTERRUPTION_ENTRY, ORDER_PREFIX } from './entry-names.ts';
+import { isInterrupted } from './release-work.ts';
+import { listUndoneSteps } from './undo.ts';
+
+const CONTINUATION_PREFIX = `${ORDER_PREFIX}of the work after `;
+
+/** The value of a continuation's entry. */
+export interface Continuation {
+  /** The entry names of its first steps and children. */
+  readonly calls: readonly string[];
+  /** Its steps without an `undo` that have begun twice. The first try may have had an effect, whatever the later ones do. */
+  readonly restarted: readonly string[];
+}
+
+/** Part of the value of a failed call about children. */
+export interface AwaitedChildren {
+  /** Absent if they are too many. */
+  readonly taskIds?: readonly TaskId[];
+}
+
+/** @param failure the number of the failed call's outcome */
+export function toContinuationName(failure: number): string {
+  return CONTINUATION_PREFIX + failure;
+}
+
+/** The numbers of the failures that a manual retry keeps, because the handler has built on them. */
+export function listCaughtFailures(entries: readonly JournalEntry[]): readonly number[] {
+  return [...(findRunEnd(entries)?.caught ?? []), ...listContinued(entries).flatMap(({ order }) => order ?? [])];
+}
+
+/** The children behind those failures, which the retry leaves as they are. */
+export function listSettledChildren(entries: readonly JournalEntry[]): readonly TaskId[] {
+  const awaited = listContinued(entries).flatMap((failure) => findAwaited(failure) ?? []);
+  return [...new Set([...(findRunEnd(entries)?.settledChildren ?? []), ...awaited])];
+}
+
+/** Returns a function that tells whether a call which the handler has made may have had an effect, and was not undone. */
+export function buildEffectCheck(entries: readonly JournalEntry[]): (name: string) => boolean {
+  const undone = listUndoneSteps(entries);
+  const restarted = new Set(listContinuations(entries).flatMap((continuation) => continuation.restarted));
+  const idle = new Set(entries.filter(hasFailedWithoutEffect).map(({ name }) => name));
+  return (name) => !undone.has(name) && (restarted.has(name) || !idle.has(name));
+}
+
+function hasFailedWithoutEffect(entry: JournalEntry): boolean {
+  const { state, undoable, wasIdle, failedTries = [] } = entry;
+  if (state !== 'failed' || undoable === true || (isInterrupted(entry) && !wasIdle)) return false;
+  return failedTries.every(({ error }) => error.code !== 'timed_out');
+}
+
+/** The failures up to the last one whose continuation may be in place. A handler that got to its end has narrowed them down. */
+function listContinued(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  const mayBeInPlace = buildEffectCheck(entries);
+  const standing = listContinuations(entries).filter(({ calls }) => calls.some(mayBeInPlace));
+  const last = Math.max(...standing.map(({ failure }) => failure));
+  const isStopped = isCutOff(entries) || entries.some(({ name }) => name === INTERRUPTION_ENTRY);
+  const provisional = new Set(findRunEnd(entries)?.provisional);
+  return entries
+    .filter((entry) => entry.state === 'failed' && (isHandlerStep(entry) || findAwaited(entry) !== undefined))
+    .filter(({ order }) => order !== undefined && order <= last && (isStopped || provisional.has(order)));
+}
+
+function listContinuations(entries: readonly JournalEntry[]): readonly (Continuation & { readonly failure: number })[] {
+  return entries
+    .filter(({ name }) => name.startsWith(CONTINUATION_PREFIX))
+    .map(({ name, value }) => ({
+      ...(value as Continuation),
+      failure: Number(name.slice(CONTINUATION_PREFIX.length)),
+    }));
+}
+
+function findAwaited({ value }: JournalEntry): readonly TaskId[] | undefined {
+  return (value as AwaitedChildren | undefined)?.taskIds;
+}

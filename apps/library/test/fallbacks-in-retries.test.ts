@@ -108,7 +108,8 @@ test.each([
     atTestEnd(stop);
     const task = await reeve.submit('order', null);
     await task.finished();
-    await task.retry();
+    const { warning = '' } = await task.retry();
+    expect(warning.includes('keeps the failure of a child')).toBe(later === 'invoice');
     await task.finished();
     expect(tried).toEqual(tries);
   },

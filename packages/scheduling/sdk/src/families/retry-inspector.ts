@@ -29,6 +29,7 @@ import {
 import {
   CHANGED_CHILD_ENTRY,
   type ChangedChild,
+  describeCaughtFailures,
   describeChangedChild,
   findCleanUpEntries,
   findCleanUpSteps,
@@ -108,6 +109,8 @@ export interface Inspection {
   readonly own: SignalsAtRisk;
   /** Whether a step has an open undo inside, and is not certain to resume. The retry fails if that step would start over. */
   readonly mayBeBlocked: boolean;
+  /** What it does with the failures that the root's handler has caught. */
+  readonly caughtWarning?: string | undefined;
   /** Why it would repeat or build on work that it must not. */
   readonly refusal: Error | undefined;
 }
@@ -135,7 +138,7 @@ export const NOTHING_RESUMED: Inspection = {
   refusal: undefined,
 };
 
-interface Findings {
+interface Findings extends Pick<Inspection, 'caughtWarning'> {
   readonly children: readonly (Pick<ResumedTask, 'by'> & {
     readonly task: FamilyTask;
     readonly isUnrecorded?: boolean;
@@ -279,6 +282,7 @@ export class RetryInspector {
     const examined = new Map<TaskId, Examined>();
     let refusal: Error | undefined;
     let mayBeBlocked = false;
+    let caughtWarning: string | undefined;
     for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
       const found: Findings[] = [];
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, member]) => {
@@ -293,6 +297,7 @@ export class RetryInspector {
       for (const [at, { task: parent, by }] of parents.entries()) {
         const findings = found[at] as Findings;
         if (by !== 'maybe') refusal ??= findings.refusal;
+        if (parent === root) caughtWarning = findings.caughtWarning;
         mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
@@ -322,6 +327,7 @@ export class RetryInspector {
       examined,
       own: { awaitedAgain, kept: [...kept.values()] },
       mayBeBlocked,
+      caughtWarning,
       refusal: refusal ?? tree.findRefusal(root.taskId),
     };
   }
@@ -414,6 +420,7 @@ export class RetryInspector {
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),
+      caughtWarning: rewind ? undefined : describeCaughtFailures(entries, { wasRetried: parent.run > 0 }),
       awaitedAgain: [
         ...(rewind?.awaitedAgain ?? []).map((wait) => ({ taskId, ...wait })),
         // Every retry discards an answer that its wait has not received.

@@ -54,7 +54,7 @@ interface CheckedInspection extends Inspection {
   readonly superseded?: readonly TaskId[];
 }
 
-interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps'> {
+interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'caughtWarning'> {
   readonly superseded: readonly TaskId[];
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
@@ -91,7 +91,7 @@ export class TaskRetrier {
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const { resumed, found, cleanUps, superseded = [] } = inspection;
+    const { resumed, found, cleanUps, caughtWarning, superseded = [] } = inspection;
     const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
@@ -136,7 +136,16 @@ export class TaskRetrier {
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
     const notUndone = toUnreversedSteps([...undos.passed, ...undos.earlier.map((step) => ({ taskId, step }))]);
     const notUndoneWarning = describeNotUndone(taskId, undos);
-    return { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning: warning };
+    return {
+      cleanUps,
+      kept,
+      awaitedAgain,
+      notUndone,
+      notUndoneWarning,
+      superseded,
+      reusedWarning: warning,
+      caughtWarning,
+    };
   }
 
   /** @throws ReeveError `invalid_argument` if the task has no such step */

@@ -277,7 +277,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning } =
+      const { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning, caughtWarning } =
         await retrier.retry(this.taskId, {
           ...options,
           retried,
@@ -292,6 +292,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
         superseded.length > 0 && describeSuperseded(superseded),
         reusedWarning,
+        caughtWarning,
       ]
         .filter(Boolean)
         .join(' ');

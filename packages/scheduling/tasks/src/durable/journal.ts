@@ -5,6 +5,7 @@ export { isLimitKey, isSerialKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/lim
 export { costOfKey, RATE_AMOUNT_MAX } from '../limits/rate.ts';
 export type { CodeStamp, StepLimits, StepWait } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
+export * from './caught-warning.ts';
 export * from './change-answers.ts';
 export * from './clean-up.ts';
 export * from './continuations.ts';

@@ -1,3 +1,4 @@
+import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from '@jest/globals';
 import { durableHandler } from '@reeve/sdk';
 import { toResumedJournal } from '@reeve/tasks/journal';
@@ -16,9 +17,9 @@ async function runWithRetries(flow: Flow, outages: string[][], { undoable = '' }
   let ended: DurableRun | undefined;
   for (const down of outages) {
     const act = (name: string) => () => {
-      if (down.includes(name)) throw new Error(`${name} is down`);
+      if (down.includes(name) || name === 'audit') throw new Error(`${name} is down`);
       effects.push(name);
-      if (down.includes(`answer of ${name}`)) throw Object.assign(new Error('no answer'), { code: 'timed_out' });
+      if (down.includes(`answer of ${name}`)) throw Object.assign(new Error('the link is down'), { code: 'timed_out' });
       return true;
     };
     const handler = durableHandler({
@@ -61,6 +62,11 @@ const payments: Record<string, Flow> = {
     }
     if (!isPaid) throw new Error('no payment');
   },
+  async 'an if statement behind another step'(call) {
+    const isPaid = await call('card').catch(toFalse);
+    await call('audit').catch(toFalse);
+    if (!isPaid) await call('invoice');
+  },
   async 'a second loop'(call) {
     const due: string[] = [];
     await call('card').catch(() => due.push('invoice'));
@@ -100,6 +106,11 @@ describe.each(Object.entries(payments))('a fallback in %s', (_, pay) => {
   test('keeps its place if its undo has failed', async () => {
     const { effects } = await runWithRetries(order, [['card', 'ship', 'undo'], []], { undoable: 'invoice' });
     expect(effects).toEqual(['invoice', 'ship']);
+  });
+
+  test('keeps its place if the step that it has replaced was undone', async () => {
+    const { effects } = await runWithRetries(order, [['answer of card', 'ship'], ['ship'], []], { undoable: 'card' });
+    expect(effects).toEqual(['card', 'invoice', 'undo', 'ship']);
   });
 
   test('gives way if it was undone', async () => {
@@ -160,4 +171,68 @@ test.each(
 )('a retry repeats the failure that the handler has counted in %s', async (_, flow) => {
   const { outcome, effects } = await runWithRetries(flow, [['a'], []]);
   expect([outcome, effects]).toEqual(['succeeded', [...new Set([...effects, 'a'])]]);
+});
+
+test.each<[string, (send: (item: string) => Promise<unknown>) => Promise<unknown>]>([
+  [
+    'in turn',
+    async (send) => {
+      for (const item of ITEMS) await send(item);
+    },
+  ],
+  ['in a chain', (send) => send('a').then(() => send('b'))],
+])('the fallback for one item does not keep the failure of another, if they run %s', async (_, runAll) => {
+  const flow: Flow = async (call) => {
+    const failed: string[] = [];
+    await runAll(async (item) => {
+      await call(`card ${item}`).catch(() => call(`invoice ${item}`));
+      await call(`ship ${item}`).catch(() => failed.push(item));
+    });
+    if (failed.length > 0) throw new Error('incomplete');
+  };
+  const { outcome, effects } = await runWithRetries(flow, [['ship a', 'card b'], []]);
+  expect([outcome, effects.includes('card b')]).toEqual(['succeeded', false]);
+});
+
+test('a branch that only the payload decides is no alternative', async () => {
+  const sent: string[] = [];
+  const handler = durableHandler({
+    async run(order: { readonly wantsMail: boolean }, { step }) {
+      const isSent = await step('ship', () => sent.push('ship') > 1 || Promise.reject(new Error('down'))).catch(
+        toFalse,
+      );
+      if (order.wantsMail) await step('mail', () => sent.push('mail'));
+      if (!isSent) throw new Error('incomplete');
+    },
+  });
+  const { steps } = await runHandler(handler, { wantsMail: true });
+  await runHandler(handler, { wantsMail: true }, { steps: toResumedJournal(listAllEntries(steps)) });
+  expect(sent).toEqual(['ship', 'mail', 'ship']);
+});
+
+test('a fallback keeps its place if a queue hides its catch block', async () => {
+  const source = '(job) => Promise.resolve().then(() => job())';
+  const limit = runInThisContext(source, { filename: 'node_modules/limit.js' });
+  const handler = durableHandler({
+    async run(_: null, { step }) {
+      const pay = (name: string) =>
+        new Promise((resolve) =>
+          limit(() => resolve(step(name, () => tried.push(name) > 1 || Promise.reject(new Error('down'))))),
+        );
+      await pay('card').catch(() => pay('invoice'));
+      throw new Error('no address');
+    },
+  });
+  const tried: string[] = [];
+  const { steps } = await runHandler(handler, null);
+  await runHandler(handler, null, { steps: toResumedJournal(listAllEntries(steps)) });
+  expect(tried).toEqual(['card', 'invoice']);
+});
+
+test('a fallback keeps its place if it shares a catch callback with the failed step', async () => {
+  const flow: Flow = async (call) => {
+    await PROVIDERS.reduce<Promise<boolean>>((last, name) => last.catch(() => call(name)), Promise.reject());
+    throw new Error('no address');
+  };
+  expect((await runWithRetries(flow, [['card'], []])).effects).toEqual(['invoice']);
 });

@@ -222,8 +222,8 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
   const fatalAt = Math.min(
     ...final.calls.map(({ error, end }) => (isDeepStrictEqual(error, final.error) ? positionOf(end) : NEVER)),
   );
-  const isBuiltOn = ({ end, instruction }: ContextCall) =>
-    !instruction.args.undo &&
+  const isBuiltOn = ({ kind, end, instruction }: ContextCall) =>
+    (kind === 'step' || !instruction.args.undo) &&
     final.calls.some(
       (call) =>
         hasSucceeded(call) &&

@@ -12,15 +12,13 @@ import {
   type Trace,
 } from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
-import { type PastCall, toNames } from './past-call.ts';
+import { type PastCall, toNamePattern, toNames } from './past-call.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits and waits keep their stack trace. */
 const TRACED_SUBMITS_MAX = 2_000;
 const CAUSES_MAX = 1_000;
 /** The first frame may be that of a helper such as `assert`. */
 const ORIGIN_FRAMES = 2;
-/** The parts of a name that vary between the jobs of a batch: a UUID, or a word with a digit. */
-const NAME_DATA = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|(?<![a-z\d])[a-z]*\d[a-z\d]*/gi;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
 const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 'RangeError', 'SyntaxError']);
 
@@ -304,7 +302,7 @@ function toQueuedSite({ trace, work, step, child }: PastCall): string | undefine
   const site = trace && findQueuedSite(trace);
   if (site === undefined) return undefined;
   const code = typeof work === 'function' ? Function.prototype.toString.call(work) : String(work);
-  const words = String(step ?? child).replace(NAME_DATA, '#');
+  const words = toNamePattern(String(step ?? child));
   return `${site} ${words} ${code}`;
 }
 

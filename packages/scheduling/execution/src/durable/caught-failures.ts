@@ -84,10 +84,10 @@ function listFailures({ failures, childFailures }: EndedPass): readonly Failure[
       ? []
       : { entryName: call.step, origin: call, rejected: call, receivedAt: call.endedAt ?? 0 },
   );
-  const byEnd = new Map(failures.map((call) => [call.endedAt, call]));
   const children = [...childFailures].map(([child, receivedAt]) => {
     const { entryName, origin = { trace: undefined, startedAt: receivedAt } } = child;
-    return { entryName, origin, rejected: byEnd.get(receivedAt + 1), receivedAt, child };
+    const rejected = failures.find(({ endedAt = 0 }) => endedAt > receivedAt);
+    return { entryName, origin, rejected: rejected?.step === undefined ? rejected : undefined, receivedAt, child };
   });
   return [...steps, ...children];
 }
@@ -97,7 +97,7 @@ class LaterWork {
   readonly #pass: EndedPass;
   readonly #work: readonly PastCall[];
   readonly #lastStart: number;
-  readonly #fatal: ReadonlySet<PastCall>;
+  readonly #fatal: ReadonlySet<PastCall | undefined>;
   #alternatives: Alternatives | undefined;
 
   constructor(pass: EndedPass, counts: (step: string) => boolean) {
@@ -110,18 +110,19 @@ class LaterWork {
   }
 
   /**
-   * Whether the handler has continued after the failure. After the fatal one, only an alternative that begins at once
-   * counts: other work may belong to a parallel branch, whose failures would then need one retry each.
+   * Whether the handler has continued after the failure. After the fatal one, only an alternative counts. Otherwise a
+   * batch that throws the first of its errors would need one retry for each.
    */
   restsOn(failure: Failure): boolean {
     const { receivedAt, rejected } = failure;
     if (receivedAt < this.#lastStart) return true;
-    if (this.#fatal.size === 0 || rejected === undefined || this.#fatal.has(rejected)) return false;
-    return this.#findAlternative(failure) === (rejected.endedAt ?? 0) + 1;
+    return this.#fatal.size > 0 && !this.#fatal.has(rejected) && this.replaces(failure);
   }
 
   replaces(failure: Failure): boolean {
-    return this.#findAlternative(failure) !== undefined;
+    const { calls, childWaits } = this.#pass;
+    this.#alternatives ??= new Alternatives({ calls: [...calls, ...childWaits], work: this.#work });
+    return this.#alternatives.existFor(failure);
   }
 
   /**
@@ -133,12 +134,6 @@ class LaterWork {
     const list = (outcome: 'signal' | 'timeout') => waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
     const continuedAt = Math.max(this.#lastStart, this.#findLastStart(list('signal')));
     return list('timeout').filter(({ endedAt = continuedAt }) => endedAt < continuedAt);
-  }
-
-  #findAlternative(failure: Failure): number | undefined {
-    const { calls, childWaits } = this.#pass;
-    this.#alternatives ??= new Alternatives({ calls: [...calls, ...childWaits], work: this.#work });
-    return this.#alternatives.findFirst(failure);
   }
 
   /** Leaves out the calls after the fatal failure. */

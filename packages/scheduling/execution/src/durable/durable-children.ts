@@ -133,7 +133,7 @@ export class DurableChildren {
         : admitSubmit(this.#parent, { call, entry, key }).then((isAdmitted) => (isAdmitted ? place() : undefined));
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry, origin: past })
-      .then((placement) => new DurableChild(this.#parent, key, placement));
+      .then((placement) => new DurableChild(this.#parent, { key, submit: past }, placement));
   }
 
   async #place(key: string, submission: Submission, entry: SubmitEntry | undefined): Promise<Fetched<ChildPlacement>> {
@@ -243,11 +243,13 @@ export class DurableChildren {
 class DurableChild extends ChildTask<unknown> {
   readonly #parent: Parent;
   readonly #key: string;
+  readonly #submit: TracedCall;
 
-  constructor(parent: Parent, key: string, placement: ChildPlacement) {
+  constructor(parent: Parent, { key, submit }: { key: string; submit: TracedCall }, placement: ChildPlacement) {
     super(placement, parent.submitter);
     this.#parent = parent;
     this.#key = key;
+    this.#submit = submit;
   }
 
   get key(): string {
@@ -297,7 +299,8 @@ class DurableChild extends ChildTask<unknown> {
     return status;
   }
 
-  #awaitStatus(options: CallLimits | undefined, origin: TracedCall): Promise<TaskStatus> {
+  #awaitStatus(options: CallLimits | undefined, wait: TracedCall): Promise<TaskStatus> {
+    const origin = { ...wait, submit: this.#submit };
     const { replay, outcomes } = this.#parent;
     return replay.track('wait', async (call) => {
       replay.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);

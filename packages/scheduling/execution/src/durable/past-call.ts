@@ -1,5 +1,8 @@
 import type { Trace } from './code-lookup/index.ts';
 
+/** The parts of a name that vary between the jobs of a batch: a UUID, or a word with a digit. */
+const NAME_DATA = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|(?<![a-z\d])[a-z]*\d[a-z\d]*/gi;
+
 /**
  * A call that the handler has made on its context. Its times are ticks of a counter that each start and end advances.
  */
@@ -21,6 +24,10 @@ export interface PastCall {
   endedAt?: number;
   /** The error that the call rejected with, followed for `all()` by the errors of its other failed items. */
   errors?: readonly unknown[];
+}
+
+export function toNamePattern(name: string): string {
+  return name.replace(NAME_DATA, '#');
 }
 
 export function toNames(calls: readonly PastCall[]): readonly string[] {

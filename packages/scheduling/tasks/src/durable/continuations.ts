@@ -34,7 +34,16 @@ export function listCaughtFailures(entries: readonly JournalEntry[]): readonly n
   return [...(findRunEnd(entries)?.caught ?? []), ...listContinued(entries).flatMap(({ order }) => order ?? [])];
 }
 
-/** The children behind those failures, which the retry leaves as they are. */
+/** The undone steps that a manual retry runs again. One that has failed stays failed if the handler has built on that. */
+export function listRedoneSteps(entries: readonly JournalEntry[]): ReadonlySet<string> {
+  const undone = new Set(listUndoneSteps(entries));
+  const failed = entries.filter((entry) => undone.has(entry.name) && entry.state === 'failed' && !isInterrupted(entry));
+  const caught = new Set<number | undefined>(failed.length === 0 ? [] : listCaughtFailures(entries));
+  for (const { name, order } of failed) if (caught.has(order)) undone.delete(name);
+  return undone;
+}
+
+/** The children behind the caught failures, which the retry leaves as they are. */
 export function listSettledChildren(entries: readonly JournalEntry[]): readonly TaskId[] {
   const awaited = listContinued(entries).flatMap((failure) => findAwaited(failure) ?? []);
   return [...new Set([...(findRunEnd(entries)?.settledChildren ?? []), ...awaited])];

@@ -1,16 +1,17 @@
 /** Names the successes that a manual retry keeps although they ended after an undone step, and so may rest on its old result. */
 import type { JournalEntry, TaskId } from '../records/task.ts';
 import { findEarlierRuns, findRunEnd, isHandlerStep, type KeptOutcome, listCleanUp } from './clean-up.ts';
+import { listRedoneSteps } from './continuations.ts';
 import { parseChildEntryName, toChildEntryName, toStepLabel } from './entry-names.ts';
 import { listUndoneChildKeys } from './standing-work.ts';
-import { listUndoneSteps, toRunKey } from './undo.ts';
+import { toRunKey } from './undo.ts';
 
 export const KEPT_MAX = 100;
 const NAMED_MAX = 10;
 
 /** The undone step whose outcome the handler received first. One that was interrupted has none. */
 export function findFirstUndone(entries: readonly JournalEntry[]): JournalEntry | undefined {
-  const undone = listUndoneSteps(entries);
+  const undone = listRedoneSteps(entries);
   return entries
     .filter(({ name, state }) => undone.has(name) && state !== 'pending')
     .sort(({ order: a = 0 }, { order: b = 0 }) => a - b)[0];
@@ -18,7 +19,7 @@ export function findFirstUndone(entries: readonly JournalEntry[]): JournalEntry 
 
 /** @param entries the journal of a finished task */
 export function listKeptOutcomes(entries: readonly JournalEntry[]): readonly KeptOutcome[] {
-  const undone = listUndoneSteps(entries);
+  const undone = listRedoneSteps(entries);
   const stands = (step: string) =>
     entries.some(({ name, state }) => toStepLabel(name) === step && state === 'succeeded' && !undone.has(name));
   // Carry over the earlier list. A kept outcome has its old, lower number, so it no longer appears to follow a step
@@ -80,7 +81,7 @@ function listSuccesses(
   entries: readonly JournalEntry[],
   { after, since }: { readonly after: string; readonly since: number },
 ): readonly KeptOutcome[] {
-  const undone = listUndoneSteps(entries);
+  const undone = listRedoneSteps(entries);
   const { cleanUp, suspected } = listCleanUp(entries);
   const named = new Set([...cleanUp, ...suspected]);
   return entries.flatMap((entry): KeptOutcome[] => {

@@ -1,7 +1,7 @@
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
-import { listCaughtFailures, listSettledChildren, toContinuationName } from './continuations.ts';
+import { listCaughtFailures, listRedoneSteps, listSettledChildren, toContinuationName } from './continuations.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
@@ -18,6 +18,11 @@ export function toReopened({ name, kind, startedAt }: JournalEntry, generation: 
   return { name, kind, state: 'pending', ...(generation !== undefined && { generation }), startedAt };
 }
 
+/** A kept failure whose interrupted try was undone. It needs no second undo, and a new idempotency key if it ever runs again. */
+function toReversedFailure({ undoable: _, generation = 0, ...failure }: JournalEntry): JournalEntry {
+  return { ...failure, generation: generation + 1 };
+}
+
 export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean {
   return kind === 'signal' && state === 'succeeded' && signal === undefined;
 }
@@ -30,7 +35,8 @@ export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean 
  * A wait that has lost a race to a failure begins again with that call.
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {
-  const undone = listUndoneSteps(entries);
+  const undone = listRedoneSteps(entries);
+  const reversed = listUndoneSteps(entries);
   const caught = new Set<number | undefined>(listCaughtFailures(entries));
   const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
@@ -50,6 +56,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     // Keep the record of a child's failed undo, because the retry may end before it reads that child again.
     if (findFailedUndo(entry) !== undefined) return [entry];
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
+    if (reversed.has(name)) return [toReversedFailure(entry)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
     if (mayHaveLostToFailure(entry)) return [];
     if (entry.kind === 'sleep' && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
@@ -82,7 +89,7 @@ function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry
 
 /** The numbers of the outcomes in `resumed` whose calls may have begun after the first undone step or repeated wait had ended. */
 function listAfterUndone(entries: readonly JournalEntry[], resumed: readonly JournalEntry[]): readonly number[] {
-  const undone = listUndoneSteps(entries);
+  const undone = listRedoneSteps(entries);
   const isRepeated = (entry: JournalEntry) =>
     undone.has(entry.name) || (isSignalTimeout(entry) && !resumed.includes(entry));
   const steps = entries.filter((entry) => isRepeated(entry) && entry.order !== undefined);

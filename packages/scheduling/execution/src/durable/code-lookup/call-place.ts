@@ -126,13 +126,14 @@ export function findRoute(trace: Trace): Route {
   return route;
 }
 
-function toRoute({ frames: all, isSequential }: Stack): Route {
+function toRoute({ frames: all, isSequential, isCutOff }: Stack): Route {
   // A queue starts its first job in another branch than the later ones.
   const frames = all.filter((frame, depth) => isSequential || depth === 0 || !isInLibrary(frame));
   if (frames.length === 0) return UNKNOWN_ROUTE;
   const branches = new Set<string>();
   let loop: Pick<Route, 'search' | 'batch'> = {};
   const fixed: string[] = [];
+  let isRepeated = false;
   let isUnwinding = false;
   for (const [depth, frame] of [...frames.entries()].reverse()) {
     const at = frame.getPosition();
@@ -142,6 +143,7 @@ function toRoute({ frames: all, isSequential }: Stack): Route {
       branches: [{ start: at, end: at + 1, isFixed: false }],
       unwinding: [],
       turns: [],
+      repetitions: [],
       functions: [],
     };
     const functionStart = outline.functions.findLast(surrounds)?.start ?? -1;
@@ -158,9 +160,11 @@ function toRoute({ frames: all, isSequential }: Stack): Route {
       const batch = { loop: branch, call: toSite(frames.slice(0, depth + 1)) };
       loop = at < turn.decidesUntil ? { search: branch } : { ...(isSequential && { batch }) };
     }
+    isRepeated ||= outline.repetitions.some(surrounds);
     isUnwinding ||= outline.unwinding.some(surrounds);
   }
-  return { branches: [...branches], fixed, isUnwinding, ...loop };
+  const isHidden = isCutOff && !isRepeated && all.some((frame) => !frame.isAsync() && !frames.includes(frame));
+  return { branches: [...branches], fixed, isUnwinding, isHidden, ...loop };
 }
 
 /**

@@ -10,6 +10,8 @@ export interface ControlFlow {
   readonly unwinding: readonly Range[];
   /** The bodies of loops, outer ones first. Each is also a branch. */
   readonly turns: readonly Turn[];
+  /** Loops, and calls such as `map()`. */
+  readonly repetitions: readonly Range[];
   /** Outer ones first. */
   readonly functions: readonly Range[];
 }
@@ -69,6 +71,7 @@ export function outlineControlFlow(root: AnyNode, { handlers, offset }: ParsedTe
   return {
     branches: [...conditional, ...skipped].map((range) => ({ ...shift(range), isFixed: fixed.has(range) })),
     unwinding: [...finalizers, ...deadEnds].map(shift),
+    repetitions: [...loops, ...conditional.filter(findIterated)].map(shift),
     functions: functions.map(shift),
     turns: loops.map((loop) => ({ ...shift(loop.body), decidesUntil: findLastDecision(loop, skipping) + offset })),
   };

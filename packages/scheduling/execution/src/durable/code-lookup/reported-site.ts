@@ -17,6 +17,8 @@ export interface Route {
   readonly fixed?: readonly string[];
   /** Whether it stands in a `finally` block, or in a branch that can only end with a `throw`. */
   readonly isUnwinding?: boolean;
+  /** Whether a queue has made it through a helper, so that its stack lacks the code that has asked for it. */
+  readonly isHidden?: boolean;
   /** The branch of its innermost loop, if its outcome may end that loop, as in one that tries providers in turn. */
   readonly search?: string;
   /** Otherwise the branch of that loop, and what identifies the call in each turn. Absent if turns may overlap. */

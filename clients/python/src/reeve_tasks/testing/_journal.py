@@ -133,7 +133,7 @@ class Journal:
         if verb == "changed":
             return self._answer_change(name, is_retired=call["options"]["retired"])
         if name in self._calls:
-            _fail("step_duplicate", f"The name {quote(name)} is used twice. In a loop, include the index.")
+            _fail("step_duplicate", f"The name {quote(name)} is used twice. In a loop, include the item's id.")
         self._calls[name] = call
         if name not in self.records.order:
             self._require_changes()

@@ -230,7 +230,7 @@ export class DurableChildren {
     if (this.#keys.has(key)) {
       throw misuse(
         'step_duplicate',
-        `The childKey ${quoteValue(key)} is used twice. Give each child its own key; in a loop, include the index.`,
+        `The childKey ${quoteValue(key)} is used twice. Give each child its own key; in a loop, include the item's id.`,
       );
     }
     this.#keys.add(key);

@@ -421,7 +421,7 @@ export class Replay {
     if (this.#names.has(name)) {
       throw misuse(
         'step_duplicate',
-        `The step name ${quoteValue(name)} is used twice. Give each step and wait its own name; in a loop, include the index.`,
+        `The step name ${quoteValue(name)} is used twice. Give each step and wait its own name; in a loop, include the item's id.`,
       );
     }
     this.#names.add(name);

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import builtins
 import contextlib
 import functools
 import queue
@@ -16,6 +17,7 @@ import pytest
 
 from reeve_tasks import DurableContext, durable_handler
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
+from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
 from reeve_tasks._durable.tries import Try, Work
@@ -231,3 +233,11 @@ def test_a_step_in_a_thread_reports_its_end_while_the_event_loop_is_blocked() ->
         return messages
 
     assert [one.get("end") for one in asyncio.run(block_beside_step())] == [None, {"result": True}]
+
+
+@pytest.mark.skipif(not hasattr(builtins, "ExceptionGroup"), reason="requires Python 3.11")
+def test_an_exception_group_names_each_failed_call() -> None:
+    failures = [KeyError(number) for number in range(300)]
+    answered = {id(failure): (failure, number) for number, failure in enumerate(failures)}
+    error = describe_handler_error(vars(builtins)["ExceptionGroup"]("failed", failures), answered)["error"]
+    assert [one["call"] for one in (error["cause"], *error["errors"])] == list(range(300))

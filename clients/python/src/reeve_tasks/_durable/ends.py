@@ -10,7 +10,7 @@ from .._json import InvalidValueError
 from .._worker.link import Json
 from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception
 
-CAUSES_MAX = 100
+CAUSES_MAX = 10_000
 SUBJECT_LENGTH_MAX = 150
 
 
@@ -50,15 +50,29 @@ def describe_handler_error(error: BaseException, answered: Mapping[int, tuple[Ba
         return to_misuse(error.code, str(error)[:MESSAGE_LENGTH_MAX])
     end = describe_exception(error)
     details = {**end["error"], "name": type(error).__name__}
-    causes: list[BaseException] = [error]
+    failures = _list_failed_calls(error, answered)
+    if not failures:
+        return {**end, "error": details}
+    first, *others = failures
+    marked = {"message": str(first)[:MESSAGE_LENGTH_MAX], "call": answered[id(first)][1]}
+    if others:
+        details["errors"] = [{"call": answered[id(other)][1]} for other in others]
+    return {**end, "error": marked if first is error else {**details, "cause": marked}}
+
+
+def _list_failed_calls(error: BaseException, answered: Mapping[int, object]) -> list[BaseException]:
+    """Searches the error, its causes, and the members of exception groups."""
+    causes, seen = [error], {id(error)}
     for cause in causes:
         if id(cause) in answered:
-            marked = {"message": str(cause)[:MESSAGE_LENGTH_MAX], "call": answered[id(cause)][1]}
-            return {**end, "error": marked if cause is error else {**details, "cause": marked}}
-        inner = cause.__cause__ if cause.__suppress_context__ else cause.__context__
-        if inner is not None and len(causes) < CAUSES_MAX:
-            causes.append(inner)
-    return {**end, "error": details}
+            continue
+        is_group = any(base.__name__ == "BaseExceptionGroup" for base in type(cause).__mro__)
+        members: tuple[BaseException, ...] = getattr(cause, "exceptions", ()) if is_group else ()
+        for inner in (*members, cause.__cause__ if cause.__suppress_context__ else cause.__context__):
+            if inner is not None and id(inner) not in seen and len(causes) < CAUSES_MAX:
+                causes.append(inner)
+                seen.add(id(inner))
+    return [cause for cause in causes if id(cause) in answered]
 
 
 def _read(error: BaseException, path: str) -> str | int | None:

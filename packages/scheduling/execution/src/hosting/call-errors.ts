@@ -41,6 +41,8 @@ function toError(reported: unknown, delivered: DeliveredErrors, depth: number): 
   const original = delivered.get(call);
   if (original instanceof Error) return original;
   const toInner = (inner: unknown) => toError(inner, delivered, depth + 1);
+  // A manual retry repeats each call whose error is a member, so those are all kept.
+  const isKept = (inner: unknown, at: number) => at < MEMBERS_MAX || (isRecord(inner) && delivered.has(inner.call));
   const hasRoom = depth < DEPTH_MAX;
   const error = new Error(String(message), hasRoom && isRecord(cause) ? { cause: toInner(cause) } : undefined);
   // Not enumerable, or `name` would be stored among the custom fields of a failed try.
@@ -49,6 +51,6 @@ function toError(reported: unknown, delivered: DeliveredErrors, depth: number): 
   return Object.assign(error, {
     ...(code !== undefined && { code }),
     ...(status !== undefined && { status }),
-    ...(hasRoom && Array.isArray(errors) && { errors: errors.slice(0, MEMBERS_MAX).map(toInner) }),
+    ...(hasRoom && Array.isArray(errors) && { errors: errors.filter(isKept).map(toInner) }),
   });
 }

@@ -1,7 +1,7 @@
 import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from '@jest/globals';
 import { durableHandler } from '@reeve/sdk';
-import { toResumedJournal } from '@reeve/tasks/journal';
+import { buildSettledCheck, findCleanUpSteps, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, runHandler } from '../src/testing.ts';
 
@@ -236,3 +236,38 @@ test('a fallback keeps its place if it shares a catch callback with the failed s
   };
   expect((await runWithRetries(flow, [['card'], []])).effects).toEqual(['invoice']);
 });
+
+test('a retry keeps the failed children of an all() that are too many to list', async () => {
+  const pay = (item: number) => (item % 1_000 === 0 ? Promise.reject(new Error('declined')) : item);
+  const handler = durableHandler({
+    async run(_: null, { all, step, submit }) {
+      const children = Array.from({ length: 2_001 }, (_, item) => submit('pay', item, { childKey: `card ${item}` }));
+      await all(children).catch(() => step('invoice', () => 'sent'));
+      await (await submit('pay', 0, { childKey: 'ship' })).result();
+    },
+  });
+  const { steps, children } = await runHandler(handler, null, { children: { pay } });
+  const entries = listAllEntries(steps);
+  const status = { outcome: 'failed', attempts: 1, finishedAt: 1 } as const;
+  const isSettled = buildSettledCheck(entries);
+  expect(children.slice(-2).map(({ taskId }) => isSettled(taskId, status))).toEqual([true, false]);
+  const isSettledAfterCrash = buildSettledCheck(entries.filter(({ name }) => name !== RUN_END_ENTRY));
+  expect(children.slice(0, 1).map(({ taskId }) => isSettledAfterCrash(taskId, status))).toEqual([true]);
+}, 60_000);
+
+test('the fallbacks and late submits of a batch that throws an earlier error are no clean-up', async () => {
+  const fail = () => Promise.reject(new Error('down'));
+  const handler = durableHandler({
+    async run(_: null, { step, submit }) {
+      const errors: unknown[] = [];
+      for (let item = 0; item <= 2_001; item += 1) {
+        if (item === 0) await step('ship', fail).catch((error: unknown) => errors.push(error));
+        if (item === 1) await step('card', fail).catch(() => step('invoice', () => 'sent'));
+        await submit('mail', item, { childKey: `mail ${item}` });
+      }
+      if (errors.length > 0) throw new AggregateError(errors);
+    },
+  });
+  const { steps, children } = await runHandler(handler, null, { children: { mail: () => {} } });
+  expect([children.length, findCleanUpSteps(listAllEntries(steps))]).toEqual([2_002, []]);
+}, 60_000);

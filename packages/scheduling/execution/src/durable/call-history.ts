@@ -16,7 +16,7 @@ import { type PastCall, toNamePattern, toNames } from './past-call.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits and waits keep their stack trace. */
 const TRACED_SUBMITS_MAX = 2_000;
-const CAUSES_MAX = 1_000;
+const CAUSES_MAX = 100_000;
 /** The first frame may be that of a helper such as `assert`. */
 const ORIGIN_FRAMES = 2;
 /** These errors are bugs. A handler does not throw them to report the failure of a step. */
@@ -65,6 +65,7 @@ export class CallHistory {
   readonly #children: string[] = [];
   /** The sites of the calls that queues have made before the interruption. */
   #queuedSites: ReadonlySet<string | undefined> | undefined;
+  #submitTraces: ReadonlyMap<string, Trace | undefined> | undefined;
   #failedEntry: string | undefined;
   #interruptedAt = 0;
   #time = 0;
@@ -162,7 +163,7 @@ export class CallHistory {
     if (child !== undefined) this.#children.push(child);
     const isTraced =
       isChange || step !== undefined || (child !== undefined && this.#children.length <= TRACED_SUBMITS_MAX);
-    const trace = isTraced ? captureTrace() : undefined;
+    const trace = isTraced ? captureTrace() : child === undefined ? undefined : this.#findSimilarTrace(child);
     const call = {
       step,
       child,
@@ -176,6 +177,14 @@ export class CallHistory {
     if (isWork(call)) this.#calls.add(call);
     if (wait !== undefined) this.#waits.push(call);
     return call;
+  }
+
+  /** A submit beyond the limit shares the trace of the last one whose key differs only in numbers or ids. */
+  #findSimilarTrace(key: string): Trace | undefined {
+    this.#submitTraces ??= new Map(
+      [...this.#calls].flatMap(({ child, trace }) => (child === undefined ? [] : [[toNamePattern(child), trace]])),
+    );
+    return this.#submitTraces.get(toNamePattern(key));
   }
 
   /** Like `begin`, it has to be called directly. Beyond the limit, a wait counts as a repetition of the last traced one. */
@@ -205,9 +214,10 @@ export class CallHistory {
   findRoles({ thrown, mayBeRetried, ...outcomes }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
-    const named =
-      thrown === undefined ? [] : [...this.#findCleanUp(fatal[0]?.endedAt), ...this.#findReactions(fatal[0]?.endedAt)];
     const isFatal = new Set<PastCall | undefined>(fatal);
+    const fatalAt = fatal[0]?.endedAt;
+    const suspects = thrown === undefined ? [] : [...this.#findCleanUp(fatalAt), ...this.#findReactions(fatalAt)];
+    const named = suspects.filter((call) => fatalAt === undefined || !this.#isFallback(call, isFatal));
     const isCertain = (call: PastCall) => this.isInBlock(call) && isFatal.has(call.lastFailure);
     const guarded = mayBeRetried
       ? [...[...this.#calls].filter((call) => call.step && this.isInBlock(call)), ...named]
@@ -231,6 +241,13 @@ export class CallHistory {
       ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
+  }
+
+  /** Whether a `catch` block that does not throw has made the call, for a failure of ordinary work that did not end the task. */
+  #isFallback(call: PastCall, fatal: ReadonlySet<PastCall | undefined>): boolean {
+    const { lastFailure } = call;
+    if (lastFailure === undefined || fatal.has(lastFailure) || this.#interruptedAt > 0) return false;
+    return this.findPlace(call) === 'catch' && !this.isInBlock(lastFailure);
   }
 
   /**

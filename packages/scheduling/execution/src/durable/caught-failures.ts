@@ -9,6 +9,8 @@ export interface ChildFailure {
   readonly entryName: string;
   /** The children that the call waited for. */
   readonly taskIds: readonly TaskId[];
+  /** When the last of them finished. */
+  readonly at: number | undefined;
   readonly origin: TracedCall | undefined;
 }
 
@@ -20,6 +22,8 @@ export interface CaughtFailures {
    * because a retry must choose the children to run again before the handler starts.
    */
   readonly caughtChildren: readonly ChildFailure[];
+  /** The children behind the other failures. */
+  readonly repeatedChildren: readonly TaskId[];
   /** The entry names of further failures, whose later work was interrupted or has yet to be undone. */
   readonly provisional: readonly string[];
   /** The steps and timeouts of those lists that may have caused an error of the handler's own, and have no alternative. */
@@ -65,6 +69,7 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
   const kept = failures.filter(
     (failure) => possible.restsOn(failure) && (!failure.child || !pass.isCauseUnknown || possible.replaces(failure)),
   );
+  const isKept = new Set(kept);
   const isLasting = (failure: Failure) => lasting.restsOn(failure);
   const listSteps = (select: (failure: Failure) => boolean) =>
     kept.flatMap((failure) => (!failure.child && select(failure) ? failure.entryName : []));
@@ -72,6 +77,7 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
   return {
     caught: [...listSteps(isLasting), ...timeouts],
     caughtChildren: kept.filter(isLasting).flatMap(({ child }) => child ?? []),
+    repeatedChildren: failures.flatMap((failure) => (isKept.has(failure) ? [] : (failure.child?.taskIds ?? []))),
     provisional: kept.flatMap((failure) => (isLasting(failure) ? [] : failure.entryName)),
     doubtful: pass.isCauseUnknown ? [...listSteps((failure) => !possible.replaces(failure)), ...timeouts] : [],
     replaced: pass.isCauseUnknown ? listSteps((failure) => possible.replaces(failure)) : [],

@@ -128,7 +128,7 @@ export class ChildOutcomes {
       const recorded = failure.value as StoredFailure;
       if (recorded.at !== undefined)
         this.#replay.repeatedCleanUps?.onChildResult(recorded.at, { taskIds, hasFailed: true });
-      this.#onFailure({ key, order: failure.order ?? UNNUMBERED }, child);
+      this.#onFailure({ key, order: failure.order ?? UNNUMBERED, at: recorded.at }, child);
       return unwrap(recorded);
     }
     const logged = entry?.order ?? orderLog.find(key);
@@ -148,7 +148,7 @@ export class ChildOutcomes {
     this.#noteProgress(outcome, child);
     if (outcome.at !== undefined)
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
-    if (summary !== undefined) this.#onFailure({ key, order: turn.order }, child);
+    if (summary !== undefined) this.#onFailure({ key, order: turn.order, at: outcome.at }, child);
     return unwrap(outcome.stored);
   }
 
@@ -187,12 +187,13 @@ export class ChildOutcomes {
   }
 
   #onFailure(
-    failure: { readonly key: string; readonly order: number },
+    { at, ...failure }: { readonly key: string; readonly order: number; readonly at: number | undefined },
     { taskIds = [], origin }: ChildCall<unknown>,
   ): void {
     this.#lastFailure = failure;
     this.#replay.history.addChildFailure({
       order: failure.order,
+      at,
       entryName: toFailureName(failure.key),
       taskIds,
       origin,

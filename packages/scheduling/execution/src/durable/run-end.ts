@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import {
+  addSettledChildren,
   buildEffectCheck,
   findRunEnd,
   guessCleanUp,
@@ -14,7 +15,6 @@ import {
   RUN_END_ENTRY,
   type RunEnd,
   retryChanges,
-  SETTLED_CHILDREN_MAX,
   toReopened,
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
@@ -90,13 +90,12 @@ export async function recordRunEnd(
     ...previous[kind].filter((order) => previous.reached.includes(order) && !reached.has(order)),
     ...toOrders(roles[kind]),
   ];
-  const awaited = roles.caughtChildren.flatMap(({ taskIds }) => taskIds);
-  const children = awaited.length <= SETTLED_CHILDREN_MAX ? roles.caughtChildren : [];
+  const children = roles.caughtChildren;
   const unreached = listUnreachedFailures(replay);
-  const inherited = unreached.every(isStepEntry) ? [] : (earlierRuns?.settledChildren ?? []);
-  const settledChildren = [...new Set([...inherited, ...(children.length === 0 ? [] : awaited)])].slice(
-    0,
-    SETTLED_CHILDREN_MAX,
+  const { settledChildren = [], settledUntil } = unreached.every(isStepEntry) ? {} : (earlierRuns ?? {});
+  const settled = addSettledChildren(
+    { settledChildren, ...(settledUntil && { settledUntil }) },
+    { awaited: children, except: roles.repeatedChildren },
   );
   const lists = {
     cleanUp: merge('cleanUp'),
@@ -123,7 +122,7 @@ export async function recordRunEnd(
   const end = {
     ...lists,
     ...(provisional.length > 0 && { provisional }),
-    settledChildren,
+    ...settled,
     reached: allReached,
     submits: history.children.filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
       .length,

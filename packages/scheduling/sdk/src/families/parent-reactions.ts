@@ -10,9 +10,9 @@ import {
 } from '@reeve/task-store';
 import { findRunEnd, isSettledChild, listUndoneSteps, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
 import {
+  buildSettledCheck,
   findCleanUpSteps,
   isHandlerStep,
-  listSettledChildren,
   listUndoableChildKeys,
   ORDER_PREFIX,
 } from '@reeve/tasks/journal';
@@ -65,12 +65,12 @@ async function readDurableReactions(
   const hasUndone = !hasSucceeded && listUndoneSteps(entries).size > 0;
   const hasCleanedUp = !hasSucceeded && findCleanUpSteps(entries).length > 0;
   const end = findRunEnd(entries);
-  const [settled, cleanUpKeys] = [new Set(listSettledChildren(entries)), new Set(end?.cleanUpChildren)];
+  const [isSettled, cleanUpKeys] = [buildSettledCheck(entries), new Set(end?.cleanUpChildren)];
   const undoable = findChildIds(family, listUndoableChildKeys(entries));
   const find = ({ taskId, spec, status, znode }: FamilyTask): ParentReaction | undefined => {
     if ((spec.attached !== true && !undoable.has(taskId)) || cleanUpKeys.has(spec.childKey ?? '')) return undefined;
     const hasFailed = status !== undefined && status.outcome !== 'succeeded';
-    if (hasUndone || settled.has(taskId) || (hasFailed && isSettledChild(status))) return 'handled';
+    if (hasUndone || isSettled(taskId, status) || (hasFailed && isSettledChild(status))) return 'handled';
     if (hasCleanedUp) return 'cleanedUp';
     return hasFailed && znode.stat.czxid < answeredZxid ? 'handled' : undefined;
   };

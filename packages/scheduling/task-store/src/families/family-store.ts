@@ -16,7 +16,7 @@ import {
   type Stop,
   type TaskId,
 } from '@reeve/tasks';
-import { listSettledChildren } from '@reeve/tasks/journal';
+import { buildSettledCheck } from '@reeve/tasks/journal';
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
@@ -119,13 +119,13 @@ export class FamilyStore {
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
     const entries = (await this.#readJournal(taskId, options)).map(({ entry }) => entry);
-    const settled = new Set(listSettledChildren(entries));
+    const isSettled = buildSettledCheck(entries);
     const isStopping = decideStop(parent)?.cancellation !== undefined;
     const linked = [
       ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
     ];
     const hasFailed = ({ taskId: child, spec, status }: FamilyTask) =>
-      !settled.has(child) && (status ? !isSettledChild(status) : isStopping && spec.attached === true);
+      !isSettled(child, status) && (status ? !isSettledChild(status) : isStopping && spec.attached === true);
     const undoable = findChildIds(family, listUndoableChildKeys(entries));
     const children = (await readFamilyOutlines(this.#target, linked, options))
       .filter((child) => child.spec.parent === taskId && (child.spec.attached === true || undoable.has(child.taskId)))

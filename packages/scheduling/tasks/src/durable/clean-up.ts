@@ -31,6 +31,8 @@ export interface RunEnd extends CleanUpSteps {
   readonly caught: readonly number[];
   /** The children behind those failures, which a retry of the task leaves as they are. */
   readonly settledChildren: readonly TaskId[];
+  /** Stands in for `settledChildren` if they are too many. */
+  readonly settledUntil?: SettledPeriod;
   /** Further failures that a retry keeps if their continuation may be in place, such as a step whose undo has failed. */
   readonly provisional?: readonly number[];
   /** Those of both lists that may have made the handler throw an error of its own. */
@@ -46,6 +48,12 @@ export interface RunEnd extends CleanUpSteps {
   readonly cleanUpChildren: readonly string[];
   /** The keys of the first other children without an `undo` that were submitted after a step or child with one. */
   readonly laterChildren?: readonly string[];
+}
+
+/** All children that had failed by a time, with exceptions. */
+interface SettledPeriod {
+  readonly at: number;
+  readonly except: readonly TaskId[];
 }
 
 /** A success that a manual retry keeps, although it followed a step that was undone and runs again. */
@@ -65,7 +73,7 @@ export interface GuardedChild {
 }
 
 /** What a manual retry has inherited. */
-export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt'> {
+export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt' | 'settledUntil'> {
   /** The number of runs since the first one that has left this record. */
   readonly count: number;
   /** The time of their last record. */

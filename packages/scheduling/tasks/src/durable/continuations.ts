@@ -2,13 +2,17 @@
  * The work with which a handler continues after a failed step or child. A manual retry keeps the failure while that work may
  * be in place. It is recorded before it runs, because a handler that is cut off cannot report which failures it has caught.
  */
-import type { JournalEntry, TaskId } from '../records/task.ts';
-import { findRunEnd, isCutOff, isHandlerStep } from './clean-up.ts';
+import type { JournalEntry, TaskId, TaskStatus } from '../records/task.ts';
+import { findRunEnd, isCutOff, isHandlerStep, type RunEnd } from './clean-up.ts';
 import { INTERRUPTION_ENTRY, ORDER_PREFIX } from './entry-names.ts';
 import { isInterrupted } from './release-work.ts';
 import { listUndoneSteps } from './undo.ts';
 
 const CONTINUATION_PREFIX = `${ORDER_PREFIX}of the work after `;
+/** Keeps an entry well below the size limit. */
+export const SETTLED_CHILDREN_MAX = 2_000;
+
+type SettledChildren = Pick<RunEnd, 'settledChildren' | 'settledUntil'>;
 
 /** The value of a continuation's entry. */
 export interface Continuation {
@@ -22,6 +26,8 @@ export interface Continuation {
 export interface AwaitedChildren {
   /** Absent if they are too many. */
   readonly taskIds?: readonly TaskId[];
+  /** When the last of them finished. */
+  readonly at?: number | undefined;
 }
 
 /** @param failure the number of the failed call's outcome */
@@ -44,9 +50,31 @@ export function listRedoneSteps(entries: readonly JournalEntry[]): ReadonlySet<s
 }
 
 /** The children behind the caught failures, which the retry leaves as they are. */
-export function listSettledChildren(entries: readonly JournalEntry[]): readonly TaskId[] {
+export function findSettledChildren(entries: readonly JournalEntry[]): SettledChildren {
+  const { settledChildren = [], settledUntil } = findRunEnd(entries) ?? {};
   const awaited = listContinued(entries).flatMap((failure) => findAwaited(failure) ?? []);
-  return [...new Set([...(findRunEnd(entries)?.settledChildren ?? []), ...awaited])];
+  return addSettledChildren({ settledChildren, ...(settledUntil && { settledUntil }) }, { awaited, except: [] });
+}
+
+/** Lists the children by id if they fit. @param except the children whose failures a retry repeats */
+export function addSettledChildren(
+  known: SettledChildren,
+  { awaited, except }: { readonly awaited: readonly AwaitedChildren[]; readonly except: readonly TaskId[] },
+): SettledChildren {
+  const settled = new Set([...known.settledChildren, ...awaited.flatMap(({ taskIds = [] }) => taskIds)]);
+  if (settled.size <= SETTLED_CHILDREN_MAX && awaited.every(({ taskIds }) => taskIds !== undefined))
+    return { ...known, settledChildren: [...settled] };
+  const at = awaited.reduce((latest, one) => Math.max(latest, one.at ?? 0), known.settledUntil?.at ?? 0);
+  const repeated = [...new Set([...except, ...(known.settledUntil?.except ?? [])])].filter((id) => !settled.has(id));
+  return { ...known, settledUntil: { at, except: repeated.slice(0, SETTLED_CHILDREN_MAX) } };
+}
+
+/** Returns a function that tells whether a child is among them. */
+export function buildSettledCheck(entries: readonly JournalEntry[]): (child: TaskId, status?: TaskStatus) => boolean {
+  const { settledChildren, settledUntil: { at = 0, except = [] } = {} } = findSettledChildren(entries);
+  const [settled, repeated] = [new Set(settledChildren), new Set(except)];
+  return (child, status) =>
+    settled.has(child) || (status !== undefined && status.finishedAt <= at && !repeated.has(child));
 }
 
 /** Returns a function that tells whether a call which the handler has made may have had an effect, and was not undone. */
@@ -84,6 +112,7 @@ function listContinuations(entries: readonly JournalEntry[]): readonly (Continua
     }));
 }
 
-function findAwaited({ value }: JournalEntry): readonly TaskId[] | undefined {
-  return (value as AwaitedChildren | undefined)?.taskIds;
+function findAwaited({ value }: JournalEntry): AwaitedChildren | undefined {
+  const awaited = value as AwaitedChildren | undefined;
+  return (awaited?.taskIds ?? awaited?.at) === undefined ? undefined : awaited;
 }

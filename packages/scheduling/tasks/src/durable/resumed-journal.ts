@@ -1,15 +1,13 @@
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
-import { listCaughtFailures, listRedoneSteps, listSettledChildren, toContinuationName } from './continuations.ts';
+import { findSettledChildren, listCaughtFailures, listRedoneSteps, toContinuationName } from './continuations.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
 import { type ChildRecord, findFailedUndo, findFinalFailure, listUndoneSteps } from './undo.ts';
 
 const CHILDREN_MAX = 200;
-/** Keeps an entry well below the size limit. */
-export const SETTLED_CHILDREN_MAX = 2_000;
 const DISCARDED_MAX = 10_000;
 const AFTER_UNDONE_MAX = 10_000;
 
@@ -108,7 +106,7 @@ function describeEarlierRuns(
   resumed: readonly JournalEntry[],
 ): readonly JournalEntry[] {
   const { doubtful: doubted = [], cleanUpChildren = [], thrownAt, submits = 0 } = findRunEnd(entries) ?? {};
-  const settledChildren = listSettledChildren(entries).slice(0, SETTLED_CHILDREN_MAX);
+  const { settledChildren, settledUntil } = findSettledChildren(entries);
   const kept = new Set(resumed.map(({ order }) => order));
   const doubtful = doubted.filter((order) => kept.has(order));
   const listed = listCleanUp(entries);
@@ -146,6 +144,7 @@ function describeEarlierRuns(
     submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
     doubtful,
     ...(settledChildren.length > 0 && { settledChildren }),
+    ...(settledUntil && { settledUntil }),
     ...(thrownAt !== undefined && { thrownAt }),
     ...(keptOutcomes.length > 0 && { kept: keptOutcomes }),
   };

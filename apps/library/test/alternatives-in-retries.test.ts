@@ -67,6 +67,13 @@ const payments: Record<string, Flow> = {
     await call('audit').catch(toFalse);
     if (!isPaid) await call('invoice');
   },
+  async 'a second call of a helper with a loop'(call) {
+    const callEach = async (names: string[]) => {
+      for (const name of names) await call(name);
+      return true;
+    };
+    if (!(await callEach(['card']).catch(toFalse))) await callEach(['invoice']);
+  },
   async 'a second loop'(call) {
     const due: string[] = [];
     await call('card').catch(() => due.push('invoice'));

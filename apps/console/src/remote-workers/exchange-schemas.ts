@@ -11,7 +11,9 @@ const child = z.string().describe('From the answer to the submit.');
 
 const route = z
   .strictObject({
-    branches: z.array(z.string()).describe('Identifies each piece of code on the stack that the handler can skip.'),
+    branches: z
+      .array(z.string())
+      .describe('Identifies each piece of code on the stack that the handler can skip, outer ones first.'),
     isUnwinding: z.boolean().exactOptional().describe('In a finally block, or in a branch that must end with a throw.'),
     search: z
       .string()

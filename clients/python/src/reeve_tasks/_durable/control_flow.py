@@ -38,12 +38,12 @@ def find_flow(nodes: Sequence[ast.AST], line: int, offset: int) -> Flow:
                 continue
             earlier = [one for one in block if _end(one) < line]
             skips = [one.lineno for one in _list_exits(earlier, in_handlers=False)]
-            branches += (f">{number}" for number in skips[-1:])
             is_conditional = isinstance(node, ast.If | ast.ExceptHandler | ast.match_case | _Loop)
             if is_conditional:
                 branches.append(str(block[0].lineno))
             if isinstance(node, _Loop) and field == "body":
                 loop, is_search = branches[-1], line <= _find_last_decision(node)
+            branches += (f">{number}" for number in skips[-1:])
             must_raise = isinstance(block[-1], ast.Raise) and not any(_list_exits(block[len(earlier) :]))
             is_unwinding |= field == "finalbody" or (must_raise and (is_conditional or bool(skips)))
     return Flow(tuple(branches), is_unwinding, loop, is_search)

@@ -56,17 +56,17 @@ export class Alternatives {
   existFor({ origin, receivedAt }: ReceivedFailure): boolean {
     const { branches, search, batch } = toRoute(origin);
     const entered = new Set([...branches, ...toRoute(origin.submit ?? origin).branches]);
-    const skippable = this.#groups.filter(
-      ({ route, isInCatch }) =>
-        isInCatch || route.branches.some((one) => one === search || !(entered.has(one) || route.fixed?.includes(one))),
-    );
+    const findDecision = (route: Route) =>
+      route.branches.findIndex((one) => one === search || !(entered.has(one) || route.fixed?.includes(one)));
+    const skippable = this.#groups.filter(({ route, isInCatch }) => isInCatch || findDecision(route) !== -1);
     // A `catch` block belongs to a later failure, unless the handler had entered a branch before that one.
     const nextFailureAt = findNext(this.#reactions, findNext(this.#reactions, receivedAt));
     const hasReacted = skippable.some(({ starts }) => findNext(starts, receivedAt) < nextFailureAt);
     // The later turns of a batch belong to other items.
     const nextTurnAt = findNext(this.#turns.get(batch?.loop) ?? [], receivedAt);
     return skippable.some(({ route, isInCatch, effects }) => {
-      const isInBatch = batch !== undefined && route.branches.includes(batch.loop);
+      // A decision outside the loop has started another batch.
+      const isInBatch = batch !== undefined && route.branches.slice(0, findDecision(route) + 1).includes(batch.loop);
       return (hasReacted || !isInCatch) && findNext(effects, receivedAt) < (isInBatch ? nextTurnAt : NEVER);
     });
   }

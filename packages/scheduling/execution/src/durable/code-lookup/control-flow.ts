@@ -4,7 +4,7 @@ import { findFixedBranches, findIterated } from './fixed-branches.ts';
 import { contains, isFunction, listNames, type Range, toMemberName, walk } from './syntax-tree.ts';
 
 export interface ControlFlow {
-  /** Conditional code, loop bodies, and the code behind an early `return`, `break` or `continue`. */
+  /** Conditional code, loop bodies, and the code behind an early `return`, `break` or `continue`. Outer ones first. */
   readonly branches: readonly (Range & { readonly isFixed: boolean })[];
   /** `finally` blocks, and conditional code that can only end with a `throw`. */
   readonly unwinding: readonly Range[];
@@ -69,7 +69,9 @@ export function outlineControlFlow(root: AnyNode, { handlers, offset }: ParsedTe
   const fixed = new Set<Range>(findFixedBranches(root));
   const shift = ({ start, end }: Range) => ({ start: start + offset, end: end + offset });
   return {
-    branches: [...conditional, ...skipped].map((range) => ({ ...shift(range), isFixed: fixed.has(range) })),
+    branches: [...conditional, ...skipped]
+      .sort((a, b) => a.start - b.start || b.end - a.end)
+      .map((range) => ({ ...shift(range), isFixed: fixed.has(range) })),
     unwinding: [...finalizers, ...deadEnds].map(shift),
     repetitions: [...loops, ...conditional.filter(findIterated)].map(shift),
     functions: functions.map(shift),

@@ -11,7 +11,7 @@ export type CallPlace = 'clean-up' | 'catch' | 'unknown' | 'plain';
 
 /** The decisions of the handler that have led to a call. */
 export interface Route {
-  /** Identifies each piece of code on its stack that the handler can skip. */
+  /** Identifies each piece of code on its stack that the handler can skip, outer ones first. */
   readonly branches: readonly string[];
   /** Those of them that the handler enters whatever has failed before. */
   readonly fixed?: readonly string[];

@@ -108,9 +108,13 @@ export class RepairRunner {
     const unread = repairs.flatMap(({ view: { retried, pending } }) =>
       retried && pending && !pending.requirements ? [pending] : [],
     );
+    const examined = repairs.map(({ view }) => view.pending);
     const records = await store.readTasks(unread);
     for (const [at, task] of unread.entries()) state.reads.learnCancelled(task, records[at] as TaskRecords);
-    return repairs.filter(({ view }) => view.phase === 'waiting' && isCancelled(view));
+    // A rewritten spec or the end of the term discards what is known of a task, which then looks like a plain one.
+    return repairs.filter(
+      ({ view }, at) => view.pending === examined[at] && view.phase === 'waiting' && isCancelled(view),
+    );
   }
 
   async #endWaiting(candidates: readonly RepairOfKind<'end_waiting'>[]): Promise<void> {

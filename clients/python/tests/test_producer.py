@@ -155,6 +155,8 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
     assert raised.value.code == "task_not_finished"
     task.cancel()
     task.finished()
+    with pytest.raises(ReeveError, match="--repeat-caught"):
+        task.retry(fresh=True, repeat_caught=True)
     retried = task.retry(fresh=True)
     assert (retried["taskId"], retried["cleanUps"]) == (task.id, [])
     task.send_signal("approve", 3)

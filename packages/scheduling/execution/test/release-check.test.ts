@@ -74,11 +74,7 @@ describe('judgeReplay()', () => {
 describe('toCheckedJournal()', () => {
   /** The spec was last written between the second entry and the third. */
   const listExpected = (
-    {
-      run,
-      loadedRun,
-      retriedFrom,
-    }: Pick<JournalHead, 'run'> & { loadedRun: number; retriedFrom?: JournalHead['retriedFrom'] },
+    { run, loadedRun, retried }: Pick<JournalHead, 'run'> & { loadedRun: number; retried?: JournalHead['retried'] },
     states: JournalEntry['state'][],
   ) => {
     const znodes = states.map((state, at) => ({
@@ -87,7 +83,7 @@ describe('toCheckedJournal()', () => {
       stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
     }));
     const journal = { record: { submittedAt: 0, firstRun: 0, run: loadedRun }, czxid: 1 };
-    const head = { journal, run, specZxid: 25, retriedFrom, lastAttemptEndedAt: 0 };
+    const head = { journal, run, specZxid: 25, retried, lastAttemptEndedAt: 0 };
     const { calls = [] } = toCheckedJournal(head, { znodes, awaited: undefined }) ?? {};
     return calls.filter(({ isExpected }) => isExpected).map(({ name }) => name);
   };
@@ -99,8 +95,8 @@ describe('toCheckedJournal()', () => {
 
   test('expects of a retry that has not begun the calls before the failure', () => {
     expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed', 'succeeded'])).toEqual(['s1']);
-    const retriedFrom = { step: 's3', run: 1 };
-    expect(listExpected({ run: 1, loadedRun: 0, retriedFrom }, Array(3).fill('succeeded'))).toEqual(['s1', 's2']);
+    const retried = { from: { step: 's3', run: 1 } };
+    expect(listExpected({ run: 1, loadedRun: 0, retried }, Array(3).fill('succeeded'))).toEqual(['s1', 's2']);
   });
 });
 

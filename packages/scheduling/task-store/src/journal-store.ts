@@ -21,6 +21,7 @@ import {
   toReturnedName,
   type WaitTerms,
 } from '@reeve/tasks';
+import { applyRepeatCaught } from '@reeve/tasks/journal';
 import { hashEntryName } from './entry-hash.ts';
 import { readFamilyOutlines } from './families/family-task.ts';
 import { addBucket } from './journal-folders.ts';
@@ -92,7 +93,7 @@ export class JournalStore {
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
     // The refusal of that create may have been lost.
     if (mayBeNew && stored !== undefined && stored.entries.length > 0) this.isCreator = false;
-    const inherited = await (stored === undefined ? this.#readLeftovers() : this.#rewind(stored));
+    const inherited = await (stored === undefined ? this.#readLeftovers() : this.#applyRetryOptions(stored));
     if (inherited === 'taken') return inherited;
     const { journal, parts } = this.#planOpen(stored, handler, inherited);
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
@@ -125,15 +126,16 @@ export class JournalStore {
     return toLeftoverEntries(task?.leftovers ?? [], task?.retried?.at ?? 0);
   }
 
-  /** Returns the entries that remain if a retry since the last load began from a step. */
-  async #rewind(stored: StoredJournal): Promise<readonly JournalEntry[] | Taken> {
+  /** Returns the entries that remain after the `from` and `repeatCaught` of the retries since the last load. */
+  async #applyRetryOptions(stored: StoredJournal): Promise<readonly JournalEntry[] | Taken> {
     const { taskId, run } = this.#owner;
     if (stored.record.run === run) return stored.entries;
     const [task] = await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
     const from = task?.retried?.from;
-    if (from === undefined || from.run <= stored.record.run) return stored.entries;
+    const entries = applyRepeatCaught(stored.entries, { loadedRun: stored.record.run, retried: task?.retried });
+    if (from === undefined || from.run <= stored.record.run) return entries;
     if ((await this.#returnSignals(stored, from)) === 'taken') return 'taken';
-    return rewindJournal(stored.entries, {
+    return rewindJournal(entries, {
       ...from,
       toHash: (name) => hashEntryName(name).slice(0, SHORT_HASH_LENGTH),
     });

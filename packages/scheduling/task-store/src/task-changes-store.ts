@@ -88,6 +88,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly retried?: Retried | undefined;
   /** Discards the task's journal and signals. */
   readonly fresh?: boolean | undefined;
+  /** Also repeats the failures that a durable task has caught. It requires `retried`. */
+  readonly repeatCaught?: boolean | undefined;
   /** The steps of that journal whose work stays in place although they have an undo. It requires `retried`. */
   readonly leftovers?: readonly string[] | undefined;
   /** Where a durable task runs again. A task that is pinned to the release leaves it. It requires `run` and `retried`. */
@@ -188,6 +190,7 @@ export class TaskChangesStore {
       retried,
       fresh,
       from,
+      repeatCaught,
       request: _,
       pages: __,
       payload: ___,
@@ -240,6 +243,7 @@ export class TaskChangesStore {
       retried,
       fresh,
       from: { step, release } = {},
+      repeatCaught,
       awaitedSignals = [],
       discardedSignals = [],
       request,
@@ -255,6 +259,7 @@ export class TaskChangesStore {
     const freshRun = fresh === true ? next : earlier?.freshRun;
     // The run that was to rewind the journal may have ended without loading it.
     const from = step === undefined ? earlier?.from : { step, run: next, ...(release !== undefined && { release }) };
+    const repeatCaughtRun = repeatCaught === true ? next : earlier?.repeatCaughtRun;
     const withNextRun = (signals: readonly string[], runs: Retried['awaited'] = []) => [
       ...runs.filter(({ signal }) => !signals.includes(signal)),
       ...[...new Set(signals)].map((signal) => ({ signal, run: next })),
@@ -267,6 +272,7 @@ export class TaskChangesStore {
       ...finished,
       ...(freshRun !== undefined && { freshRun }),
       ...(from && { from }),
+      ...(repeatCaughtRun !== undefined && { repeatCaughtRun }),
       ...(awaited.length > 0 && { awaited }),
       ...(lost.length > 0 && { discarded: lost }),
     };

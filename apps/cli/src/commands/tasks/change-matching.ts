@@ -41,6 +41,7 @@ export interface RawChange extends RawFilter {
   readonly fresh?: true;
   readonly from?: string;
   readonly fromRelease?: string;
+  readonly repeatCaught?: true;
 }
 
 /** Options that cannot be combined with task ids. */
@@ -64,6 +65,11 @@ export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
     throw usageError('Task ids cannot be combined with filter options', 'Pass either ids or filters.');
   if (ids.length === 0 && !isFiltered)
     throw usageError('No tasks were selected', 'Pass task ids, filters such as --state or --handler, or --all.');
+  if (isFiltered && raw.repeatCaught)
+    throw usageError(
+      '--repeat-caught cannot be combined with filters',
+      'Pass the ids of the tasks that have run no fallback.',
+    );
   return isFiltered;
 }
 

@@ -53,8 +53,14 @@ export async function retryTasks(context: Context, ids: readonly string[], raw: 
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
   const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
-    const { fresh, from, fromRelease } = raw;
-    const result = await task.retry({ signal: context.signal, by, from, fromRelease, ...defined({ fresh }) });
+    const { fresh, from, fromRelease, repeatCaught } = raw;
+    const result = await task.retry({
+      signal: context.signal,
+      by,
+      from,
+      fromRelease,
+      ...defined({ fresh, repeatCaught }),
+    });
     const { taskId } = result;
     if (taskId !== task.taskId) return { done: `submitted again as ${taskId}`, newTaskId: taskId };
     return { done: 'waiting again', ...warnOfCleanUps(context.output, result) };

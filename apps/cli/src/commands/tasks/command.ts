@@ -212,6 +212,10 @@ function addRetry(tasks: Command, act: Act): void {
     .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
     .option('--from <step>', 'Also rerun this step and everything after it, with new idempotency keys')
     .option('--from-release <name>', 'Select the tasks with work of this release, and rerun each from there')
+    .option(
+      '--repeat-caught',
+      'With ids: also rerun the failures that a durable task has caught, even after a fallback',
+    )
     .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
     .option(
       '--include-cleaned-up',

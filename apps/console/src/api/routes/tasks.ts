@@ -11,7 +11,7 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
+import { cancelFields, repeatCaughtField, retryFields, retryStartFields } from '../schemas/change-fields.ts';
 import { toCleanUpFields } from '../schemas/clean-ups.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
@@ -280,20 +280,21 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Retry a finished task from its first attempt',
     description:
       'A durable task keeps its successful steps, unless `fresh`, `from` or `fromRelease` is set. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
-    body: z.strictObject({ ...retryFields, ...retryStartFields, by: authorField }),
-    about: ({ params, body: { fresh, from, fromRelease } }) => ({
+    body: z.strictObject({ ...retryFields, ...retryStartFields, repeatCaught: repeatCaughtField, by: authorField }),
+    about: ({ params, body: { fresh, from, fromRelease, repeatCaught } }) => ({
       ...params,
       ...(fresh && { fresh }),
       ...(from && { from }),
       ...(fromRelease && { fromRelease }),
+      ...(repeatCaught && { repeatCaught }),
     }),
     headers: KEY_HEADER,
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
       return runOnce(context, async (newTaskId) => {
-        const { by, fresh = false, from, fromRelease } = context.body;
-        const options = { signal: context.signal, fresh, from, fromRelease, by: formatAuthor(context.caller, by) };
+        const { by, fresh = false, ...fields } = context.body;
+        const options = { signal: context.signal, fresh, ...fields, by: formatAuthor(context.caller, by) };
         const result = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
         const { taskId } = result;
         return {

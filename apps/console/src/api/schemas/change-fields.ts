@@ -19,3 +19,10 @@ export const retryStartFields = {
 export const retryFields = {
   fresh: z.boolean().optional().describe('Rerun all steps of a durable task or workflow, and discard its signals.'),
 };
+
+export const repeatCaughtField = z
+  .boolean()
+  .optional()
+  .describe(
+    'Also rerun the failed steps and children that a durable task has caught, even if their fallbacks have run.',
+  );

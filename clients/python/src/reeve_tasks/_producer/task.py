@@ -62,10 +62,15 @@ class Task(_Handle, Generic[R]):
         fresh: bool = False,
         from_step: str | None = None,
         from_release: str | None = None,
+        repeat_caught: bool = False,
         by: str | None = None,
     ) -> dict[str, Any]:
         """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
-        return run_blocking(self._calls.retry(fresh=fresh, from_step=from_step, from_release=from_release, by=by))
+        return run_blocking(
+            self._calls.retry(
+                fresh=fresh, from_step=from_step, from_release=from_release, repeat_caught=repeat_caught, by=by
+            )
+        )
 
     def send_signal(
         self,
@@ -175,10 +180,13 @@ class AsyncTask(_Handle, Generic[R]):
         fresh: bool = False,
         from_step: str | None = None,
         from_release: str | None = None,
+        repeat_caught: bool = False,
         by: str | None = None,
     ) -> dict[str, Any]:
         """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
-        return await self._calls.retry(fresh=fresh, from_step=from_step, from_release=from_release, by=by)
+        return await self._calls.retry(
+            fresh=fresh, from_step=from_step, from_release=from_release, repeat_caught=repeat_caught, by=by
+        )
 
     async def send_signal(
         self,

@@ -93,9 +93,11 @@ class TaskCalls:
         )
 
     async def retry(
-        self, *, fresh: bool, from_step: str | None, from_release: str | None, by: str | None
+        self, *, fresh: bool, from_step: str | None, from_release: str | None, repeat_caught: bool, by: str | None
     ) -> dict[str, Any]:
-        fields = without_none(fresh=fresh, fromRelease=from_release, by=by, **{"from": from_step})
+        fields = without_none(
+            fresh=fresh, fromRelease=from_release, repeatCaught=repeat_caught or None, by=by, **{"from": from_step}
+        )
         body, headers = dumps(to_value(fields, "option")), {"Idempotency-Key": new_task_id()}
         result = await self._write(Request("POST", f"{self._path}/retry", body, is_write=True, headers=headers))
         del result["done"]

@@ -191,7 +191,7 @@ export function describeReplacedFailures({
   ];
   if (names.length === 0) return undefined;
   const list = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
-  return `A retry keeps the failure of ${list}, because later work may have taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --from or --fresh.`;
+  return `A retry keeps the failure of ${list}, because later work may have taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --repeat-caught.`;
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

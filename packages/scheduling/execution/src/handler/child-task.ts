@@ -68,13 +68,14 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     await this.#worker.call({ do: 'start', taskId: this.taskId }, options);
   }
 
-  async retry({ by, fresh, from, fromRelease, ...options }: RetryOptions = {}): Promise<void> {
+  async retry({ by, fresh, from, fromRelease, repeatCaught, ...options }: RetryOptions = {}): Promise<void> {
     requireText(by, 'by');
     const details = {
       ...(by !== undefined && { by }),
       ...(fresh !== undefined && { fresh }),
       ...(from !== undefined && { from }),
       ...(fromRelease !== undefined && { fromRelease }),
+      ...(repeatCaught !== undefined && { repeatCaught }),
     };
     const result = await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
     // The call has no result, which the replay of a durable handler would have to repeat.

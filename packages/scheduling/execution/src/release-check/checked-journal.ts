@@ -1,5 +1,6 @@
 /* Turns the znodes of a journal into what its next attempt would load, and the calls that this attempt should repeat. */
 import {
+  applyRepeatCaught,
   decodePage,
   decodeStep,
   FamilyRecord,
@@ -24,7 +25,7 @@ export interface JournalHead {
   readonly run: number;
   /** The last write of its spec. A manual retry is one. */
   readonly specZxid: number;
-  readonly retriedFrom: Retried['from'];
+  readonly retried: Pick<Retried, 'from' | 'repeatCaughtRun'> | undefined;
   readonly lastAttemptEndedAt: number;
 }
 
@@ -37,7 +38,7 @@ export interface JournalZnode {
 
 /** @param awaited an unfinished child for which the task is suspended @throws RecordError */
 export function toCheckedJournal(
-  { journal, run, specZxid, retriedFrom, lastAttemptEndedAt }: JournalHead,
+  { journal, run, specZxid, retried, lastAttemptEndedAt }: JournalHead,
   { znodes, awaited }: { readonly znodes: readonly JournalZnode[]; readonly awaited: TaskId | undefined },
 ): CheckedJournal | undefined {
   if (journal === undefined) return undefined;
@@ -77,8 +78,10 @@ export function toCheckedJournal(
   const entries = decoded.flatMap(({ entry }) => entry || []);
   const common = { record, links, childRun: family.findRewoundRun('') ?? record.firstRun, lastAttemptEndedAt };
   if (record.run !== run) {
-    const isRewound = retriedFrom !== undefined && retriedFrom.run > record.run;
-    const resumed = toResumedJournal(isRewound ? rewindJournal(entries, { ...retriedFrom, toHash }) : entries);
+    const from = retried?.from;
+    const isRewound = from !== undefined && from.run > record.run;
+    const released = applyRepeatCaught(entries, { loadedRun: record.run, retried });
+    const resumed = toResumedJournal(isRewound ? rewindJournal(released, { ...from, toHash }) : released);
     return {
       ...common,
       entries: resumed,

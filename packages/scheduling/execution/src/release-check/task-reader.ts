@@ -140,7 +140,7 @@ export class TaskReader {
       retry: unwrapRecord(toRecordResult('retry', retry, decodeRetry)),
       journal: isOwn ? { record, czxid: owner.stat.czxid } : undefined,
       specZxid: task.stat.mzxid,
-      retriedFrom: task.stat.version === 0 ? undefined : decodeRetried(task.data)?.from,
+      retried: task.stat.version === 0 ? undefined : decodeRetried(task.data),
       lastAttemptEndedAt: (retry !== undefined && 'data' in retry ? retry : task).stat.mtime,
       paths: isOwn
         ? [...toChildPaths(layout.stepsOf(taskId), steps), ...toChildPaths(layout.linksOf(taskId), links)]

@@ -84,6 +84,7 @@ export type ChildRequest =
       readonly fresh?: boolean;
       readonly from?: string;
       readonly fromRelease?: string;
+      readonly repeatCaught?: boolean;
     }
   | {
       readonly do: 'cancel';

@@ -369,6 +369,7 @@ export class RetryInspector {
       by,
       behind,
       rewind,
+      repeatCaught,
     }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'by' | 'behind'> &
       InspectedRetry,
     request: RequestOptions,
@@ -377,7 +378,7 @@ export class RetryInspector {
     // The worker of a workflow searches when it reaches the step.
     const unrecorded = by === 'primary' ? await families.findUnrecorded(parent, family, request) : [];
     const { children, entries } = await families.listResumed(
-      { parent, family, run: parent.run + 1, unrecorded },
+      { parent, family, run: parent.run + 1, unrecorded, repeatCaught },
       request,
     );
     const found = new Set(unrecorded);

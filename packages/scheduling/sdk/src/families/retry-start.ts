@@ -18,10 +18,12 @@ import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
 const NAMED_MAX = 50;
 
-export type StartOptions = Pick<RetryOptions, 'from' | 'fromRelease'> & { readonly fresh?: boolean | undefined };
+export type StartOptions = Pick<RetryOptions, 'from' | 'fromRelease' | 'repeatCaught'> & {
+  readonly fresh?: boolean | undefined;
+};
 
 /** @throws ReeveError `invalid_argument` */
-export function parseRetryStart({ from, fromRelease, fresh }: StartOptions): RetryStart | undefined {
+export function parseRetryStart({ from, fromRelease, fresh, repeatCaught }: StartOptions): RetryStart | undefined {
   const given = Object.entries({ from, fromRelease }).filter(([, value]) => value !== undefined);
   for (const [name, value] of given) {
     if (typeof value !== 'string' || value === '')
@@ -29,6 +31,8 @@ export function parseRetryStart({ from, fromRelease, fresh }: StartOptions): Ret
   }
   if (given.length + Number(fresh === true) > 1)
     throw invalidArgument('Pass only one of `from` (--from), `fromRelease` (--from-release) and `fresh` (--fresh).');
+  if (repeatCaught === true && (given.length > 0 || fresh === true))
+    throw invalidArgument('`repeatCaught` (--repeat-caught) cannot be combined with `from`, `fromRelease` or `fresh`.');
   if (from !== undefined) return { step: from };
   return fromRelease === undefined ? undefined : { release: fromRelease };
 }
@@ -46,6 +50,12 @@ export function unknownStartError(start: RetryStart, known: Iterable<string>): R
 export function workflowReleaseError(taskId: TaskId): ReeveError {
   return invalidArgument(`Task ${taskId} is a workflow, which cannot be retried from a release.`, {
     advice: 'Retry it with `from` (--from) and the first step that ran on that release.',
+  });
+}
+
+export function workflowCaughtError(taskId: TaskId): ReeveError {
+  return invalidArgument(`Task ${taskId} is a workflow, to which \`repeatCaught\` (--repeat-caught) does not apply.`, {
+    advice: 'Retry the task of the durable step with that option, and then the workflow without it.',
   });
 }
 

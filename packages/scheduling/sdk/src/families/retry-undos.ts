@@ -31,6 +31,8 @@ const NAMED_MAX = 10;
 export interface WorkflowChanges {
   /** Set for a retry from a step or a release. */
   readonly rewind?: Rewind | undefined;
+  /** Whether a durable task also repeats the failures that it has caught. */
+  readonly repeatCaught?: boolean | undefined;
   /** The steps that start over. */
   readonly resetSteps?: readonly string[] | undefined;
   /** The one of them that the operator has named. */

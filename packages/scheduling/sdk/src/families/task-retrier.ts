@@ -26,7 +26,13 @@ import {
   NOTHING_RESUMED,
   RetryInspector,
 } from './retry-inspector.ts';
-import { listStartNames, requireUnblocked, unknownStartError, workflowReleaseError } from './retry-start.ts';
+import {
+  listStartNames,
+  requireUnblocked,
+  unknownStartError,
+  workflowCaughtError,
+  workflowReleaseError,
+} from './retry-start.ts';
 import { describeNotUndone, NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
 import { findReusedChildrenWarning, type Restart } from './reused-children.ts';
 import type { SignalsAtRisk } from './signals-at-risk.ts';
@@ -41,6 +47,7 @@ export interface RetryRequest extends CallOptions {
   readonly retried: Retried;
   readonly fresh?: boolean | undefined;
   readonly start?: RetryStart | undefined;
+  readonly repeatCaught?: boolean | undefined;
   /** Refuses a run that finished later. */
   readonly finishedUntil?: number | undefined;
   /** Waits for the primary to retry the children of a durable task, and searches for what to warn about. */
@@ -80,10 +87,11 @@ export class TaskRetrier {
    * @throws ReeveError `task_not_resumable` or `key_taken`, and then nothing is retried
    */
   async retry(taskId: TaskId, request: RetryRequest): Promise<RetryFindings> {
-    const { retried, fresh = false, start, finishedUntil, change, isById, ...options } = request;
+    const { retried, fresh = false, start, repeatCaught, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
+    if (repeatCaught && root?.kind === 'workflow') throw workflowCaughtError(taskId);
     const changes: WorkflowChanges = root
-      ? { ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
+      ? { repeatCaught, ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};
     const { rewind } = changes;
     const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
@@ -121,6 +129,7 @@ export class TaskRetrier {
       retried,
       fresh,
       from: rewind,
+      repeatCaught,
       awaitedSignals: freed,
       discardedSignals: discarded,
       finishedUntil,

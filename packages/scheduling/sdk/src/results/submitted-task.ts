@@ -270,10 +270,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
 
   async #rerun(
     change: RetryRequest['change'],
-    { by, newTaskId, from, fromRelease, ...options }: RetryOptions = {},
+    { by, newTaskId, from, fromRelease, repeatCaught, ...options }: RetryOptions = {},
   ): Promise<ShareableTaskHandle<Result> & RetryResult> {
     requireBoolean(options.fresh, 'fresh');
-    const start = parseRetryStart({ from, fromRelease, fresh: options.fresh });
+    requireBoolean(repeatCaught, 'repeatCaught');
+    const start = parseRetryStart({ from, fromRelease, repeatCaught, fresh: options.fresh });
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
@@ -282,6 +283,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
           ...options,
           retried,
           start,
+          repeatCaught,
           change,
           isById: true,
         });

@@ -43,6 +43,8 @@ export interface RetryOptions extends CallOptions {
   readonly from?: string | undefined;
   /** Like `from`, with the first work that this release has done for the task or its children. */
   readonly fromRelease?: string | undefined;
+  /** Also reruns the failed steps and children that this durable task has caught, even if their fallbacks have run. */
+  readonly repeatCaught?: boolean | undefined;
   /** The id of the new task, if this one is archived. Repeating the call with the same id creates one task. */
   readonly newTaskId?: string;
 }

@@ -22,7 +22,7 @@ export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;
 export type { WorkflowReport };
 
 /** Options of `workflows.retry()`. */
-export interface RetryWorkflowOptions extends RetryOptions {
+export interface RetryWorkflowOptions extends Omit<RetryOptions, 'repeatCaught'> {
   /** Also reruns this step and everything that depends on it, even if it succeeded. */
   readonly from?: string | undefined;
   /** A corrected definition, which replaces the stored one. The steps that it changes or adds run like `from`. */

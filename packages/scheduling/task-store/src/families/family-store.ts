@@ -16,9 +16,9 @@ import {
   type Stop,
   type TaskId,
 } from '@reeve/tasks';
-import { buildSettledCheck } from '@reeve/tasks/journal';
+import { applyRepeatCaught, buildSettledCheck } from '@reeve/tasks/journal';
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
-import { type EntryZnode, readJournalZnodes } from '../read-journal.ts';
+import { readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
 import { type AdoptionTarget, findOwnIdChildren, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
 import { type FamilyTask, mayBeParent, readFamilyOutlines } from './family-task.ts';
@@ -49,6 +49,8 @@ interface ResumedRun {
   readonly run: number;
   /** From `findUnrecorded`. */
   readonly unrecorded: readonly TaskId[];
+  /** For a retry that is not stored yet. */
+  readonly repeatCaught?: boolean | undefined;
 }
 
 export interface StopPlan {
@@ -114,11 +116,14 @@ export class FamilyStore {
    * retry from a release repairs. A detached child counts only if it has an `undo`.
    */
   async listResumed(
-    { parent, family, run, unrecorded }: ResumedRun,
+    { parent, family, run, unrecorded, repeatCaught }: ResumedRun,
     options?: RequestOptions,
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
-    const entries = (await this.#readJournal(taskId, options)).map(({ entry }) => entry);
+    const journal = await this.#readJournal(taskId, options);
+    const retried = repeatCaught === true ? { repeatCaughtRun: run } : parent.retried;
+    const stored = (journal?.znodes ?? []).map(({ entry }) => entry);
+    const entries = applyRepeatCaught(stored, { loadedRun: journal?.record.run ?? run, retried });
     const isSettled = buildSettledCheck(entries);
     const isStopping = decideStop(parent)?.cancellation !== undefined;
     const linked = [
@@ -192,13 +197,13 @@ export class FamilyStore {
     );
   }
 
-  /** Returns no entries for an unreadable journal. The worker reports that error when it loads the journal. */
-  async #readJournal(taskId: TaskId, options?: RequestOptions): Promise<readonly EntryZnode[]> {
+  /** Returns undefined for an unreadable journal. The worker reports that error when it loads the journal. */
+  async #readJournal(taskId: TaskId, options?: RequestOptions): ReturnType<typeof readJournalZnodes> {
     const { client, layout } = this.#target;
     try {
-      return (await readJournalZnodes(client, { layout, taskId }, options))?.znodes ?? [];
+      return await readJournalZnodes(client, { layout, taskId }, options);
     } catch (error) {
-      if (error instanceof RecordError) return [];
+      if (error instanceof RecordError) return undefined;
       throw error;
     }
   }

@@ -21,7 +21,7 @@ export function describeCaughtFailures(
   const postponed = toList(failures.filter(({ order }) => doubtful.has(order)));
   const sentences = [
     kept &&
-      `This retry keeps the failure of ${kept}, because the handler has continued after it. If the task cannot succeed that way, throw that failure, or retry with --from or --fresh, which repeat later steps too.`,
+      `This retry keeps the failure of ${kept}, because the handler has continued after it. If the task cannot succeed that way, and no fallback has done that work, retry it with --repeat-caught.`,
     postponed && `If the handler throws the same error again, this retry repeats the failed ${postponed}.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;

@@ -40,6 +40,18 @@ export function listCaughtFailures(entries: readonly JournalEntry[]): readonly n
   return [...(findRunEnd(entries)?.caught ?? []), ...listContinued(entries).flatMap(({ order }) => order ?? [])];
 }
 
+/** Drops what shows that the handler has built on its failed steps and children, so that a manual retry repeats them all. */
+export function releaseCaughtFailures(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+  const waits = new Set(entries.flatMap(({ kind, order }) => (kind === 'signal' ? (order ?? []) : [])));
+  return entries.flatMap((entry) => {
+    const end = findRunEnd([entry]);
+    if (end === undefined) return entry.name.startsWith(CONTINUATION_PREFIX) ? [] : entry;
+    const { settledUntil: _, ...rest } = end;
+    const value: RunEnd = { ...rest, caught: end.caught.filter((order) => waits.has(order)), settledChildren: [] };
+    return { ...entry, value };
+  });
+}
+
 /** The undone steps that a manual retry runs again. One that has failed stays failed if the handler has built on that. */
 export function listRedoneSteps(entries: readonly JournalEntry[]): ReadonlySet<string> {
   const undone = new Set(listUndoneSteps(entries));

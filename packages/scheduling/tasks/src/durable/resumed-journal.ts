@@ -1,7 +1,14 @@
+import type { Retried } from '../lifecycle/retried.ts';
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
 import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
-import { findSettledChildren, listCaughtFailures, listRedoneSteps, toContinuationName } from './continuations.ts';
+import {
+  findSettledChildren,
+  listCaughtFailures,
+  listRedoneSteps,
+  releaseCaughtFailures,
+  toContinuationName,
+} from './continuations.ts';
 import { DISCARDED_CALLS_ENTRY, describeDiscardedCalls } from './discarded-calls.ts';
 import { EARLIER_RUNS_ENTRY, isOrderLog, parseChildEntryName, parseUndoName } from './entry-names.ts';
 import { listKeptOutcomes } from './kept-outcomes.ts';
@@ -23,6 +30,20 @@ function toReversedFailure({ undoable: _, generation = 0, ...failure }: JournalE
 
 export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean {
   return kind === 'signal' && state === 'succeeded' && signal === undefined;
+}
+
+/**
+ * Applies `repeatCaught`, if a retry has asked for it since the journal was last loaded. That retry may have retried the
+ * children and then ended without an attempt.
+ */
+export function applyRepeatCaught(
+  entries: readonly JournalEntry[],
+  {
+    loadedRun,
+    retried,
+  }: { readonly loadedRun: number; readonly retried: Pick<Retried, 'repeatCaughtRun'> | undefined },
+): readonly JournalEntry[] {
+  return (retried?.repeatCaughtRun ?? 0) > loadedRun ? releaseCaughtFailures(entries) : entries;
 }
 
 /**

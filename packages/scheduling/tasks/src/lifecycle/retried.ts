@@ -10,6 +10,8 @@ export interface Retried {
   readonly freshRun?: number;
   /** The last retry of a durable task from a step. The first attempt of that run, or of a later one, rewinds the journal. */
   readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
+  /** The run that the last retry with `repeatCaught` began. */
+  readonly repeatCaughtRun?: number;
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
   readonly awaited?: readonly { readonly signal: string; readonly run: number }[];
   /** The latest run that has discarded each of these signals of a workflow. It explains why a step waits. */
@@ -29,6 +31,7 @@ const record = z.object({
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
     from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
+    repeatCaughtRun: z.int().exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     discarded: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     finishedZxid: z.int().exactOptional(),

@@ -6,7 +6,7 @@ import { startReeve } from '../src/testing.ts';
 const ITEMS = ['a', 'b', 'c', 'd'];
 
 /** Runs a batch in which `a` and `c` fail. The step that logs a failure looks like a fallback. */
-async function runBatch(kind: string, { throwsCount = true } = {}) {
+async function runBatch(kind: string, { throwsCount = true, hasUndo = false } = {}) {
   const sent: string[] = [];
   const down = new Set(['a', 'c']);
   const send = (item: string) => {
@@ -25,7 +25,7 @@ async function runBatch(kind: string, { throwsCount = true } = {}) {
           await step(`log ${item}`, () => null);
         }
       }
-      await step('report', () => send('report'));
+      await step('report', () => send('report'), hasUndo ? { undo: () => {} } : {});
       if (failed > 0 && throwsCount) throw new Error(`${failed} items have failed`);
       return failed;
     },
@@ -43,7 +43,7 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
     const { task, sent, down } = await runBatch(kind, { throwsCount });
     down.clear();
     const { warning = '' } = await task.retry({ repeatCaught: true });
-    expect(warning).not.toContain('keeps the failure');
+    expect(warning).toContain('such as step "log a", step "report", step "log c"');
     expect(await task.result()).toBe(0);
     expect(sent.sort()).toEqual(['a', 'c']);
   });
@@ -75,19 +75,23 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
   });
 });
 
-test('retry({ repeatCaught }) is refused with another start, in bulk, and for a workflow', async () => {
-  const { reeve, task } = await runBatch('steps');
+test('retry({ repeatCaught }) is refused with another start, in bulk, for other kinds of tasks, and where it could undo a success', async () => {
+  const { reeve, task } = await runBatch('steps', { throwsCount: false, hasUndo: true });
+  const plain = await reeve.submit('send', 'b');
+  await plain.finished();
   const flow = await reeve.workflows.submit('flow', { steps: { one: { task: { handler: 'send', payload: 'a' } } } });
   await flow.finished();
   const options = { repeatCaught: true, by: 'ada' };
-  for (const retry of [
-    () => task.retry({ ...options, fresh: true }),
-    () => task.retry({ ...options, from: 'b' }),
-    () => reeve.tasks.retry({ handler: ['batch'] }, options),
-    () => flow.retry(options),
-  ])
+  for (const [reason, retry] of [
+    ['cannot be combined', () => task.retry({ ...options, fresh: true })],
+    ['cannot be combined', () => task.retry({ ...options, from: 'b' })],
+    ['repeatCaught', () => reeve.tasks.retry({ handler: ['batch'] }, options)],
+    ['does not apply', () => flow.retry(options)],
+    ['does not apply', () => plain.retry(options)],
+    ['would undo', () => task.retry(options)],
+  ] as const)
     await expect(retry()).rejects.toMatchObject({
       code: 'invalid_argument',
-      message: expect.stringContaining('repeatCaught'),
+      message: expect.stringContaining(reason),
     });
 });

@@ -27,10 +27,6 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import {
-  CHANGED_CHILD_ENTRY,
-  type ChangedChild,
-  describeCaughtFailures,
-  describeChangedChild,
   findCleanUpEntries,
   findCleanUpSteps,
   findFirstUndone,
@@ -50,6 +46,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
+import { checkResumption } from './resumption-check.ts';
 import { RetrySignals, toReopenedWait } from './retry-signals.ts';
 import { listKeptBefore } from './retry-start.ts';
 import { findRetryUndos, NO_UNDOS, type RetryUndos, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
@@ -421,7 +418,6 @@ export class RetryInspector {
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),
-      caughtWarning: rewind ? undefined : describeCaughtFailures(entries, { wasRetried: parent.run > 0 }),
       awaitedAgain: [
         ...(rewind?.awaitedAgain ?? []).map((wait) => ({ taskId, ...wait })),
         // Every retry discards an answer that its wait has not received.
@@ -429,7 +425,7 @@ export class RetryInspector {
         ...(after === undefined ? [] : listReopened(entries, rewind)).map((wait) => toReopenedWait(taskId, wait)),
       ],
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
-      refusal: rewind === undefined ? changedChildError(parent, entries) : undefined,
+      ...(rewind === undefined && checkResumption(parent, { entries, repeatCaught })),
     };
   }
 
@@ -589,14 +585,6 @@ function repeatedOnceError(taskId: TaskId, step: string | undefined): ReeveError
     { code: 'task_not_resumable', taskId },
     `The retry of workflow ${taskId} would repeat its at-most-once step ${JSON.stringify(step)}, because a step before it was retried by its id. To repeat it, retry with --from ${step}, or for a nested workflow with --from and the step that contains it.`,
   );
-}
-
-/** The retry would run the undone steps again, only to fail at the same child and undo them once more. */
-function changedChildError({ taskId, status }: FamilyTask, entries: readonly JournalEntry[]): ReeveError | undefined {
-  const changed = entries.find(({ name }) => name === CHANGED_CHILD_ENTRY)?.value as ChangedChild | undefined;
-  if (changed === undefined || status?.error?.code !== 'step_changed') return undefined;
-  const message = `Task ${taskId} would fail with step_changed again. ${describeChangedChild(taskId, changed)}`;
-  return new ReeveError({ code: 'task_not_resumable', taskId }, message);
 }
 
 function toRefusal(error: unknown): Error {

@@ -53,10 +53,13 @@ export function workflowReleaseError(taskId: TaskId): ReeveError {
   });
 }
 
-export function workflowCaughtError(taskId: TaskId): ReeveError {
-  return invalidArgument(`Task ${taskId} is a workflow, to which \`repeatCaught\` (--repeat-caught) does not apply.`, {
-    advice: 'Retry the task of the durable step with that option, and then the workflow without it.',
-  });
+export function notDurableError(taskId: TaskId): ReeveError {
+  return invalidArgument(
+    `\`repeatCaught\` (--repeat-caught) does not apply to task ${taskId}, which has not run a durable handler.`,
+    {
+      advice: 'Retry it without that option. In a workflow, first retry the task of the durable step with it.',
+    },
+  );
 }
 
 /** Returns the names of a task's steps, or of their releases. @throws RecordError */

@@ -28,9 +28,9 @@ import {
 } from './retry-inspector.ts';
 import {
   listStartNames,
+  notDurableError,
   requireUnblocked,
   unknownStartError,
-  workflowCaughtError,
   workflowReleaseError,
 } from './retry-start.ts';
 import { describeNotUndone, NO_UNDOS, toUnreversedSteps, type WorkflowChanges } from './retry-undos.ts';
@@ -89,7 +89,7 @@ export class TaskRetrier {
   async retry(taskId: TaskId, request: RetryRequest): Promise<RetryFindings> {
     const { retried, fresh = false, start, repeatCaught, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
-    if (repeatCaught && root?.kind === 'workflow') throw workflowCaughtError(taskId);
+    if (repeatCaught && root && root.kind !== 'durable') throw notDurableError(taskId);
     const changes: WorkflowChanges = root
       ? { repeatCaught, ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};

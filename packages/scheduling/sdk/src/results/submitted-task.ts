@@ -26,7 +26,7 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
-import { parseRetryStart, unknownStartError } from '../families/retry-start.ts';
+import { notDurableError, parseRetryStart, unknownStartError } from '../families/retry-start.ts';
 import { describeSuperseded } from '../families/superseded.ts';
 import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
@@ -312,6 +312,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       refuseLatestOnly(run);
       if (options.fresh !== true) refuseRecordedWork(run);
       if (start !== undefined) throw unknownStartError(start, []);
+      if (repeatCaught) throw notDurableError(this.taskId);
       const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });
       const placed = await this.#context.archive?.submitter
         .submitSpec(spec, newTaskId, options)

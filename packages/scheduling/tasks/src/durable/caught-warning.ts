@@ -1,6 +1,8 @@
 import type { JournalEntry } from '../records/task.ts';
 import { findRunEnd, isHandlerStep } from './clean-up.ts';
-import { listCaughtFailures } from './continuations.ts';
+import { isFailedCall, listCaughtFailures } from './continuations.ts';
+import { isStepEntry, toStepLabel } from './entry-names.ts';
+import { toResumedJournal } from './resumed-journal.ts';
 
 const NAMED_MAX = 5;
 
@@ -21,10 +23,28 @@ export function describeCaughtFailures(
   const postponed = toList(failures.filter(({ order }) => doubtful.has(order)));
   const sentences = [
     kept &&
-      `This retry keeps the failure of ${kept}, because the handler has continued after it. If the task cannot succeed that way, and no fallback has done that work, retry it with --repeat-caught.`,
+      `This retry keeps the failure of ${kept}, because the handler has continued after it. If no fallback has done that work, retry the task with --repeat-caught.`,
     postponed && `If the handler throws the same error again, this retry repeats the failed ${postponed}.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;
+}
+
+/** For a retry with `repeatCaught`: names the later outcomes that it keeps, beginning with those most likely to matter. */
+export function describeRepeatedFailures(entries: readonly JournalEntry[]): string | undefined {
+  const failures = entries.filter((entry) => isFailedCall(entry) && entry.order !== undefined);
+  if (failures.length === 0) return undefined;
+  const orders = new Set(failures.map(({ order = 0 }) => order));
+  const first = Math.min(...orders);
+  const later = toResumedJournal(entries)
+    .filter((entry) => isStepEntry(entry) && entry.state === 'succeeded' && (entry.order ?? 0) > first)
+    .sort(({ order: a = 0 }, { order: b = 0 }) => a - b);
+  const waits = later.filter(({ kind }) => kind !== 'step');
+  const reactions = later.filter(({ order = 0 }) => orders.has(order - 1));
+  const names = [...new Set([...reactions.slice(0, 1), ...later.slice(-1), ...waits, ...reactions, ...later])].map(
+    ({ kind, name }) => `${kind} ${JSON.stringify(toStepLabel(name))}`,
+  );
+  const examples = names.length === 0 ? '' : `, such as ${names.slice(0, NAMED_MAX).join(', ')}`;
+  return `This retry repeats the failure of ${toList(failures)}, but keeps the later steps, children, timers and signals${examples}. Check that none of them has replaced that work, has released what it needs, or should cover it too.`;
 }
 
 function toList(failures: readonly JournalEntry[]): string {

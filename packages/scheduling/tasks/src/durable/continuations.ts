@@ -111,8 +111,13 @@ function listContinued(entries: readonly JournalEntry[]): readonly JournalEntry[
   const isStopped = isCutOff(entries) || entries.some(({ name }) => name === INTERRUPTION_ENTRY);
   const provisional = new Set(findRunEnd(entries)?.provisional);
   return entries
-    .filter((entry) => entry.state === 'failed' && (isHandlerStep(entry) || findAwaited(entry) !== undefined))
+    .filter(isFailedCall)
     .filter(({ order }) => order !== undefined && order <= last && (isStopped || provisional.has(order)));
+}
+
+/** Whether the entry is a failed step, or a failed call about children. */
+export function isFailedCall(entry: JournalEntry): boolean {
+  return entry.state === 'failed' && (isHandlerStep(entry) || findAwaited(entry) !== undefined);
 }
 
 function listContinuations(entries: readonly JournalEntry[]): readonly (Continuation & { readonly failure: number })[] {

@@ -195,6 +195,17 @@ describe('for an outbox row,', () => {
     expect(raced).toEqual(typeof later === 'string' ? expect.any(String) : later);
   });
 
+  test('retry() submits no copy of a task that is submitted and finishes during the search of history', async () => {
+    const { history } = getSession(stage.reeve);
+    const id = newTaskId();
+    jest.spyOn(history, 'get').mockImplementationOnce(async () => {
+      await stage.reeve.submit('echo', 'relayed', { id });
+      await eventually(async () => (await history.get([id])).size > 0, { what: 'history has the task' });
+      return history.get([id]);
+    });
+    await expect(stage.reeve.task(id).retry()).rejects.toMatchObject({ code: 'task_unknown' });
+  });
+
   test.each([
     ['describe', 1],
     ['createToken', 3],

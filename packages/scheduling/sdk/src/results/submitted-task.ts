@@ -309,6 +309,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     } catch (error) {
       if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
       const run = await this.#findArchived(error, options);
+      // A task that a relay has submitted during this call is in history too, but the caller has not seen its outcome.
+      if (await this.#isInTree(options)) throw error;
       refuseLatestOnly(run);
       if (options.fresh !== true) refuseRecordedWork(run);
       if (start !== undefined) throw unknownStartError(start, []);
@@ -432,6 +434,17 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       return read(client, request);
     }, options);
     return late ?? fromRun(await archived);
+  }
+
+  #isInTree({ signal, timeoutMs }: CallOptions): Promise<boolean> {
+    const { connection, layout } = this.#context;
+    return connection.run(
+      async (client, request) => {
+        await client.sync(layout.root, request);
+        return (await client.exists(layout.task(this.taskId), request)) !== undefined;
+      },
+      { signal, timeoutMs },
+    );
   }
 
   #isOwn({ spec }: Pick<TaskDescription, 'spec'>): boolean {

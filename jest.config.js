@@ -41,6 +41,9 @@ const COORDINATOR_SIMULATOR = 'packages/testing/simulator/test/';
 /** Reverts past fixes one at a time, and checks that the simulator finds each bug. */
 const REVERTS = 'test/simulation/reverts.test.ts';
 
+/** CI replays the same plans with their original timing. */
+const RETIMED_PLANS = 'test/simulation/fixed-bugs-retimed.test.ts';
+
 /** Floods an ensemble whose links are slow. It needs both cores, so it runs alone. */
 const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
 
@@ -100,7 +103,7 @@ const DETAILS = Object.entries({
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
     ...['durable', 'history-postgres', 'large-values', 'nginx', 'python-guides', 'released-postgres'],
   ],
-  promises: ['data-2065e32', 'data-a84e5ab', 'early-examples', 'examples'],
+  promises: ['data-2065e32', 'data-2649407', 'data-a84e5ab', 'early-examples', 'examples'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
 /** Slow tests of rare cases and large sizes. In CI, the simulator and faster tests cover these features. */
@@ -108,6 +111,7 @@ const SERVICE_DETAILS = Object.entries({
   'apps/history': ['completeness'],
   'apps/library': [
     ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from', 'retry-signals'],
+    ...['code-change-histories', 'code-changes-in-retries'],
     ...['start-reeve', 'step-limits', 'undo-children', 'web/chat-interruptions', 'workflow-branching'],
     ...['workflow-families', 'workflow-reruns', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],
   ],
@@ -146,7 +150,11 @@ export default {
     ),
     defineProject('smoke', SMOKE),
     // .ci/run adds
-    defineProject('simulation', ['test/simulation/**/*.test.ts', `${COORDINATOR_SIMULATOR}*.test.ts`], [SOAK, REVERTS]),
+    defineProject(
+      'simulation',
+      ['test/simulation/**/*.test.ts', `${COORDINATOR_SIMULATOR}*.test.ts`],
+      [SOAK, REVERTS, RETIMED_PLANS],
+    ),
     defineProject(
       'services',
       SERVICES.map((directory) => `${directory}**/*.test.ts`),
@@ -158,7 +166,7 @@ export default {
     defineProject('package', ['test/package/**/*.test.ts'], [SOAK, ...INSTALLERS]),
     // npm run test:long adds
     defineProject('details', [...DETAILS, ...SERVICE_DETAILS]),
-    defineProject('reverts', [REVERTS]),
+    defineProject('reverts', [REVERTS, RETIMED_PLANS]),
     defineProject('third-party', THIRD_PARTY),
     defineProject('installers', INSTALLERS),
     defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], [SLOW_LINKS]),

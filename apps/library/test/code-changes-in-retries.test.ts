@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
-import { atTestEnd } from '@reeve/testkit';
-import { startReeve } from '../src/testing.ts';
+import { shareServer } from './shared-server.ts';
+
+const startWorker = shareServer();
 
 type Flow = (context: DurableHandlerContext, cancel?: () => Promise<unknown>) => Promise<unknown>;
 
@@ -64,8 +65,7 @@ async function retryOnNewCode(cases: readonly Case[], { failures = 1, options = 
       return undefined;
     },
   });
-  const { reeve, stop } = await startReeve({ handlers: { order, fail, pack: () => 1 } });
-  atTestEnd(stop);
+  const reeve = await startWorker({ handlers: { order, fail, pack: () => 1 } });
   const tasks = await Promise.all(cases.map((_, index) => reeve.submit('order', index)));
   for (let run = 1; run <= failures; run += 1) {
     for (const task of tasks) expect(['failed', 'cancelled']).toContain((await task.finished()).outcome);
@@ -146,8 +146,7 @@ test.each(['step', 'child'])(
         await ship(context);
       },
     });
-    const { reeve, stop } = await startReeve({ handlers: { order, card } });
-    atTestEnd(stop);
+    const reeve = await startWorker({ handlers: { order, card } });
     const task = await reeve.submit('order', null);
     for (const step of ['ship', 'reserve']) {
       expect((await task.finished()).error?.message).toContain(step);

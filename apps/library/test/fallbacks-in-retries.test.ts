@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { durableHandler, type StepContext } from '@reeve/sdk';
-import { atTestEnd } from '@reeve/testkit';
-import { startReeve } from '../src/testing.ts';
+import { shareServer } from './shared-server.ts';
+
+const startWorker = shareServer();
 
 const INVOICED = ['card', 'wallet', 'invoice'];
 
@@ -35,8 +36,7 @@ test.each([
         await step('ship', (own) => cancelIn('ship', own));
       },
     });
-    const { reeve, stop } = await startReeve({ handlers: { order } });
-    atTestEnd(stop);
+    const reeve = await startWorker({ handlers: { order } });
     const task = await reeve.submit('order', null);
     while (retries < cancelledIn.length) {
       expect((await task.finished()).outcome).toBe('cancelled');
@@ -74,8 +74,7 @@ test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card
         );
       },
     });
-    const { reeve, stop } = await startReeve({ handlers: { order, pay } });
-    atTestEnd(stop);
+    const reeve = await startWorker({ handlers: { order, pay } });
     const task = await reeve.submit('order', null);
     expect((await task.finished()).outcome).toBe('cancelled');
     isRetried = true;
@@ -104,8 +103,7 @@ test.each([
         throw new Error('no address');
       },
     });
-    const { reeve, stop } = await startReeve({ handlers: { order, pay } });
-    atTestEnd(stop);
+    const reeve = await startWorker({ handlers: { order, pay } });
     const task = await reeve.submit('order', null);
     await task.finished();
     const { warning = '' } = await task.retry();

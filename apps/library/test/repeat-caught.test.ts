@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { durableHandler } from '@reeve/sdk';
-import { atTestEnd } from '@reeve/testkit';
-import { startReeve } from '../src/testing.ts';
+import { shareServer } from './shared-server.ts';
+
+const startWorker = shareServer();
 
 const ITEMS = ['a', 'b', 'c', 'd'];
 
@@ -30,8 +31,7 @@ async function runBatch(kind: string, { throwsCount = true, hasUndo = false } = 
       return failed;
     },
   });
-  const { reeve, stop } = await startReeve({ handlers: { batch, send }, queues: ['default', 'items'] });
-  atTestEnd(stop);
+  const reeve = await startWorker({ handlers: { batch, send }, queues: ['default', 'items'] });
   const task = await reeve.submit('batch', null);
   await task.finished();
   expect(sent.splice(0)).toEqual(['b', 'd', 'report']);

@@ -56,6 +56,7 @@ export interface Call {
   readonly isForced?: boolean;
   readonly isCascading?: boolean;
   readonly isFresh?: boolean;
+  readonly repeatsCaught?: boolean;
   /** The step from which a workflow is retried. */
   readonly fromStep?: string | undefined;
   /** The clean-up steps of the task itself that its retry has reported. Undefined if the retry was asked to pass them. */

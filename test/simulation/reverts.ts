@@ -605,6 +605,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'resumption-pays-nothing.plan',
     rules: ['stalled'],
   },
+  'caught-step-not-repeated': {
+    bug: 'no retry repeats a caught step without repeating the later ones',
+    patches: [{ find: 'loadedRun: stored.record.run', replace: 'loadedRun: run' }],
+    plan: 'repeat-caught.plan',
+    rules: ['step-policy', 'step-error'],
+  },
+  'caught-child-not-repeated': {
+    bug: 'the same for a child',
+    patches: [{ find: 'loadedRun: journal?.record.run ?? run', replace: 'loadedRun: run' }],
+    plan: 'repeat-caught.plan',
+    rules: ['child-not-retried'],
+  },
   'added-step-counts-as-progress': {
     bug: 'changed() is true for a task that has passed it, because a step that was added further up has a new outcome',
     patches: [

@@ -12,7 +12,8 @@ import { twistPlan } from './twists.ts';
 
 const FAULTS = Object.keys(FAULT_ACTIONS) as FaultName[];
 const OPERATIONS = Object.keys(OPERATOR_ACTIONS).filter(
-  (name) => !['submit', 'stray-signal', 'release-holds', 'delete-and-crash', 'race-task'].includes(name),
+  (name) =>
+    !['submit', 'stray-signal', 'release-holds', 'delete-and-crash', 'race-task', 'repeat-caught'].includes(name),
 ) as OperatorActionName[];
 const OPTIONS = Object.keys(OPTION_CHOICES) as OptionName[];
 const ARGS = Object.values(INSTRUCTIONS).flatMap((args) =>

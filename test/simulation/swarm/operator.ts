@@ -84,6 +84,11 @@ export const OPERATOR_ACTIONS = {
       }),
   ),
 
+  /** Retries a durable task with `repeatCaught` when it has finished. */
+  'repeat-caught': action({ task: TASK }, ({ client, operator }, { task }) =>
+    operator.afterFinish(client, task, (handle) => client.call('retry', handle, { repeatCaught: true })),
+  ),
+
   /**
    * Deletes the task when it has finished, with two calls at once if `twice`. With `child`, it tries at once to delete the
    * first task that it has submitted or joined.

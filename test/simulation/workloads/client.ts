@@ -114,6 +114,7 @@ export class Client {
       ...(options?.cascade && { isCascading: true }),
       ...(options?.force && { isForced: true }),
       ...(options?.fresh && { isFresh: true }),
+      ...(options?.repeatCaught && { repeatsCaught: true }),
       ...(options?.by && { by: options.by }),
       ...(options?.from && { fromStep: options.from }),
     };

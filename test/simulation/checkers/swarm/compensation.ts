@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
+import { isAuthorOf } from '../task.ts';
 import { type Evidence, type Finding, findForcedMs, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
 import { NEVER, positionOf, timeOf } from './timing.ts';
 
@@ -72,8 +73,14 @@ function hasContinued(pass: Pass, failed: ContextCall, { submissions }: Evidence
   return failed !== fatal && later.some(({ start }) => start.position > failed.start.position);
 }
 
+/** Whether the run has to repeat all failures of the last one. */
+export function repeatsCaught({ calls, run }: Subject): boolean {
+  return calls.some((call) => call.repeatsCaught && call.start.position < run.start.position && isAuthorOf(call, run));
+}
+
 /** Whether a manual retry may keep the failure of a step from an earlier run. */
 export function mayKeepStepFailure(name: string, subject: Subject, evidence: Evidence): boolean {
+  if (repeatsCaught(subject)) return false;
   const { passes = [] } = listEarlierRuns(subject, evidence).findLast((run) => run.passes.length > 0) ?? {};
   return passes.some((pass) =>
     pass.calls.some((call) => call.name === name && call.error && hasContinued(pass, call, evidence)),
@@ -218,7 +225,7 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
     }
   }
   const isOwn = final.error.code === 'own';
-  if (final.error.code !== 'step_failed' && !isOwn) return;
+  if ((final.error.code !== 'step_failed' && !isOwn) || repeatsCaught(subject)) return;
   const fatalAt = Math.min(
     ...final.calls.map(({ error, end }) => (isDeepStrictEqual(error, final.error) ? positionOf(end) : NEVER)),
   );

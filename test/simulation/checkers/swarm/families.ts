@@ -1,6 +1,6 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
-import { hasUndoneStep, mayKeepChildFailure } from './compensation.ts';
+import { hasUndoneStep, mayKeepChildFailure, repeatsCaught } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
 import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
@@ -72,7 +72,7 @@ function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
     // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
-    if (mayKeepChildFailure(child, previous, evidence)) continue;
+    if (!repeatsCaught(subject) && mayKeepChildFailure(child, previous, evidence)) continue;
     // A child keeps its failure if its deduplication key is taken only after the retry was accepted.
     const hash = child.task.spec.unique?.hash;
     const takesKey = ({ task, from }: Subject) =>

@@ -43,6 +43,7 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
     const { task, sent, down } = await runBatch(kind, { throwsCount });
     down.clear();
     const { warning = '' } = await task.retry({ repeatCaught: true });
+    expect(warning).toContain(kind === 'steps' ? 'of step "a", step "c"' : 'of several children');
     expect(warning).toContain('such as step "log a", step "report", step "log c"');
     expect(await task.result()).toBe(0);
     expect(sent.sort()).toEqual(['a', 'c']);

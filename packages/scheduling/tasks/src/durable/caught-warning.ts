@@ -48,7 +48,8 @@ export function describeRepeatedFailures(entries: readonly JournalEntry[]): stri
 }
 
 function toList(failures: readonly JournalEntry[]): string {
-  const toName = (entry: JournalEntry) => (isHandlerStep(entry) ? `step ${JSON.stringify(entry.name)}` : 'a child');
+  const children = failures.filter((entry) => !isHandlerStep(entry)).length > 1 ? 'several children' : 'a child';
+  const toName = (entry: JournalEntry) => (isHandlerStep(entry) ? `step ${JSON.stringify(entry.name)}` : children);
   const names = [...new Set(failures.map(toName))];
   return names.slice(0, NAMED_MAX).join(', ') + (names.length > NAMED_MAX ? ' and more' : '');
 }

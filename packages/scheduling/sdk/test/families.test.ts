@@ -318,6 +318,23 @@ describe('the retry of a durable task', () => {
     expect(await stateOf(child)).toBe('failed');
   });
 
+  test("is refused if another task takes a child's key just before the write", async () => {
+    const [unique, parent] = [newKey(), await addDurable()];
+    await addChild(parent, FAILED, { unique });
+    await stage.finish([parent], FAILED);
+    const { multi } = stage.client;
+    const spy = jest.spyOn(Object.getPrototypeOf(stage.client) as typeof stage.client, 'multi');
+    spy.mockImplementation(async function (this: typeof stage.client, parts, request) {
+      if (parts.some(({ op, path }) => op === 'setData' && path === stage.layout.task(parent))) {
+        spy.mockRestore();
+        await submit({ unique });
+      }
+      return multi.call(this, parts, request);
+    });
+    await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'key_taken' });
+    expect(await stateOf(parent)).toBe('failed');
+  });
+
   test.each([false, true])('waits for the clean-up of a cancelled grandchild, with fresh: %s', async (fresh) => {
     const parent = await addDurable();
     const child = await addJournal(await addChild(parent));

@@ -16,6 +16,7 @@ export * from './change-zxid.ts';
 export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { type AdoptionTarget, forgetSteps, listPredecessors, withPredecessorsOf } from './families/adoption.ts';
+export type { KeyedChild } from './families/child-keys.ts';
 export { type Family, FamilyStore, findChildIds, isResumedFor, toFamily } from './families/family-store.ts';
 export { type FamilyTask, readFamilyOutlines, readFamilyTask } from './families/family-task.ts';
 export { IdScan, listAllTasks } from './families/id-scan.ts';

@@ -30,6 +30,7 @@ import {
 } from '@reeve/tasks';
 import { bindPlan } from './bind-plan.ts';
 import { planCancelRequest } from './cancel-requests.ts';
+import { type KeyedChild, planChildKeyChecks } from './families/child-keys.ts';
 import {
   dropNeeded,
   markOnceAncestors,
@@ -100,6 +101,8 @@ export interface RedriveOptions extends FinishedRunOptions {
   readonly discardedSignals?: readonly string[] | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
+  /** The retry fails if another task holds one of their keys. */
+  readonly keyedChildren?: readonly KeyedChild[] | undefined;
   /** Pages to add to the task's family record. */
   readonly pages?: readonly RecordPage[] | undefined;
   /** Whether the retry is for the task's parent, whose replay waits for it. */
@@ -191,6 +194,7 @@ export class TaskChangesStore {
       fresh,
       from,
       repeatCaught,
+      keyedChildren = [],
       request: _,
       pages: __,
       payload: ___,
@@ -202,7 +206,8 @@ export class TaskChangesStore {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const parts = await this.#planNextRun(run, redrive, options);
+      const next = await this.#planNextRun(run, redrive, options);
+      const parts = [...(await this.#planChildKeyChecks(keyedChildren, options)), ...next];
       await markReopenedReaders(target, run, options);
       await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
@@ -230,6 +235,14 @@ export class TaskChangesStore {
     await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
     const parts = await this.#planNextRun(run, resume, { isResumed: true });
     return resume.fresh === true ? [...(await this.#planFreshStart(run, {})), ...parts] : parts;
+  }
+
+  #planChildKeyChecks(
+    children: readonly KeyedChild[],
+    { guard: _, finishedUntil: __, ...options }: FinishedRunOptions,
+  ): Promise<readonly TransactionPart[]> {
+    const checkRetry = ({ taskId, run }: KeyedChild) => this.checkRedrive(taskId, { ...options, run, isResumed: true });
+    return planChildKeyChecks({ client: this.#client, layout: this.#layout, checkRetry }, children, options);
   }
 
   async #planFreshStart(run: TaskRun, options: RedriveOptions): Promise<readonly TransactionPart[]> {

@@ -4,6 +4,7 @@ import {
   type Family,
   type FamilyTask,
   forgetSteps,
+  type KeyedChild,
   listRewinds,
   OldProcesses,
   readFamilyOutlines,
@@ -134,6 +135,7 @@ export class TaskRetrier {
       discardedSignals: discarded,
       finishedUntil,
       request: prepare,
+      keyedChildren: listKeyed(inspection).filter((child) => !superseded.includes(child.taskId)),
       ...recorded,
       payload,
     };
@@ -246,10 +248,8 @@ export class TaskRetrier {
   async #inspect(root: FamilyTask, changes: InspectedRetry, options: CallOptions): Promise<CheckedInspection> {
     const inspection = await this.#inspector.inspect(root, changes, options);
     if (inspection.refusal !== undefined) throw inspection.refusal;
-    // The key of a step may be free by the time that its workflow reaches it.
-    const keyed = inspection.resumed.filter(({ keyHash, by }) => keyHash !== undefined && by === 'primary');
     const superseded: TaskId[] = [];
-    await eachLimited(keyed, CHECKS_IN_FLIGHT, (child) =>
+    await eachLimited(listKeyed(inspection), CHECKS_IN_FLIGHT, (child) =>
       this.#checkRedrive(child, { ...options, isResumed: true }).catch((error: unknown) =>
         isSupersededError(error) ? void superseded.push(child.taskId) : ignoreChanged(error),
       ),
@@ -336,4 +336,11 @@ export class TaskRetrier {
     const message = `Cannot retry task ${taskId} with its children, because a master is older than version 1.3.`;
     throw new ReeveError({ code: 'refused', taskId, advice }, message);
   }
+}
+
+/** Leaves out the steps of workflows, whose keys may be free by the time that they are reached. */
+function listKeyed({ resumed }: Inspection): readonly KeyedChild[] {
+  return resumed.flatMap(({ taskId, run, keyHash, by }) =>
+    keyHash !== undefined && by === 'primary' ? { taskId, run, keyHash } : [],
+  );
 }

@@ -70,10 +70,19 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
     await task.cancel({ force: true });
     await task.finished();
     await reeve.queues.resume('default');
-    await task.retry();
+    expect((await task.retry()).warning).toContain('repeats the failure');
     expect(await task.result()).toBe(0);
     expect(new Set(sent)).toEqual(new Set(['a', 'c']));
   });
+});
+
+test('a plain retry does not advise repeatCaught where that is refused', async () => {
+  const { task } = await runBatch('steps', { throwsCount: false, hasUndo: true });
+  await task.retry();
+  await task.finished();
+  const { warning } = await task.retry();
+  expect(warning).toContain('keeps the failure');
+  expect(warning).not.toContain('--repeat-caught');
 });
 
 test('retry({ repeatCaught }) is refused with another start, in bulk, for other kinds of tasks, and where it could undo a success', async () => {

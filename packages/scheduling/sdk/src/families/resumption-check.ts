@@ -11,7 +11,7 @@ import { ReeveError } from '../reeve-error.ts';
 
 interface Resumption {
   readonly entries: readonly JournalEntry[];
-  readonly repeatCaught: boolean | undefined;
+  readonly repeatCaught: boolean;
 }
 
 /** Finds in the journal of a durable task why it cannot resume, and what its retry does with the caught failures. */
@@ -20,9 +20,11 @@ export function checkResumption(
   { entries, repeatCaught }: Resumption,
 ): { readonly refusal: ReeveError | undefined; readonly caughtWarning: string | undefined } {
   const refusal = changedChildError(task, entries);
+  const optionError = undoableSuccessError(task, entries);
+  const facts = { wasRetried: task.run > 0, canRepeat: optionError === undefined };
   return repeatCaught
-    ? { refusal: refusal ?? undoableSuccessError(task, entries), caughtWarning: describeRepeatedFailures(entries) }
-    : { refusal, caughtWarning: describeCaughtFailures(entries, { wasRetried: task.run > 0 }) };
+    ? { refusal: refusal ?? optionError, caughtWarning: describeRepeatedFailures(entries) }
+    : { refusal, caughtWarning: describeCaughtFailures(entries, facts) };
 }
 
 /** The retry would run the undone steps again, only to fail at the same child and undo them once more. */

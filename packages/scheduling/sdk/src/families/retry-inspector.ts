@@ -374,7 +374,7 @@ export class RetryInspector {
     const families = new FamilyStore(this.toTarget(client));
     // The worker of a workflow searches when it reaches the step.
     const unrecorded = by === 'primary' ? await families.findUnrecorded(parent, family, request) : [];
-    const { children, entries } = await families.listResumed(
+    const { children, entries, repeatsCaught } = await families.listResumed(
       { parent, family, run: parent.run + 1, unrecorded, repeatCaught },
       request,
     );
@@ -425,7 +425,7 @@ export class RetryInspector {
         ...(after === undefined ? [] : listReopened(entries, rewind)).map((wait) => toReopenedWait(taskId, wait)),
       ],
       kept: kept.filter(({ kind, name }) => kind !== 'child' || !retried.has(name)),
-      ...(rewind === undefined && checkResumption(parent, { entries, repeatCaught })),
+      ...(rewind === undefined && checkResumption(parent, { entries, repeatCaught: repeatsCaught })),
     };
   }
 

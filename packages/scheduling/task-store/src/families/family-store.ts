@@ -41,6 +41,8 @@ export interface ResumedChildren {
   readonly children: readonly FamilyTask[];
   /** The task's journal. */
   readonly entries: readonly JournalEntry[];
+  /** Also true if an earlier retry has asked for it, and ended without an attempt. */
+  readonly repeatsCaught: boolean;
 }
 
 interface ResumedRun {
@@ -137,7 +139,7 @@ export class FamilyStore {
       .filter((child) => hasFailed(child) || family.record.findRepair(child) !== undefined)
       .filter((child) => !isResumedFor(child, { taskId, redriven: run }))
       .sort((a, b) => a.znode.stat.czxid - b.znode.stat.czxid || (a.spec.position ?? 0) - (b.spec.position ?? 0));
-    return { children, entries };
+    return { children, entries, repeatsCaught: entries !== stored };
   }
 
   /** Whether a finished durable task has left nothing in place that it would repeat if it started over. */

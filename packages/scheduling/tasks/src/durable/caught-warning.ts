@@ -12,7 +12,7 @@ const NAMED_MAX = 5;
  */
 export function describeCaughtFailures(
   entries: readonly JournalEntry[],
-  { wasRetried }: { readonly wasRetried: boolean },
+  { wasRetried, canRepeat }: { readonly wasRetried: boolean; readonly canRepeat: boolean },
 ): string | undefined {
   const end = findRunEnd(entries);
   if (end === undefined || (end.thrownAt === undefined && !wasRetried)) return undefined;
@@ -22,8 +22,8 @@ export function describeCaughtFailures(
   const kept = toList(failures.filter(({ order }) => !doubtful.has(order)));
   const postponed = toList(failures.filter(({ order }) => doubtful.has(order)));
   const sentences = [
-    kept &&
-      `This retry keeps the failure of ${kept}, because the handler has continued after it. If no fallback has done that work, retry the task with --repeat-caught.`,
+    kept && `This retry keeps the failure of ${kept}, because the handler has continued after it.`,
+    kept && canRepeat && 'If no fallback has done that work, retry the task with --repeat-caught.',
     postponed && `If the handler throws the same error again, this retry repeats the failed ${postponed}.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;

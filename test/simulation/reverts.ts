@@ -605,6 +605,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'resumption-pays-nothing.plan',
     rules: ['stalled'],
   },
+  'lost-sleep-wins-retry': {
+    bug: 'a repeated step loses its race to the timer of the last run',
+    patches: [remove(' || restartedSleeps.has(entry)')],
+    plan: 'retry-of-lost-sleep.plan',
+    rules: ['wait-early'],
+  },
   'caught-step-not-repeated': {
     bug: 'no retry repeats a caught step without repeating the later ones',
     patches: [{ find: 'loadedRun: stored.record.run', replace: 'loadedRun: run' }],

@@ -1,4 +1,5 @@
 /* What each call of a context may return, and when: steps and their policies, sleeps, signals and children. */
+import { isDeepStrictEqual } from 'node:util';
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
@@ -128,7 +129,7 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
   if (call.isCleanUp && !subject.run.isRetry)
     yield ['clean-up', `${kind} ${name} did not reject after the cancellation`];
   if (value !== undefined) return instruction.args.answers ? undefined : yield* checkReceived(call, caller);
-  const first = listPassesOfWork(subject, evidence)
+  const first = (hasLostToFatalStep(call, caller) ? subject.passes : listPassesOfWork(subject, evidence))
     .flatMap(({ calls }) => calls)
     .find((one) => one.name === name);
   const durationMs = kind === 'sleep' ? (instruction.args.ms ?? 0) : toSignalTimeoutMs(instruction);
@@ -146,6 +147,20 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalMs(call, caller)) - SLACK_MS
   )
     yield ['signal', `wait ${name} timed out, although its signal had arrived`];
+}
+
+/** Whether the last run has failed with the error of a step that beat this sleep. The retry has to restart it. */
+function hasLostToFatalStep({ kind, name }: ContextCall, { subject, evidence }: Caller): boolean {
+  if (kind !== 'sleep' || !subject.run.isRetry) return false;
+  const previous = evidence.subjects.findLast(
+    ({ identity, from }) => identity === subject.identity && from < subject.from,
+  );
+  if (previous?.run.status?.error?.code !== 'step_failed') return false;
+  const { calls = [], error } = previous.passes.at(-1) ?? {};
+  const sleep = calls.find((one) => one.name === name && one.end === undefined);
+  const fatal = calls.find((one) => one.error?.code === 'step_failed' && isDeepStrictEqual(one.error, error));
+  const hasEnded = (race: NonNullable<ContextCall['races']>[number]) => timeOf(race.end) === timeOf(fatal?.end);
+  return sleep?.races?.some((race) => fatal?.races?.includes(race) && hasEnded(race)) === true;
 }
 
 /** When the signal or step result that has beaten the wait was stored. A task that is not running sees it much later. */

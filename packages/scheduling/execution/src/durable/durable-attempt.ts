@@ -1,4 +1,4 @@
-import { type DurableHandlerContext, type Schema, type SignalWaitOptions, StepFailedError } from '@reeve/sdk/handlers';
+import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk/handlers';
 import type { ChildActivity } from '@reeve/sdk/in-handler';
 import { findReturnError } from '@reeve/sdk/return-check';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
@@ -18,7 +18,6 @@ import type { SubmittedHandler } from '../handler/child-submitter.ts';
 import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
-import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
 import { ChangeGate } from './change-gate.ts';
 import { CodeChanges } from './code-changes.ts';
@@ -26,7 +25,7 @@ import { CodeIdentity, type HandlerSource } from './code-identity.ts';
 import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
-import { ABORTED, isInterrupted, type WaitRequest } from './durable-waits.ts';
+import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
@@ -46,7 +45,7 @@ import {
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
 import { describeUnreachedWork } from './unreached-work.ts';
-import { Interest, WaitPromise } from './wait-promise.ts';
+import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
 
@@ -366,13 +365,6 @@ function findRaceListener(): RaceListener | undefined {
   return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay.waits.losers;
 }
 
-interface WaitCall {
-  readonly name: string;
-  /** For the error about an invalid name. */
-  readonly example: string;
-  readonly interest?: Interest | undefined;
-}
-
 interface Services {
   readonly steps: DurableSteps;
   readonly changes: CodeChanges;
@@ -382,42 +374,6 @@ interface Services {
 
 function createMembers(replay: Replay, { steps, changes, openChildren }: Services): DurableMembers {
   const { history } = replay;
-  /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
-  const wait = (
-    { name, example, interest }: WaitCall,
-    toRequest: (recorded: JournalEntry | undefined) => WaitRequest,
-  ) => {
-    const run = async (call: Call) => {
-      checkName(name, example);
-      const recorded = replay.entries.find(name);
-      const request = toRequest(recorded);
-      replay.claim(name);
-      const isUnfinished = recorded === undefined || recorded.state === 'pending' || isInterrupted(recorded);
-      if (isUnfinished && call.isCancellable && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall()))
-        return toSkippedWait(name, recorded?.signals ?? request.signals);
-      const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
-      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
-      const admit = replay.pendingChanges?.findAdmission(name, call);
-      if (admit !== undefined && !(await admit(call))) return replay.interruption.hold(call);
-      const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
-      return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
-    };
-    return replay.track('wait', run, interest);
-  };
-  const sleep = async (name: string, example: string, toRequest: () => WaitRequest) => {
-    await wait({ name, example }, (recorded) =>
-      recorded === undefined ? toRequest() : { name, durationMs: undefined },
-    );
-  };
-  const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
-    const example = "waitForSignal('approve', { timeout: '3d' })";
-    const { signal } = await wait({ name, example, interest: options?.keepOpen ? undefined : interest }, (recorded) => {
-      if (recorded === undefined) return toSignalRequest(name, options, interest);
-      if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined }, interest);
-      return { name, signals: [], durationMs: undefined };
-    });
-    return signal && { name: signal.name, payload: signal.payload };
-  };
   const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
     step: (name, run, options) => {
       const past = history.begin({ step: name, work: run });
@@ -447,21 +403,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
         past,
       );
     },
-    sleep: (name, duration) =>
-      replay.expose(sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration))),
-    sleepUntil: (name, time) => {
-      const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
-      return replay.expose(sleep(name, "sleepUntil('reminder', appointment.startsAt)", toRequest));
-    },
-    waitForSignal: (name, options: SignalWaitOptions = {}) => {
-      const interest = new Interest();
-      return Object.assign(
-        replay.expose(waitForSignal(name, options, interest), history.begin({ wait: name }), WaitPromise),
-        {
-          interest,
-        },
-      );
-    },
+    ...createWaitMembers(replay),
   };
   addFailAsChanged(members.step, replay);
   return members as DurableMembers;
@@ -477,14 +419,6 @@ function addFailAsChanged(step: object, replay: Replay): void {
     replay.fail(error);
     throw error;
   });
-}
-
-/**
- * The result of a new wait that the replay for an undo skips. It poses as a signal, not a timeout, because the task did
- * continue past this point.
- */
-function toSkippedWait(wait: string, signals: readonly string[] | undefined) {
-  return { signal: { name: signals?.[0] ?? wait, payload: undefined } };
 }
 
 function createPace(journal: Journal): Pace {

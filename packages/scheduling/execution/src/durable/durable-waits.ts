@@ -10,6 +10,7 @@ import { LoserSearch } from './loser-search.ts';
 import type { OutcomeOrder, Turn } from './outcome-order.ts';
 import { type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 import type { Suspender, Wait } from './suspender.ts';
+import { TimeoutSleeps } from './timeout-sleeps.ts';
 import type { Interest } from './wait-promise.ts';
 
 export { isInterrupted } from '@reeve/tasks/journal';
@@ -66,6 +67,7 @@ export interface DurableWaitsOptions {
 /** The sleeps and signal waits of durable handlers and workflows. */
 export class DurableWaits {
   readonly losers: LoserSearch;
+  readonly timeoutSleeps = new TimeoutSleeps();
   readonly #options: DurableWaitsOptions;
   readonly #listeners = new SignalListeners();
   /** The waits whose loss this pass has reported. */

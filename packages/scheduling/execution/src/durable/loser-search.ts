@@ -28,6 +28,10 @@ export class LoserSearch implements RaceListener {
     this.#options = options;
   }
 
+  get hasEndedRace(): boolean {
+    return this.#hasEndedRace;
+  }
+
   onRaceEnd(): void {
     this.#hasEndedRace = true;
     this.schedule();

@@ -11,6 +11,7 @@ export const RACE_FRAME_PREFIX = 'reeve:race';
 const MEMBER_FILE = `${RACE_FRAME_PREFIX}-member`;
 const FRAMES_MAX = 100;
 
+type Resolve = (value: never) => unknown;
 type AddFrame = (promise: Promise<unknown>) => Promise<void>;
 
 let frames: { readonly member: AddFrame; readonly undecided: AddFrame } | undefined;
@@ -46,15 +47,23 @@ export class RaceTrace {
 }
 
 /** Whether the promise that `resolve` belongs to is awaited only by a race that has ended. Never calls `resolve`. */
-export function leadsToEndedRace(resolve: (value: never) => unknown): Promise<boolean> {
+export function leadsToEndedRace(resolve: Resolve): Promise<boolean> {
+  return testTrace(resolve, (lines) => lines.length <= FRAMES_MAX && lines.at(-1)?.includes(MEMBER_FILE) === true);
+}
+
+/** Like `leadsToEndedRace`, but the race may be undecided. */
+export function leadsToRace(resolve: Resolve): Promise<boolean> {
+  return testTrace(resolve, (lines) => lines.some((line) => line.includes(MEMBER_FILE)));
+}
+
+function testTrace(resolve: Resolve, test: (lines: readonly string[]) => boolean): Promise<boolean> {
   return new Promise((report) => {
     const inspect = () => {
       const usual = Error.stackTraceLimit;
       Reflect.set(Error, 'stackTraceLimit', FRAMES_MAX);
       const { stack } = new Error();
       Reflect.set(Error, 'stackTraceLimit', usual);
-      const lines = String(stack).trimEnd().split('\n');
-      report(lines.length <= FRAMES_MAX && lines.at(-1)?.includes(MEMBER_FILE) === true);
+      report(test(String(stack).trimEnd().split('\n')));
       return createPending();
     };
     void Promise.resolve().then(inspect).then(resolve);

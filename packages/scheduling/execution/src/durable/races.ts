@@ -1,6 +1,6 @@
 /*
  * JavaScript does not notify the losers of `Promise.race` and `Promise.any`, so this file wraps both. A race that cannot have a
- * signal wait among its losers is passed through unchanged.
+ * sleep or signal wait among its losers is passed through unchanged.
  */
 import { RaceTrace } from './race-trace.ts';
 import { WatchedPromise } from './rejections.ts';
@@ -28,7 +28,7 @@ export function watchRaces(findListener: () => RaceListener | undefined): void {
     const isWatched = Array.isArray(members)
       ? members.some((member) => member instanceof WaitPromise || (listener !== undefined && mayHideWait(member)))
       : listener !== undefined;
-    return race.call(isWatched && self === Promise ? createRaceConstructor(listener) : self, members);
+    return race.call(isWatched && self === Promise ? createRaceConstructor(listener, members) : self, members);
   };
   for (const name of ['race', 'any'] as const) Reflect.set(Promise, name, new Proxy(Promise[name] as Race, { apply }));
 }
@@ -41,7 +41,8 @@ function mayHideWait(member: unknown): boolean {
  * Stands in for `Promise` in one race, which builds its result with this constructor and subscribes through its `resolve`. The
  * race settles in the same microtask as a native one.
  */
-function createRaceConstructor(listener: RaceListener | undefined): object {
+function createRaceConstructor(listener: RaceListener | undefined, members: Iterable<unknown>): object {
+  const racesWork = !Array.isArray(members) || members.some((member) => !(member instanceof WaitPromise));
   const subscriptions: Interest[] = [];
   let trace: RaceTrace;
   function construct(executor: (resolve: Settle, reject: Settle) => void): Promise<unknown> {
@@ -58,7 +59,7 @@ function createRaceConstructor(listener: RaceListener | undefined): object {
   }
   const enter = (member: unknown): Promise<unknown> => {
     if (!(member instanceof WaitPromise)) return Promise.resolve(member);
-    const subscription = new Interest();
+    const subscription = Object.assign(new Interest(), { racesWork });
     subscriptions.push(subscription);
     return member.enterRace(subscription);
   };

@@ -111,8 +111,10 @@ export async function recordRunEnd(
   const allReached = [...new Set([...previous.reached, ...reached])];
   const guardedChild = previous.guardedChild ?? roles.guardedChild;
   const laterChildren = [...new Set([...(previous.laterChildren ?? []), ...roles.laterChildren])].slice(0, KEPT_MAX);
+  const timeoutSleeps = await replay.waits.timeoutSleeps.listOvertaken(entries.all);
   const isNeeded =
     isRequired ||
+    timeoutSleeps.length > 0 ||
     laterChildren.length > 0 ||
     guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
@@ -129,6 +131,7 @@ export async function recordRunEnd(
     ...(roles.ownError && { thrownAt: roles.ownError.thrownAt }),
     ...(guardedChild && { guardedChild }),
     ...(laterChildren.length > 0 && { laterChildren }),
+    ...(timeoutSleeps.length > 0 && { timeoutSleeps }),
   };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }

@@ -1,5 +1,5 @@
 import { assignsOutside } from './code-lookup/index.ts';
-import { leadsToEndedRace } from './race-trace.ts';
+import { leadsToEndedRace, leadsToRace } from './race-trace.ts';
 import { WatchedPromise } from './rejections.ts';
 
 type Callback = (value: never) => unknown;
@@ -18,6 +18,8 @@ export class Interest {
   #setsVariable: boolean | undefined;
   /** The function that the handler has passed to `then` or `finally`. */
   reaction: unknown;
+  /** For the subscription of a race: whether that has members other than waits. */
+  racesWork: boolean | undefined;
 
   /** Whether every subscriber leads to a race that has ended. A new subscriber makes it false again. */
   get isLost(): boolean {
@@ -27,6 +29,11 @@ export class Interest {
   /** Whether it has lost a race, and is kept open by a callback that sets a variable. */
   get outlivesRace(): boolean {
     return (this.#isUnawaited && this.#isPolled) || [...this.#derived].some((one) => one.outlivesRace);
+  }
+
+  /** Like `isLost`, but also if a callback sets a variable. */
+  get hasLostRace(): boolean {
+    return this.isLost || this.outlivesRace;
   }
 
   /** Whether code runs when it settles. The direct loser of a race has none. */
@@ -78,6 +85,14 @@ export class Interest {
     }
   }
 
+  /** Whether it has lost a race, or only races with other work await it. */
+  async isTimeout(): Promise<boolean> {
+    if (this.hasLostRace) return true;
+    if (this.#subscribers === undefined)
+      return this.racesWork ?? (this.#callback !== undefined && leadsToRace(this.#callback));
+    return (await Promise.all(Array.from(this.#derived, (one) => one.isTimeout()))).every(Boolean);
+  }
+
   #setVerdict({ isLost }: { readonly isLost: boolean }): void {
     this.#update(() => {
       this.#leadsToEndedRace = isLost;
@@ -99,7 +114,7 @@ export class Interest {
   }
 }
 
-/** The promise of a signal wait, or one that `then`, `catch` or `finally` has derived from it. */
+/** The promise of a sleep or signal wait, or one that `then`, `catch` or `finally` has derived from it. */
 export class WaitPromise<T> extends WatchedPromise<T> {
   interest = new Interest();
 

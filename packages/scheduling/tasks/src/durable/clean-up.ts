@@ -48,6 +48,8 @@ export interface RunEnd extends CleanUpSteps {
   readonly cleanUpChildren: readonly string[];
   /** The keys of the first other children without an `undo` that were submitted after a step or child with one. */
   readonly laterChildren?: readonly string[];
+  /** The names of the sleeps that are in a race and have not won it, and were running when a step or child failed. */
+  readonly timeoutSleeps?: readonly string[];
 }
 
 /** All children that had failed by a time, with exceptions. */

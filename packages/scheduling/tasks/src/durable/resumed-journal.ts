@@ -67,6 +67,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   );
   const mayHaveLostToFailure = (wait: JournalEntry) =>
     wait.closed === true && !caught.has(wait.order) && repeatedFailures.some((call) => hasOvertaken(call, wait));
+  const restartedSleeps = listRestartedSleeps(entries, repeatedFailures);
   const resumed = entries.flatMap((entry): JournalEntry[] => {
     const { name, state, order, generation } = entry;
     // The next run may give the number of a discarded failure to another outcome.
@@ -77,7 +78,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     if (undone.has(name)) return [toReopened(entry, (generation ?? 0) + 1)];
     if (reversed.has(name)) return [toReversedFailure(entry)];
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
-    if (mayHaveLostToFailure(entry)) return [];
+    if (mayHaveLostToFailure(entry) || restartedSleeps.has(entry)) return [];
     if (entry.kind === 'sleep' && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
     const isFailure = state === 'failed' || (hasUndo && isSignalTimeout(entry));
     if (!isFailure || caught.has(order)) return [entry];
@@ -91,6 +92,19 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   return [...retryChanges(all, repeated), ...describeEarlierRuns(entries, resumed)];
 }
 
+/** A doubtful failure counts too, because the retry may still come to repeat it. */
+function listRestartedSleeps(
+  entries: readonly JournalEntry[],
+  repeated: readonly JournalEntry[],
+): ReadonlySet<JournalEntry> {
+  const end = findRunEnd(entries);
+  const [timeouts, doubtful] = [new Set(end?.timeoutSleeps), new Set<number | undefined>(end?.doubtful)];
+  const failures = [...repeated, ...entries.filter(({ order }) => doubtful.has(order))];
+  return new Set(
+    entries.filter((entry) => timeouts.has(entry.name) && failures.some((call) => hasOvertaken(call, entry))),
+  );
+}
+
 /**
  * Gives a child's entry the time at which the child finished. The entry itself ends with the submit, but a timer races
  * the child.
@@ -101,7 +115,7 @@ function withEndOfChild(entry: JournalEntry): JournalEntry {
 }
 
 /** Whether the step ended while the timer ran. If that was a race, the step's next run would lose it to the expired timer. */
-function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry, timer: JournalEntry): boolean {
+export function hasOvertaken({ order, startedAt, finishedAt = startedAt }: JournalEntry, timer: JournalEntry): boolean {
   if (order === undefined || (timer.state === 'succeeded' && (timer.order ?? 0) < order)) return false;
   return timer.startedAt < finishedAt || timer.startedAt <= startedAt;
 }

@@ -1,0 +1,135 @@
+import { expect, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import { toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { type RunDurableOptions, runHandler } from '../src/testing.ts';
+import { shareServer } from './shared-server.ts';
+
+type Flow = (context: DurableHandlerContext, charge: () => Promise<unknown>) => Promise<unknown>;
+
+const startWorker = shareServer();
+
+function decline(): never {
+  throw new Error('declined');
+}
+
+function run(flow: Flow, charge: () => unknown, options?: RunDurableOptions) {
+  const handler = durableHandler({ run: (_: null, context) => flow(context, () => context.step('charge', charge)) });
+  return runHandler(handler, null, options);
+}
+
+async function failAndResume(flow: Flow) {
+  const steps = toResumedJournal(listAllEntries((await run(flow, decline)).steps));
+  return { steps, keepsTimer: steps.some(({ name }) => name === 'timer') };
+}
+
+test.each<[string, Flow]>([
+  ['directly', ({ sleep }, charge) => Promise.race([charge(), sleep('timer', '1m')])],
+  ['through then()', ({ sleep }, charge) => Promise.race([sleep('timer', '1m').then(() => 'late'), charge()])],
+  [
+    'in an async function',
+    ({ sleep }, charge) => {
+      const giveUp = async () => void (await sleep('timer', '1m'));
+      return Promise.race([charge(), giveUp()]);
+    },
+  ],
+  [
+    'with a callback that sets a variable',
+    async ({ sleep }, charge) => {
+      let isLate = false;
+      const result = await Promise.race([charge(), sleep('timer', '1m').then(() => (isLate = true))]);
+      return isLate ? 'late' : result;
+    },
+  ],
+  [
+    'and has ended during the clean-up',
+    async ({ sleep }, charge) => {
+      try {
+        return await Promise.race([charge(), sleep('timer', '1m')]);
+      } catch (error) {
+        await sleep('cool-down', '1h');
+        throw error;
+      }
+    },
+  ],
+  [
+    'in an async function, and has ended during the clean-up',
+    ({ sleep }, charge) => {
+      const giveUp = async () => void (await sleep('timer', '1m'));
+      return Promise.race([charge(), giveUp()]).finally(() => sleep('cool-down', '1h'));
+    },
+  ],
+  [
+    'in a promise executor',
+    ({ sleep }, charge) =>
+      new Promise((resolve, reject) => {
+        charge().then(resolve, reject);
+        sleep('timer', '1m').then(() => resolve('late'), reject);
+      }),
+  ],
+])('a retry restarts a sleep that has lost a race to the failed step %s', async (_, flow) => {
+  const { steps, keepsTimer } = await failAndResume(flow);
+  expect(keepsTimer).toBe(false);
+  expect((await run(flow, () => 'charged', { steps })).result).toBe('charged');
+});
+
+test.each<[string, Flow]>([
+  ['ran beside the failed step', ({ sleep }, charge) => Promise.all([charge(), sleep('timer', '3d')])],
+  [
+    'races only with a signal',
+    ({ sleep, waitForSignal }, charge) =>
+      Promise.all([charge(), Promise.race([waitForSignal('go'), sleep('timer', '3d')])]),
+  ],
+  [
+    'delays a reminder',
+    ({ sleep, step }, charge) => {
+      const reminder = sleep('timer', '3d').then(() => step('remind', () => {}));
+      return charge().then(() => reminder);
+    },
+  ],
+  [
+    'has won another race',
+    async ({ sleep, waitForSignal }, charge) => {
+      const charging = charge();
+      await Promise.allSettled([charging, Promise.race([waitForSignal('go'), sleep('timer', '1m')])]);
+      return charging;
+    },
+  ],
+  [
+    'was awaited again after its race',
+    async ({ sleep }, charge) => {
+      const timer = sleep('timer', '1m');
+      await Promise.race([charge(), timer]).finally(() => timer);
+    },
+  ],
+])('a retry keeps a sleep that %s', async (_, flow) => {
+  expect((await failAndResume(flow)).keepsTimer).toBe(true);
+});
+
+test.each([false, true])(
+  'a retry restarts a sleep whose race another failure has cut off (in an async function: %s)',
+  async (isWrapped) => {
+    const flow: Flow = ({ step, sleep }, charge) => {
+      const timer = isWrapped ? (async () => void (await sleep('timer', '1m')))() : sleep('timer', '1m');
+      return Promise.all([charge(), Promise.race([step('reserve', decline), timer])]);
+    };
+    expect((await failAndResume(flow)).keepsTimer).toBe(false);
+  },
+);
+
+test('a retry restarts a sleep that has lost a race to a failed child', async () => {
+  const order = durableHandler({
+    async run(_: null, { submit, sleep }) {
+      const child = await submit('decline', null, { childKey: 'charge' });
+      await Promise.race([child.result(), sleep('timer', '1h')]);
+    },
+  });
+  const task = await (await startWorker({ handlers: { order, decline } })).submit('order', null);
+  const readEnd = async () => {
+    await task.finished();
+    return (await task.steps()).entries.find(({ name }) => name === 'timer')?.wakeAt as number;
+  };
+  const first = await readEnd();
+  await task.retry();
+  expect(await readEnd()).toBeGreaterThan(first);
+});

@@ -1,0 +1,90 @@
+import type { SignalWaitOptions } from '@reeve/sdk/handlers';
+import type { JournalEntry } from '@reeve/tasks';
+import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
+import type { Call } from './call.ts';
+import { isInterrupted, type WaitRequest } from './durable-waits.ts';
+import type { Replay } from './replay.ts';
+import { Interest, WaitPromise } from './wait-promise.ts';
+
+interface WaitCall {
+  readonly name: string;
+  /** For the error about an invalid name. */
+  readonly example: string;
+  readonly interest?: Interest | undefined;
+}
+
+type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
+
+/** The members of a durable handler's context that wait. */
+export function createWaitMembers(replay: Replay): WaitMembers {
+  const { history } = replay;
+  /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
+  const wait = (
+    { name, example, interest }: WaitCall,
+    toRequest: (recorded: JournalEntry | undefined) => WaitRequest,
+  ) => {
+    const run = async (call: Call) => {
+      checkName(name, example);
+      const recorded = replay.entries.find(name);
+      const request = toRequest(recorded);
+      replay.claim(name);
+      const isUnfinished = recorded === undefined || recorded.state === 'pending' || isInterrupted(recorded);
+      if (isUnfinished && call.isCancellable && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall()))
+        return toSkippedWait(name, recorded?.signals ?? request.signals);
+      const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
+      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
+      const admit = replay.pendingChanges?.findAdmission(name, call);
+      if (admit !== undefined && !(await admit(call))) return replay.interruption.hold(call);
+      const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
+      return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
+    };
+    return replay.track('wait', run, interest);
+  };
+  const sleep = ({ name, example, trace }: WaitCall & { readonly trace: Error }, toRequest: () => WaitRequest) => {
+    const interest = new Interest();
+    const run = async () => {
+      replay.waits.timeoutSleeps.begin(name, { interest, trace });
+      const entry = await wait({ name, example }, (recorded) =>
+        recorded === undefined ? toRequest() : { name, durationMs: undefined },
+      );
+      // The delay could change the winner of a race among outcomes that have no recorded order.
+      if (replay.waits.losers.hasEndedRace && 'order' in entry) await interest.inspect();
+      replay.waits.timeoutSleeps.end(name);
+    };
+    return Object.assign(replay.expose(run(), history.begin(), WaitPromise), { interest });
+  };
+  const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
+    const example = "waitForSignal('approve', { timeout: '3d' })";
+    const { signal } = await wait({ name, example, interest: options?.keepOpen ? undefined : interest }, (recorded) => {
+      if (recorded === undefined) return toSignalRequest(name, options, interest);
+      if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined }, interest);
+      return { name, signals: [], durationMs: undefined };
+    });
+    return signal && { name: signal.name, payload: signal.payload };
+  };
+  return {
+    sleep: (name, duration) =>
+      sleep({ name, example: "sleep('trial', '14d')", trace: new Error() }, () => toSleepRequest(name, duration)),
+    sleepUntil: (name, time) => {
+      const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
+      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)", trace: new Error() }, toRequest);
+    },
+    waitForSignal: (name, options: SignalWaitOptions = {}) => {
+      const interest = new Interest();
+      return Object.assign(
+        replay.expose(waitForSignal(name, options, interest), history.begin({ wait: name }), WaitPromise),
+        {
+          interest,
+        },
+      );
+    },
+  };
+}
+
+/**
+ * The result of a new wait that the replay for an undo skips. It poses as a signal, not a timeout, because the task did
+ * continue past this point.
+ */
+function toSkippedWait(wait: string, signals: readonly string[] | undefined) {
+  return { signal: { name: signals?.[0] ?? wait, payload: undefined } };
+}

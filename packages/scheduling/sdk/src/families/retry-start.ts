@@ -16,6 +16,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { RetryOptions } from '../results/task-handle.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
+const PARALLEL_NAMED_MAX = 5;
 const NAMED_MAX = 50;
 
 export type StartOptions = Pick<RetryOptions, 'from' | 'fromRelease' | 'repeatCaught'> & {
@@ -99,4 +100,11 @@ export function requireUnblocked(rewind: Rewind): void {
     { code: 'task_not_finished', taskId: obstacle.unfinished, advice: 'Wait for that task, or cancel it.' },
     `Cannot run the children of task ${task.taskId} again: its child ${obstacle.unfinished} is unfinished.`,
   );
+}
+
+export function describeParallel({ parallel }: Rewind): string | undefined {
+  if (parallel.length === 0) return undefined;
+  const names = parallel.slice(0, PARALLEL_NAMED_MAX).map(quoteValue);
+  const more = parallel.length > names.length ? ` and ${parallel.length - names.length} more` : '';
+  return `These parallel steps have completed, and also run again without being undone: ${names.join(', ')}${more}.`;
 }

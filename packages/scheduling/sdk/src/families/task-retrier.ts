@@ -28,6 +28,7 @@ import {
   RetryInspector,
 } from './retry-inspector.ts';
 import {
+  describeParallel,
   listStartNames,
   notDurableError,
   requireUnblocked,
@@ -67,6 +68,8 @@ interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'ca
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
   readonly notUndone: readonly UnreversedStep[];
+  /** Names the completed parallel steps that a retry from a step runs again. */
+  readonly parallelWarning: string | undefined;
   /** Empty without `notUndone`. */
   readonly notUndoneWarning: string;
 }
@@ -155,6 +158,7 @@ export class TaskRetrier {
       notUndoneWarning,
       superseded,
       reusedWarning: warning,
+      parallelWarning: rewind && describeParallel(rewind),
       caughtWarning,
     };
   }

@@ -278,23 +278,23 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const retried = { at: Date.now(), ...shortText(by, 'by') };
     try {
       const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, notUndone, notUndoneWarning, superseded, reusedWarning, caughtWarning } =
-        await retrier.retry(this.taskId, {
-          ...options,
-          retried,
-          start,
-          repeatCaught,
-          change,
-          isById: true,
-        });
+      const { cleanUps, kept, awaitedAgain, notUndone, superseded, ...found } = await retrier.retry(this.taskId, {
+        ...options,
+        retried,
+        start,
+        repeatCaught,
+        change,
+        isById: true,
+      });
       const warning = [
-        notUndoneWarning,
+        found.notUndoneWarning,
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
         superseded.length > 0 && describeSuperseded(superseded),
-        reusedWarning,
-        caughtWarning,
+        found.parallelWarning,
+        found.reusedWarning,
+        found.caughtWarning,
       ]
         .filter(Boolean)
         .join(' ');

@@ -37,6 +37,8 @@ export interface Rewind extends RewindPoint {
   readonly discarded: readonly string[];
   /** The discarded steps that have succeeded and were not undone. */
   readonly completed: readonly string[];
+  /** Those of them that ran beside the first discarded step, and may precede it in the code. */
+  readonly parallel: readonly string[];
   /** The children that are submitted again as new tasks. */
   readonly children: readonly TaskId[];
   /** The handlers of those children. */
@@ -112,6 +114,7 @@ export async function planRewind(
     label: cause ? `child ${family.record.listLinksTo(cause.task.taskId)[0]?.key}` : first && toRetryLabel(first),
     discarded: znodes.flatMap(({ entry, czxid }) => (czxid >= zxid ? entry.name : [])),
     completed: first === undefined ? [] : listCompleted(entries, first),
+    parallel: first === undefined ? [] : listParallel(entries, first),
     children: after.map((child) => child.taskId),
     childHandlers: after.map(({ spec: { work } }) => (work.kind === 'handler' ? work.handler : work.kind)),
     repairs,
@@ -153,6 +156,7 @@ function toOrdinary(task: FamilyTask, release: string | undefined, waits = NO_WA
     label: undefined,
     discarded: [],
     completed: [],
+    parallel: [],
     children: [],
     childHandlers: [],
     repairs: [],
@@ -233,4 +237,12 @@ function findObstacle(parent: FamilyTask, family: Family, children: readonly Fam
     ({ finishedZxid, spec }) => finishedZxid === undefined && !(isStopping && spec.attached === true),
   );
   return running && { unfinished: running.taskId };
+}
+
+function listParallel(entries: readonly JournalEntry[], first: JournalEntry): readonly string[] {
+  const { finishedAt = Number.POSITIVE_INFINITY } = first;
+  const begun = new Set(
+    entries.flatMap((entry) => (entry !== first && entry.startedAt < finishedAt ? entry.name : [])),
+  );
+  return listCompleted(entries, first).filter((name) => begun.has(name));
 }

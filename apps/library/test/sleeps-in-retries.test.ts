@@ -1,4 +1,5 @@
-import { expect, test } from '@jest/globals';
+import { once } from 'node:events';
+import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
@@ -132,4 +133,52 @@ test('a retry restarts a sleep that has lost a race to a failed child', async ()
   const first = await readEnd();
   await task.retry();
   expect(await readEnd()).toBeGreaterThan(first);
+});
+
+describe('after a sleep has beaten a step', () => {
+  /** The step ends only after the timeout, and succeeds at once in a retry. */
+  async function timeOut({ fails = false, hasUndo = false, hasFallback = false }) {
+    const effects: string[] = [];
+    const timeout = new AbortController();
+    const charge = async () => {
+      const isFirst = !timeout.signal.aborted;
+      if (isFirst) await once(timeout.signal, 'abort');
+      return isFirst && fails ? decline() : effects.push('charge');
+    };
+    const order = durableHandler({
+      async run(_: null, { step, sleep }) {
+        const charging = step('charge', charge, hasUndo ? { undo: () => void effects.push('refund') } : {});
+        if (await Promise.race([charging, sleep('timer', timeout.signal.aborted ? '1h' : 200)])) return 'paid';
+        timeout.abort();
+        if (hasFallback) await step('invoice', () => effects.push('invoice'));
+        if (hasFallback) await step('ship', decline);
+        throw new Error('timeout');
+      },
+    });
+    const task = await (await startWorker({ handlers: { order } })).submit('order', null, { retries: 0 });
+    await expect(task.result()).rejects.toThrow();
+    return { task, effects };
+  }
+
+  test.each([
+    [{ fails: true }, ['charge']],
+    [{}, ['charge']],
+    [{ hasUndo: true }, ['charge', 'refund', 'charge']],
+  ])('a retry gets past the timeout: %j', async (options, expected) => {
+    const { task, effects } = await timeOut(options);
+    await task.retry();
+    expect([await task.result(), effects]).toEqual(['paid', expected]);
+  });
+
+  test('a retry keeps the timeout if the handler has continued', async () => {
+    const { task } = await timeOut({ hasFallback: true });
+    await task.retry();
+    await expect(task.result()).rejects.toThrow('declined');
+  });
+
+  test('a retry from the sleep names the step that runs again', async () => {
+    const { task } = await timeOut({});
+    expect((await task.retry({ from: 'timer' })).warning).toContain('without being undone: "charge"');
+    await task.finished();
+  });
 });

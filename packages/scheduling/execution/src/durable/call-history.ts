@@ -24,6 +24,7 @@ const BUG_NAMES: ReadonlySet<unknown> = new Set(['TypeError', 'ReferenceError', 
 
 interface CallSubject extends Partial<Pick<PastCall, 'step' | 'child' | 'wait' | 'work'>> {
   readonly isChange?: boolean;
+  readonly isSleep?: boolean;
 }
 
 /** Classifies the steps of a pass that has ended, by name, so that a retry knows which to repeat and which to keep. */
@@ -40,6 +41,8 @@ export interface StepRoles extends CaughtFailures {
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
   readonly guardedChild: GuardedChild | undefined;
+  /** If the handler threw: when it began its last step, submit or signal wait, apart from clean-ups. */
+  readonly lastProgressAt: number | undefined;
   /**
    * Present if the handler threw an error that has no failed call as its `cause`, but that one may still have led to.
    */
@@ -56,6 +59,7 @@ interface Ending extends Outcomes {
 export class CallHistory {
   /** The steps, the submits and the failed calls. */
   readonly #calls = new Set<PastCall>();
+  readonly #openWork = new Set<PastCall>();
   readonly #failures: PastCall[] = [];
   readonly #waits: PastCall[] = [];
   readonly #childWaits: TracedCall[] = [];
@@ -83,6 +87,11 @@ export class CallHistory {
   /** The keys of the children that the handler has submitted, in order. */
   get children(): readonly string[] {
     return this.#children;
+  }
+
+  /** Whether the handler has yet to receive the outcome of a step, or of a call about children. */
+  get hasOpenWork(): boolean {
+    return this.#openWork.size > 0;
   }
 
   findPlace(call: PastCall): CallPlace {
@@ -158,7 +167,7 @@ export class CallHistory {
   }
 
   /** A member of the context has to call it directly, because `findPlace` skips a fixed number of frames. */
-  begin({ step, child, wait, work, isChange = false }: CallSubject = {}): PastCall {
+  begin({ step, child, wait, work, isChange = false, isSleep = false }: CallSubject = {}): PastCall {
     this.#time += 1;
     if (child !== undefined) this.#children.push(child);
     const isTraced =
@@ -176,6 +185,7 @@ export class CallHistory {
     };
     if (isWork(call)) this.#calls.add(call);
     if (wait !== undefined) this.#waits.push(call);
+    else if (!isSleep && !isChange) this.#openWork.add(call);
     return call;
   }
 
@@ -199,6 +209,7 @@ export class CallHistory {
   end(call: PastCall, rejection?: { readonly error: unknown }): void {
     this.#time += 1;
     call.endedAt = this.#time;
+    this.#openWork.delete(call);
     if (rejection === undefined) return;
     call.errors = [rejection.error, ...(call.errors ?? [])];
     this.#calls.add(call);
@@ -238,9 +249,19 @@ export class CallHistory {
       guarded: toNames(guarded),
       cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
+      lastProgressAt: thrown && this.#findLastProgress(named),
       ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
+  }
+
+  /** A call in a `catch` block that does not throw counts, because it may be a fallback. */
+  #findLastProgress(suspects: readonly PastCall[]): number {
+    const cleanUp = new Set(suspects.filter((call) => this.findPlace(call) !== 'catch'));
+    return [...this.#calls, ...this.#waits].reduce(
+      (last, call) => (cleanUp.has(call) ? last : Math.max(last, call.startedAt)),
+      0,
+    );
   }
 
   /** Whether a `catch` block that does not throw has made the call, for a failure of ordinary work that did not end the task. */

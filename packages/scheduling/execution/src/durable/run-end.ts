@@ -64,7 +64,12 @@ export function findStepRoles(
   const laterChildren = later
     .filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
     .slice(0, KEPT_MAX);
-  const interrupted = interruptedAt !== undefined && { suspected: [], doubtful: [], ownError: undefined };
+  const interrupted = interruptedAt !== undefined && {
+    suspected: [],
+    doubtful: [],
+    ownError: undefined,
+    lastProgressAt: undefined,
+  };
   return { ...roles, ...interrupted, laterChildren };
 }
 
@@ -111,10 +116,10 @@ export async function recordRunEnd(
   const allReached = [...new Set([...previous.reached, ...reached])];
   const guardedChild = previous.guardedChild ?? roles.guardedChild;
   const laterChildren = [...new Set([...(previous.laterChildren ?? []), ...roles.laterChildren])].slice(0, KEPT_MAX);
-  const timeoutSleeps = await replay.waits.timeoutSleeps.listOvertaken(entries.all);
+  const sleeps = await listTimeoutSleeps(replay, roles);
   const isNeeded =
     isRequired ||
-    timeoutSleeps.length > 0 ||
+    Object.keys(sleeps).length > 0 ||
     laterChildren.length > 0 ||
     guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
@@ -131,9 +136,18 @@ export async function recordRunEnd(
     ...(roles.ownError && { thrownAt: roles.ownError.thrownAt }),
     ...(guardedChild && { guardedChild }),
     ...(laterChildren.length > 0 && { laterChildren }),
-    ...(timeoutSleeps.length > 0 && { timeoutSleeps }),
+    ...sleeps,
   };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
+}
+
+async function listTimeoutSleeps(
+  { waits, entries }: Replay,
+  { lastProgressAt }: StepRoles,
+): Promise<Pick<RunEnd, 'timeoutSleeps' | 'fatalSleeps'>> {
+  const timeoutSleeps = await waits.timeoutSleeps.listOvertaken(entries.all);
+  const fatalSleeps = lastProgressAt === undefined ? [] : waits.timeoutSleeps.listWinnersAfter(lastProgressAt);
+  return { ...(timeoutSleeps.length > 0 && { timeoutSleeps }), ...(fatalSleeps.length > 0 && { fatalSleeps }) };
 }
 
 /** The caught failures of earlier runs that this pass has not come to. What the handler has built on them still stands. */

@@ -1,53 +1,72 @@
 import type { JournalEntry } from '@reeve/tasks';
 import { hasOvertaken, isFailedCall } from '@reeve/tasks/journal';
+import type { PastCall } from './past-call.ts';
 import type { Interest } from './wait-promise.ts';
 
 /** Keeps the entry that lists them well below the size limit. */
-const NAMES_BYTES_MAX = 64 * 1024;
+const NAMES_BYTES_MAX = 32 * 1024;
 
 interface RunningSleep {
+  readonly call: PastCall;
   readonly interest: Interest;
   /** Created by the context's member, so that its second frame is the handler's. */
   readonly trace: Error;
 }
 
-/** Tracks the sleeps of a pass that limit the time of other work, and have not won their race. Their entries do not tell. */
+/** Tracks the sleeps of a pass that limit the time of other work, so that a manual retry can restart them. */
 export class TimeoutSleeps {
   readonly #running = new Map<string, RunningSleep>();
-  readonly #ended = new Set<string>();
+  readonly #losers = new Set<string>();
+  readonly #winners = new Map<string, PastCall>();
 
   begin(name: string, sleep: RunningSleep): void {
     this.#running.set(name, sleep);
   }
 
-  /** Call it before the handler sees the end, because a race also leaves its winner. */
+  /** Await it before the handler sees the sleep's end, because a race also leaves its winner. */
+  async classify(name: string, { hasOpenWork }: { readonly hasOpenWork: boolean }): Promise<void> {
+    const sleep = this.#running.get(name);
+    if (sleep === undefined) return;
+    await sleep.interest.inspect();
+    if (sleep.interest.hasLostRace) this.#losers.add(name);
+    else if (hasOpenWork && (await isTimeout(sleep))) this.#winners.set(name, sleep.call);
+  }
+
   end(name: string): void {
-    if (this.#running.get(name)?.interest.hasLostRace) this.#ended.add(name);
     this.#running.delete(name);
   }
 
-  /** Returns the names of those that were running when a step or child failed, the latest first. */
+  /** Returns the names of those that have not won their race, and were running when a step or child failed. */
   async listOvertaken(entries: readonly JournalEntry[]): Promise<readonly string[]> {
-    if (this.#running.size + this.#ended.size === 0) return [];
+    if (this.#running.size + this.#losers.size === 0) return [];
     const failures = entries.filter(isFailedCall);
     const overtaken = entries
       .filter((entry) => entry.kind === 'sleep' && failures.some((failure) => hasOvertaken(failure, entry)))
       .sort((a, b) => b.startedAt - a.startedAt);
     const names: string[] = [];
-    let bytes = 0;
     for (const { name } of overtaken) {
-      if (!(await this.#isTimeout(name))) continue;
-      bytes += Buffer.byteLength(JSON.stringify(name));
-      if (bytes <= NAMES_BYTES_MAX) names.push(name);
+      const sleep = this.#running.get(name);
+      if (this.#losers.has(name) || (sleep !== undefined && (await isTimeout(sleep)))) names.push(name);
     }
-    return names;
+    return limitSize(names);
   }
 
-  async #isTimeout(name: string): Promise<boolean> {
-    const sleep = this.#running.get(name);
-    if (sleep === undefined) return this.#ended.has(name);
-    return isInPromiseExecutor(sleep.trace) || sleep.interest.isTimeout();
+  /** Returns the names of those that have won their race after a time of `CallHistory`. */
+  listWinnersAfter(time: number): readonly string[] {
+    return limitSize([...this.#winners].flatMap(([name, { endedAt = 0 }]) => (endedAt > time ? name : [])));
   }
+}
+
+async function isTimeout({ trace, interest }: RunningSleep): Promise<boolean> {
+  return isInPromiseExecutor(trace) || interest.isTimeout();
+}
+
+function limitSize(names: readonly string[]): readonly string[] {
+  let bytes = 0;
+  return names.filter((name) => {
+    bytes += Buffer.byteLength(JSON.stringify(name));
+    return bytes <= NAMES_BYTES_MAX;
+  });
 }
 
 /** Such a sleep settles a promise through a closure, which hides its race. */

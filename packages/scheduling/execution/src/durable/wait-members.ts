@@ -40,18 +40,21 @@ export function createWaitMembers(replay: Replay): WaitMembers {
     };
     return replay.track('wait', run, interest);
   };
-  const sleep = ({ name, example, trace }: WaitCall & { readonly trace: Error }, toRequest: () => WaitRequest) => {
+  /** A sleep without `trace` has a fixed end, which no retry can move. */
+  const sleep = ({ name, example, trace }: WaitCall & { readonly trace?: Error }, toRequest: () => WaitRequest) => {
     const interest = new Interest();
+    const call = history.begin({ isSleep: true });
+    const { timeoutSleeps, losers } = replay.waits;
     const run = async () => {
-      replay.waits.timeoutSleeps.begin(name, { interest, trace });
+      if (trace !== undefined) timeoutSleeps.begin(name, { call, interest, trace });
       const entry = await wait({ name, example }, (recorded) =>
         recorded === undefined ? toRequest() : { name, durationMs: undefined },
       );
       // The delay could change the winner of a race among outcomes that have no recorded order.
-      if (replay.waits.losers.hasEndedRace && 'order' in entry) await interest.inspect();
-      replay.waits.timeoutSleeps.end(name);
+      if ((losers.hasEndedRace || history.hasOpenWork) && 'order' in entry) await timeoutSleeps.classify(name, history);
+      timeoutSleeps.end(name);
     };
-    return Object.assign(replay.expose(run(), history.begin(), WaitPromise), { interest });
+    return Object.assign(replay.expose(run(), call, WaitPromise), { interest });
   };
   const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
     const example = "waitForSignal('approve', { timeout: '3d' })";
@@ -67,7 +70,7 @@ export function createWaitMembers(replay: Replay): WaitMembers {
       sleep({ name, example: "sleep('trial', '14d')", trace: new Error() }, () => toSleepRequest(name, duration)),
     sleepUntil: (name, time) => {
       const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
-      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)", trace: new Error() }, toRequest);
+      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)" }, toRequest);
     },
     waitForSignal: (name, options: SignalWaitOptions = {}) => {
       const interest = new Interest();

@@ -50,6 +50,8 @@ export interface RunEnd extends CleanUpSteps {
   readonly laterChildren?: readonly string[];
   /** The names of the sleeps that are in a race and have not won it, and were running when a step or child failed. */
   readonly timeoutSleeps?: readonly string[];
+  /** The names of the sleeps that have beaten a step or child, after which the handler has only cleaned up and thrown. */
+  readonly fatalSleeps?: readonly string[];
 }
 
 /** All children that had failed by a time, with exceptions. */

@@ -1,7 +1,15 @@
 import type { Retried } from '../lifecycle/retried.ts';
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
-import { type EarlierRuns, findEarlierRuns, findRunEnd, guessCleanUp, isHandlerStep, listCleanUp } from './clean-up.ts';
+import {
+  type EarlierRuns,
+  findEarlierRuns,
+  findRunEnd,
+  guessCleanUp,
+  isCutOff,
+  isHandlerStep,
+  listCleanUp,
+} from './clean-up.ts';
 import {
   findSettledChildren,
   listCaughtFailures,
@@ -100,9 +108,11 @@ function listRestartedSleeps(
   const end = findRunEnd(entries);
   const [timeouts, doubtful] = [new Set(end?.timeoutSleeps), new Set<number | undefined>(end?.doubtful)];
   const failures = [...repeated, ...entries.filter(({ order }) => doubtful.has(order))];
-  return new Set(
-    entries.filter((entry) => timeouts.has(entry.name) && failures.some((call) => hasOvertaken(call, entry))),
-  );
+  // An automatic retry may have built on the timeout after the recorded end.
+  const fatal = new Set(isCutOff(entries) ? [] : end?.fatalSleeps);
+  const isOvertaken = (sleep: JournalEntry) =>
+    timeouts.has(sleep.name) && failures.some((call) => hasOvertaken(call, sleep));
+  return new Set(entries.filter((entry) => fatal.has(entry.name) || isOvertaken(entry)));
 }
 
 /**

@@ -117,6 +117,14 @@ describe('status --check', () => {
     expect(checkFailure(failure)).toEqual({ status: 'unknown', problems: [expect.stringContaining('took over 9 s')] });
   });
 
+  test('names a missing coordinator although the status cannot be read', () => {
+    const members = [{ state: 'serving' }, { address: 'c:2181', problem: 'is down' }];
+    expect(checkFailure(new Error('too slow'), { members } as never).problems).toEqual([
+      'too slow',
+      'coordinator c:2181 is down',
+    ]);
+  });
+
   test('lists the problems that the line only counts', () => {
     const problems = ['a handler fails', 'backups fail:\na|b', 'c'];
     expect(listFurtherProblems({ status: 'warning', problems })).toEqual(['Also: backups fail: a/b', 'Also: c']);

@@ -152,7 +152,8 @@ export async function readCoordinatorProblems(context: Context): Promise<readonl
 export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResult {
   const critical = listCriticalCoordinators(ensemble);
   const isDown = critical.length > 0 || ['unreachable', 'deadline_exceeded'].includes(codeOf(error) ?? '');
-  return { status: isDown ? 'critical' : 'unknown', problems: [...critical, messageOf(error)] };
+  const known = ensemble === undefined ? [] : listCoordinatorProblems(ensemble);
+  return { status: isDown ? 'critical' : 'unknown', problems: [...new Set([...critical, messageOf(error), ...known])] };
 }
 
 /**

@@ -150,7 +150,7 @@ describe('after a sleep has beaten a step', () => {
         const charging = step('charge', charge, hasUndo ? { undo: () => void effects.push('refund') } : {});
         if (await Promise.race([charging, sleep('timer', timeout.signal.aborted ? '1h' : 200)])) return 'paid';
         timeout.abort();
-        if (hasFallback) await step('invoice', () => effects.push('invoice'));
+        if (hasFallback) await step('invoice', () => effects.push('invoice'), hasUndo ? { undo: () => {} } : {});
         if (hasFallback) await step('ship', decline);
         throw new Error('timeout');
       },
@@ -163,6 +163,7 @@ describe('after a sleep has beaten a step', () => {
   test.each([
     [{ fails: true }, ['charge']],
     [{}, ['charge']],
+    [{ fails: true, hasUndo: true, hasFallback: true }, ['invoice', 'charge']],
     [{ hasUndo: true }, ['charge', 'refund', 'charge']],
   ])('a retry gets past the timeout: %j', async (options, expected) => {
     const { task, effects } = await timeOut(options);
@@ -170,10 +171,12 @@ describe('after a sleep has beaten a step', () => {
     expect([await task.result(), effects]).toEqual(['paid', expected]);
   });
 
-  test('a retry keeps the timeout if the handler has continued', async () => {
+  test('a retry keeps the timeout if the handler has continued, unless it repeats caught failures', async () => {
     const { task } = await timeOut({ hasFallback: true });
-    await task.retry();
+    expect((await task.retry()).warning).toContain('keeps the timeout of sleep "timer"');
     await expect(task.result()).rejects.toThrow('declined');
+    await task.retry({ repeatCaught: true });
+    expect(await task.result()).toBe('paid');
   });
 
   test('a retry from the sleep names the step that runs again', async () => {

@@ -41,7 +41,7 @@ export interface StepRoles extends CaughtFailures {
   /** The keys of the children that were submitted as a clean-up. */
   readonly cleanUpChildren: readonly string[];
   readonly guardedChild: GuardedChild | undefined;
-  /** If the handler threw: when it began its last step, submit or signal wait, apart from clean-ups. */
+  /** If the handler threw: when it began its last signal wait or lasting work, apart from clean-ups. */
   readonly lastProgressAt: number | undefined;
   /**
    * Present if the handler threw an error that has no failed call as its `cause`, but that one may still have led to.
@@ -53,6 +53,8 @@ interface Ending extends Outcomes {
   /** Absent unless the handler threw. */
   readonly thrown: { readonly error: unknown } | undefined;
   readonly mayBeRetried: boolean;
+  /** Whether the call may have had an effect that no undo will reverse. */
+  readonly mayLast: (call: PastCall) => boolean;
 }
 
 /** Follows the calls of one pass, to tell afterwards which steps were a clean-up. */
@@ -222,7 +224,7 @@ export class CallHistory {
     this.#failedEntry = failure.entryName;
   }
 
-  findRoles({ thrown, mayBeRetried, ...outcomes }: Ending): StepRoles {
+  findRoles({ thrown, mayBeRetried, mayLast, ...outcomes }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
     const isFatal = new Set<PastCall | undefined>(fatal);
@@ -249,19 +251,17 @@ export class CallHistory {
       guarded: toNames(guarded),
       cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
-      lastProgressAt: thrown && this.#findLastProgress(named),
+      lastProgressAt: thrown && this.#findLastProgress(named, mayLast),
       ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
   }
 
   /** A call in a `catch` block that does not throw counts, because it may be a fallback. */
-  #findLastProgress(suspects: readonly PastCall[]): number {
+  #findLastProgress(suspects: readonly PastCall[], mayLast: Ending['mayLast']): number {
     const cleanUp = new Set(suspects.filter((call) => this.findPlace(call) !== 'catch'));
-    return [...this.#calls, ...this.#waits].reduce(
-      (last, call) => (cleanUp.has(call) ? last : Math.max(last, call.startedAt)),
-      0,
-    );
+    const work = [...this.#calls].filter((call) => !cleanUp.has(call) && mayLast(call));
+    return [...work, ...this.#waits].reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
   }
 
   /** Whether a `catch` block that does not throw has made the call, for a failure of ordinary work that did not end the task. */

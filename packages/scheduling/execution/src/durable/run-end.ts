@@ -19,6 +19,7 @@ import {
 } from '@reeve/tasks/journal';
 import type { StepRoles } from './call-history.ts';
 import { toReopenedWait } from './durable-waits.ts';
+import type { PastCall } from './past-call.ts';
 import type { Replay, ReplayEnd } from './replay.ts';
 
 /** Keeps the entry well below the size limit. */
@@ -59,7 +60,11 @@ export function findStepRoles(
   };
   const thrown = end.kind === 'threw' ? end : undefined;
   const mayHaveEffect = isSuccess ? hasEffect : buildEffectCheck(entries.all);
-  const roles = history.findRoles({ thrown, mayBeRetried, hasEffect, mayHaveEffect, findWaitOutcome });
+  const mayLast = ({ step, child }: PastCall) =>
+    step === undefined
+      ? child !== undefined && !entries.isUndoableChild(child)
+      : mayHaveEffect(step) && entries.find(step)?.undoable !== true;
+  const roles = history.findRoles({ thrown, mayBeRetried, mayLast, hasEffect, mayHaveEffect, findWaitOutcome });
   const later = willUndo ? history.listChildrenAfter(listUndoable(replay)) : [];
   const laterChildren = later
     .filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
@@ -116,7 +121,7 @@ export async function recordRunEnd(
   const allReached = [...new Set([...previous.reached, ...reached])];
   const guardedChild = previous.guardedChild ?? roles.guardedChild;
   const laterChildren = [...new Set([...(previous.laterChildren ?? []), ...roles.laterChildren])].slice(0, KEPT_MAX);
-  const sleeps = await listTimeoutSleeps(replay, roles);
+  const sleeps = await replay.waits.timeoutSleeps.describe(entries.all, roles.lastProgressAt);
   const isNeeded =
     isRequired ||
     Object.keys(sleeps).length > 0 ||
@@ -139,15 +144,6 @@ export async function recordRunEnd(
     ...sleeps,
   };
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
-}
-
-async function listTimeoutSleeps(
-  { waits, entries }: Replay,
-  { lastProgressAt }: StepRoles,
-): Promise<Pick<RunEnd, 'timeoutSleeps' | 'fatalSleeps'>> {
-  const timeoutSleeps = await waits.timeoutSleeps.listOvertaken(entries.all);
-  const fatalSleeps = lastProgressAt === undefined ? [] : waits.timeoutSleeps.listWinnersAfter(lastProgressAt);
-  return { ...(timeoutSleeps.length > 0 && { timeoutSleeps }), ...(fatalSleeps.length > 0 && { fatalSleeps }) };
 }
 
 /** The caught failures of earlier runs that this pass has not come to. What the handler has built on them still stands. */

@@ -1,10 +1,12 @@
 import type { JournalEntry } from '@reeve/tasks';
-import { hasOvertaken, isFailedCall } from '@reeve/tasks/journal';
+import { hasOvertaken, isFailedCall, type RunEnd } from '@reeve/tasks/journal';
 import type { PastCall } from './past-call.ts';
 import type { Interest } from './wait-promise.ts';
 
 /** Keeps the entry that lists them well below the size limit. */
 const NAMES_BYTES_MAX = 32 * 1024;
+
+type SleepRoles = Pick<RunEnd, 'timeoutSleeps' | 'fatalSleeps' | 'caughtSleeps'>;
 
 interface RunningSleep {
   readonly call: PastCall;
@@ -36,24 +38,36 @@ export class TimeoutSleeps {
     this.#running.delete(name);
   }
 
-  /** Returns the names of those that have not won their race, and were running when a step or child failed. */
-  async listOvertaken(entries: readonly JournalEntry[]): Promise<readonly string[]> {
-    if (this.#running.size + this.#losers.size === 0) return [];
+  /** @param lastProgressAt see `StepRoles` */
+  async describe(entries: readonly JournalEntry[], lastProgressAt: number | undefined): Promise<SleepRoles> {
+    if (this.#running.size + this.#losers.size + this.#winners.size === 0) return {};
+    const winners = lastProgressAt === undefined ? [] : [...this.#winners];
+    const fatal = new Set(winners.flatMap(([name, { endedAt = 0 }]) => (endedAt > (lastProgressAt ?? 0) ? name : [])));
+    const caught = winners.flatMap(([name]) => (fatal.has(name) ? [] : name));
+    // The handler has not seen the end of these, even if their entries have one.
+    const beside = fatal.size === 0 ? [] : await this.#filterTimeouts([...this.#running.keys()]);
     const failures = entries.filter(isFailedCall);
-    const overtaken = entries
-      .filter((entry) => entry.kind === 'sleep' && failures.some((failure) => hasOvertaken(failure, entry)))
-      .sort((a, b) => b.startedAt - a.startedAt);
-    const names: string[] = [];
-    for (const { name } of overtaken) {
-      const sleep = this.#running.get(name);
-      if (this.#losers.has(name) || (sleep !== undefined && (await isTimeout(sleep)))) names.push(name);
-    }
-    return limitSize(names);
+    const overtaken = await this.#filterTimeouts(
+      entries
+        .filter((entry) => entry.kind === 'sleep' && failures.some((failure) => hasOvertaken(failure, entry)))
+        .sort((a, b) => b.startedAt - a.startedAt)
+        .map(({ name }) => name),
+    );
+    return {
+      ...(overtaken.length > 0 && { timeoutSleeps: limitSize(overtaken) }),
+      ...(fatal.size > 0 && { fatalSleeps: limitSize([...fatal, ...beside]) }),
+      ...(caught.length > 0 && { caughtSleeps: limitSize(caught) }),
+    };
   }
 
-  /** Returns the names of those that have won their race after a time of `CallHistory`. */
-  listWinnersAfter(time: number): readonly string[] {
-    return limitSize([...this.#winners].flatMap(([name, { endedAt = 0 }]) => (endedAt > time ? name : [])));
+  /** Keeps the sleeps that have lost a race, or are still in one. */
+  async #filterTimeouts(names: readonly string[]): Promise<readonly string[]> {
+    const timeouts: string[] = [];
+    for (const name of names) {
+      const sleep = this.#running.get(name);
+      if (this.#losers.has(name) || (sleep !== undefined && (await isTimeout(sleep)))) timeouts.push(name);
+    }
+    return timeouts;
   }
 }
 

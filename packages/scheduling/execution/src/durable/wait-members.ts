@@ -50,6 +50,7 @@ export function createWaitMembers(replay: Replay): WaitMembers {
       const entry = await wait({ name, example }, (recorded) =>
         recorded === undefined ? toRequest() : { name, durationMs: undefined },
       );
+      if (replay.over.aborted) return;
       // The delay could change the winner of a race among outcomes that have no recorded order.
       if ((losers.hasEndedRace || history.hasOpenWork) && 'order' in entry) await timeoutSleeps.classify(name, history);
       timeoutSleeps.end(name);

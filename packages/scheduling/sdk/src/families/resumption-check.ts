@@ -4,6 +4,7 @@ import {
   type ChangedChild,
   describeCaughtFailures,
   describeChangedChild,
+  describeKeptTimeouts,
   describeRepeatedFailures,
   type JournalEntry,
 } from '@reeve/tasks/journal';
@@ -24,7 +25,12 @@ export function checkResumption(
   const facts = { wasRetried: task.run > 0, canRepeat: optionError === undefined };
   return repeatCaught
     ? { refusal: refusal ?? optionError, caughtWarning: describeRepeatedFailures(entries) }
-    : { refusal, caughtWarning: describeCaughtFailures(entries, facts) };
+    : {
+        refusal,
+        caughtWarning:
+          [describeCaughtFailures(entries, facts), describeKeptTimeouts(entries)].filter(Boolean).join(' ') ||
+          undefined,
+      };
 }
 
 /** The retry would run the undone steps again, only to fail at the same child and undo them once more. */

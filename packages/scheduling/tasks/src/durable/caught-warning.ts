@@ -29,6 +29,12 @@ export function describeCaughtFailures(
   return sentences.filter(Boolean).join(' ') || undefined;
 }
 
+export function describeKeptTimeouts(entries: readonly JournalEntry[]): string | undefined {
+  const [first, ...others] = findRunEnd(entries)?.caughtSleeps ?? [];
+  if (first === undefined) return undefined;
+  return `This retry keeps the timeout of sleep ${JSON.stringify(first)}${others.length > 0 ? ' and more' : ''}, because the handler has continued after it. A step or child that lost to it may still run again, if it has failed or was undone. Check that no fallback has done its work.`;
+}
+
 /** For a retry with `repeatCaught`: names the later outcomes that it keeps, beginning with those most likely to matter. */
 export function describeRepeatedFailures(entries: readonly JournalEntry[]): string | undefined {
   const failures = entries.filter((entry) => isFailedCall(entry) && entry.order !== undefined);

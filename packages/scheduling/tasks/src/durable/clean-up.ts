@@ -50,8 +50,10 @@ export interface RunEnd extends CleanUpSteps {
   readonly laterChildren?: readonly string[];
   /** The names of the sleeps that are in a race and have not won it, and were running when a step or child failed. */
   readonly timeoutSleeps?: readonly string[];
-  /** The names of the sleeps that have beaten a step or child, after which the handler has only cleaned up and thrown. */
+  /** The names of the sleeps that have beaten a step or child, without lasting work after that, and of the timeouts beside them. */
   readonly fatalSleeps?: readonly string[];
+  /** The names of the other sleeps that have beaten a step or child, if the handler has thrown. */
+  readonly caughtSleeps?: readonly string[];
 }
 
 /** All children that had failed by a time, with exceptions. */

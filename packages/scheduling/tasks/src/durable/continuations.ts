@@ -46,8 +46,13 @@ export function releaseCaughtFailures(entries: readonly JournalEntry[]): readonl
   return entries.flatMap((entry) => {
     const end = findRunEnd([entry]);
     if (end === undefined) return entry.name.startsWith(CONTINUATION_PREFIX) ? [] : entry;
-    const { settledUntil: _, ...rest } = end;
-    const value: RunEnd = { ...rest, caught: end.caught.filter((order) => waits.has(order)), settledChildren: [] };
+    const { settledUntil: _, caughtSleeps, fatalSleeps = [], ...rest } = end;
+    const value: RunEnd = {
+      ...rest,
+      caught: end.caught.filter((order) => waits.has(order)),
+      settledChildren: [],
+      fatalSleeps: [...fatalSleeps, ...(caughtSleeps ?? [])],
+    };
     return { ...entry, value };
   });
 }

@@ -110,9 +110,13 @@ function listRestartedSleeps(
   const failures = [...repeated, ...entries.filter(({ order }) => doubtful.has(order))];
   // An automatic retry may have built on the timeout after the recorded end.
   const fatal = new Set(isCutOff(entries) ? [] : end?.fatalSleeps);
+  const undone = listUndoneSteps(entries);
+  const standing = entries.filter(({ name, undoable }) => undoable === true && !undone.has(name));
+  const isFatal = ({ name, finishedAt = Number.POSITIVE_INFINITY }: JournalEntry) =>
+    fatal.has(name) && standing.every(({ startedAt }) => startedAt < finishedAt);
   const isOvertaken = (sleep: JournalEntry) =>
     timeouts.has(sleep.name) && failures.some((call) => hasOvertaken(call, sleep));
-  return new Set(entries.filter((entry) => fatal.has(entry.name) || isOvertaken(entry)));
+  return new Set(entries.filter((entry) => isFatal(entry) || isOvertaken(entry)));
 }
 
 /**

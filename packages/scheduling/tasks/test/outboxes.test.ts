@@ -8,6 +8,7 @@ const failure = (at: number) => ({ relay: 'a', at, message: 'no table' });
 test.each<[string, Omit<OutboxState, 'name'>, string[]]>([
   ['a working relay', { relay: 'a', report: { ...report, waiting: 1, oldestAt: NOW - 60_000 } }, []],
   ['no relay', { report }, ['outbox_no_relay']],
+  ['a late row that a stopped relay has reported', { report: { ...report, oldestAt: 0 } }, ['outbox_no_relay']],
   ['a relay between two tries', { failure: failure(NOW - 5_000) }, ['outbox_failing']],
   ['a failed relay that is gone', { failure: failure(0) }, ['outbox_no_relay']],
   [

@@ -113,7 +113,8 @@ export function findCurrentReport(state: OutboxState, now: number): OutboxReport
 }
 
 export function listOutboxProblems(state: OutboxState, now: number): readonly OutboxProblem[] {
-  return [findRelayProblem(state, now) ?? [], findLateProblem(state) ?? [], findInvalidProblem(state) ?? []].flat();
+  const late = findLateProblem({ ...state, report: findCurrentReport(state, now) });
+  return [findRelayProblem(state, now) ?? [], late ?? [], findInvalidProblem(state) ?? []].flat();
 }
 
 function findRelayProblem({ name, relay, failure }: OutboxState, now: number): OutboxProblem | undefined {

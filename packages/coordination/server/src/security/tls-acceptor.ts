@@ -95,6 +95,7 @@ export class TlsAcceptor {
   }
 }
 
+/** A socket that is already closed has no address. */
 function remoteKey({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress}:${remotePort}`;
+  return remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`;
 }

@@ -185,3 +185,51 @@ describe('after a sleep has beaten a step', () => {
     await task.finished();
   });
 });
+
+describe.each(['step', 'child'])('a %s that fails after its timeout and a further step', (kind) => {
+  test.each([
+    ['stays failed if a later step ends the task', 'step', ['invoice']],
+    ['stays failed if its failure arrives before that step ends', 'slow step', ['invoice']],
+    ['stays failed if the handler throws an error of its own', 'own', ['invoice']],
+    ['runs again if the handler throws its failure', 'loser', ['invoice', 'charge']],
+    ['runs again if its failure may have led to the error', 'wrapped', ['invoice', 'charge']],
+  ])('%s', async (_, ending, expected) => {
+    const effects: string[] = [];
+    const children: string[] = [];
+    const invoiced = new AbortController();
+    let isFixed = false;
+    const failUntilFixed = () => isFixed || decline();
+    const charge = async () => {
+      if (!invoiced.signal.aborted) await once(invoiced.signal, 'abort');
+      return failUntilFixed() && effects.push('charge');
+    };
+    const order = durableHandler({
+      async run(_: null, { step, sleep, submit }) {
+        const child = kind === 'child' && (await submit('charge', null, { childKey: 'charge', retries: 0 }));
+        if (child) children.push(child.taskId);
+        const charging = child ? child.result() : step('charge', charge);
+        if (!(await Promise.race([charging, sleep('timer', 200)])))
+          await step('invoice', () => effects.push('invoice'));
+        invoiced.abort();
+        if (ending === 'own') failUntilFixed();
+        if (ending === 'loser') await charging;
+        if (ending === 'wrapped') await charging.catch(decline);
+        if (ending === 'slow step') await Promise.allSettled([charging]);
+        await step('ship', failUntilFixed);
+      },
+    });
+    const reeve = await startWorker({ handlers: { order, charge }, concurrency: 2 });
+    const task = await reeve.submit('order', null, { retries: 0 });
+    const finish = async () => {
+      const { outcome } = await task.finished();
+      await Promise.all(children.map((child) => reeve.task(child).finished()));
+      return outcome;
+    };
+    expect(await finish()).toBe('failed');
+    await task.retry();
+    expect(await finish()).toBe('failed');
+    isFixed = true;
+    await task.retry();
+    expect([await finish(), effects]).toEqual(['succeeded', expected]);
+  });
+});

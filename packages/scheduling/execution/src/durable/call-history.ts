@@ -13,6 +13,7 @@ import {
 } from './code-lookup/index.ts';
 import { toHash } from './order-log.ts';
 import { type PastCall, toNamePattern, toNames } from './past-call.ts';
+import { type ChildWait, findReplacedLosers, type ReplacedLosers } from './timeout-losers.ts';
 
 /** A parent may have tens of thousands of children. Only the first submits and waits keep their stack trace. */
 const TRACED_SUBMITS_MAX = 2_000;
@@ -43,6 +44,7 @@ export interface StepRoles extends CaughtFailures {
   readonly guardedChild: GuardedChild | undefined;
   /** If the handler threw: when it began its last signal wait or lasting work, apart from clean-ups. */
   readonly lastProgressAt: number | undefined;
+  readonly replacedLosers: ReplacedLosers | undefined;
   /**
    * Present if the handler threw an error that has no failed call as its `cause`, but that one may still have led to.
    */
@@ -53,12 +55,15 @@ interface Ending extends Outcomes {
   /** Absent unless the handler threw. */
   readonly thrown: { readonly error: unknown } | undefined;
   readonly mayBeRetried: boolean;
+  readonly timeouts: readonly number[];
   /** Whether the call may have had an effect that no undo will reverse. */
   readonly mayLast: (call: PastCall) => boolean;
 }
 
 /** Follows the calls of one pass, to tell afterwards which steps were a clean-up. */
 export class CallHistory {
+  /** The waits for children that are open or have failed. */
+  readonly unmetWaits = new Map<TracedCall | undefined, ChildWait>();
   /** The steps, the submits and the failed calls. */
   readonly #calls = new Set<PastCall>();
   readonly #openWork = new Set<PastCall>();
@@ -220,11 +225,13 @@ export class CallHistory {
   }
 
   addChildFailure(failure: ChildFailure): void {
+    const wait = this.unmetWaits.get(failure.origin);
+    if (wait !== undefined) wait.failedAt = this.#time;
     this.#childFailures.set(failure, this.#time);
     this.#failedEntry = failure.entryName;
   }
 
-  findRoles({ thrown, mayBeRetried, mayLast, ...outcomes }: Ending): StepRoles {
+  findRoles({ thrown, mayBeRetried, mayLast, timeouts, ...outcomes }: Ending): StepRoles {
     const fatal = thrown === undefined ? [] : this.#findFatal(thrown.error);
     const isCauseUnknown = thrown !== undefined && fatal.length === 0 && !BUG_NAMES.has(read(thrown.error, 'name'));
     const isFatal = new Set<PastCall | undefined>(fatal);
@@ -245,23 +252,32 @@ export class CallHistory {
       childWaits: this.#childWaits,
       childFailures: this.#childFailures,
     };
+    const work = thrown && this.#listLastingWork(named, mayLast);
+    const suspectSince = fatal[0] === undefined ? findLastStart(work ?? []) : this.#findFailureTime(fatal[0]);
+    const childWaits = [...this.unmetWaits.values()];
     return {
       cleanUp: toNames(named.filter(isCertain)),
       suspected: toNames(named.filter((call) => !isCertain(call))),
       guarded: toNames(guarded),
       cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
-      lastProgressAt: thrown && this.#findLastProgress(named, mayLast),
+      lastProgressAt: work && findLastStart([...work, ...this.#waits]),
+      replacedLosers: work && findReplacedLosers({ calls: received.calls, childWaits, work, timeouts, suspectSince }),
       ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
   }
 
+  /** A call about children rejects some ticks after its child's failure has arrived. */
+  #findFailureTime({ step, endedAt = 0 }: PastCall): number {
+    if (step !== undefined) return endedAt;
+    return [...this.#childFailures.values()].findLast((receivedAt) => receivedAt < endedAt) ?? endedAt;
+  }
+
   /** A call in a `catch` block that does not throw counts, because it may be a fallback. */
-  #findLastProgress(suspects: readonly PastCall[], mayLast: Ending['mayLast']): number {
+  #listLastingWork(suspects: readonly PastCall[], mayLast: Ending['mayLast']): readonly PastCall[] {
     const cleanUp = new Set(suspects.filter((call) => this.findPlace(call) !== 'catch'));
-    const work = [...this.#calls].filter((call) => !cleanUp.has(call) && mayLast(call));
-    return [...work, ...this.#waits].reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
+    return [...this.#calls].filter((call) => !cleanUp.has(call) && mayLast(call));
   }
 
   /** Whether a `catch` block that does not throw has made the call, for a failure of ordinary work that did not end the task. */
@@ -329,6 +345,10 @@ export class CallHistory {
     }
     return this.#failures.filter(({ errors: [own] = [] }) => causes.has(own) || causes.has(toCause(own)));
   }
+}
+
+function findLastStart(calls: readonly PastCall[]): number {
+  return calls.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
 }
 
 function isWork({ step, child }: PastCall): boolean {

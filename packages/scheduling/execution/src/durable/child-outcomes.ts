@@ -117,11 +117,12 @@ export class ChildOutcomes {
   }
 
   async settle<T>(call: Call, child: ChildCall<T>): Promise<T> {
-    const { entries, order, orderLog, interruption } = this.#replay;
+    const { entries, order, orderLog, interruption, history } = this.#replay;
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = `${count} ${child.subject}`;
-    const { taskIds, entry } = child;
+    const { taskIds, entry, origin } = child;
+    if (origin && taskIds) history.unmetWaits.set(origin, { origin, taskIds });
     const failure = this.#storedBytes === 0 ? undefined : entries.find(toFailureName(key));
     if (failure?.state === 'failed') {
       await order.replay(failure);
@@ -148,7 +149,8 @@ export class ChildOutcomes {
     this.#noteProgress(outcome, child);
     if (outcome.at !== undefined)
       this.#replay.repeatedCleanUps?.onChildResult(outcome.at, { taskIds, hasFailed: summary !== undefined });
-    if (summary !== undefined) this.#onFailure({ key, order: turn.order, at: outcome.at }, child);
+    if (summary === undefined) history.unmetWaits.delete(origin);
+    else this.#onFailure({ key, order: turn.order, at: outcome.at }, child);
     return unwrap(outcome.stored);
   }
 

@@ -64,7 +64,9 @@ export function findStepRoles(
     step === undefined
       ? child !== undefined && !entries.isUndoableChild(child)
       : mayHaveEffect(step) && entries.find(step)?.undoable !== true;
-  const roles = history.findRoles({ thrown, mayBeRetried, mayLast, hasEffect, mayHaveEffect, findWaitOutcome });
+  const { timeouts } = replay.waits.timeoutSleeps;
+  const outcomes = { hasEffect, mayHaveEffect, findWaitOutcome };
+  const roles = history.findRoles({ thrown, mayBeRetried, mayLast, timeouts, ...outcomes });
   const later = willUndo ? history.listChildrenAfter(listUndoable(replay)) : [];
   const laterChildren = later
     .filter((key) => !roles.cleanUpChildren.includes(key) && !entries.isUndoableChild(key))
@@ -74,6 +76,7 @@ export function findStepRoles(
     doubtful: [],
     ownError: undefined,
     lastProgressAt: undefined,
+    replacedLosers: undefined,
   };
   return { ...roles, ...interrupted, laterChildren };
 }
@@ -101,17 +104,19 @@ export async function recordRunEnd(
     ...toOrders(roles[kind]),
   ];
   const children = roles.caughtChildren;
+  const { steps: lostSteps = [], children: lostChildren = [] } = roles.replacedLosers ?? {};
+  const lost = toOrders(lostSteps.filter((name) => entries.find(name)?.state === 'failed'));
   const unreached = listUnreachedFailures(replay);
   const { settledChildren = [], settledUntil } = unreached.every(isStepEntry) ? {} : (earlierRuns ?? {});
   const settled = addSettledChildren(
     { settledChildren, ...(settledUntil && { settledUntil }) },
-    { awaited: children, except: roles.repeatedChildren },
+    { awaited: [...children, { taskIds: lostChildren }], except: roles.repeatedChildren },
   );
   const lists = {
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
-    caught: [...merge('caught'), ...[...children, ...unreached].flatMap(({ order }) => order ?? [])],
-    doubtful: merge('doubtful'),
+    caught: [...merge('caught'), ...lost, ...[...children, ...unreached].flatMap(({ order }) => order ?? [])],
+    doubtful: merge('doubtful').filter((order) => !lost.includes(order)),
     guarded: [...new Set([...previous.guarded, ...toOrders(roles.guarded)])],
     cleanUpChildren: [
       ...previous.cleanUpChildren.filter((key) => !history.children.includes(key)),

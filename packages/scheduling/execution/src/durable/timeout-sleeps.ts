@@ -21,6 +21,11 @@ export class TimeoutSleeps {
   readonly #losers = new Set<string>();
   readonly #winners = new Map<string, PastCall>();
 
+  /** The times at which the handler has seen a sleep beat other work, in order. */
+  get timeouts(): readonly number[] {
+    return [...this.#winners.values()].flatMap(({ endedAt }) => endedAt ?? []).sort((a, b) => a - b);
+  }
+
   begin(name: string, sleep: RunningSleep): void {
     this.#running.set(name, sleep);
   }

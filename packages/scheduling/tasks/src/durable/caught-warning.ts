@@ -32,7 +32,7 @@ export function describeCaughtFailures(
 export function describeKeptTimeouts(entries: readonly JournalEntry[]): string | undefined {
   const [first, ...others] = findRunEnd(entries)?.caughtSleeps ?? [];
   if (first === undefined) return undefined;
-  return `This retry keeps the timeout of sleep ${JSON.stringify(first)}${others.length > 0 ? ' and more' : ''}, because the handler has continued after it. A step or child that lost to it may still run again, if it has failed or was undone. Check that no fallback has done its work.`;
+  return `This retry keeps the timeout of sleep ${JSON.stringify(first)}${others.length > 0 ? ' and more' : ''}, because the handler has continued after it. A step or child that lost to it stays failed if the handler has an alternative for it. Otherwise, or if it was undone, it runs again: check that no fallback has done its work.`;
 }
 
 /** For a retry with `repeatCaught`: names the later outcomes that it keeps, beginning with those most likely to matter. */

@@ -113,7 +113,11 @@ function* checkStepFailure(
     .filter((one) => one.name === name && one.start.atMs < subject.from && hasFailed(one));
   // A manual retry keeps a failure that the handler has built on. The run in which it occurred has checked it.
   const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(end));
-  const isKept = final?.entry.state === 'failed' && final.commit.atMs < subject.from;
+  // The retry rewrites the entry of a failure that was undone.
+  const original = subject.journal.find(
+    ({ entry }) => entry.name === name && entry.state === 'failed' && entry.finishedAt === final?.entry.finishedAt,
+  );
+  const isKept = final?.entry.state === 'failed' && (original ?? final).commit.atMs < subject.from;
   if (isKept && mayKeepStepFailure(name, subject, evidence)) return;
   const { attempts } = toPolicy(subject, instruction);
   const isPermanent = instruction.args.permanent && failures.some(({ outcome }) => outcome === 'failed');

@@ -611,6 +611,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'retry-of-lost-sleep.plan',
     rules: ['wait-early'],
   },
+  'replaced-loser-retried': {
+    bug: 'a retry runs a child again that had lost to a sleep and was replaced',
+    patches: [remove(', { taskIds: lostChildren }')],
+    plan: 'retry-of-replaced-loser.plan',
+    rules: ['both-branches'],
+  },
   'caught-step-not-repeated': {
     bug: 'no retry repeats a caught step without repeating the later ones',
     patches: [{ find: 'loadedRun: stored.record.run', replace: 'loadedRun: run' }],

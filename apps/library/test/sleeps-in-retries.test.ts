@@ -218,7 +218,7 @@ describe.each(['step', 'child'])('a %s that fails after its timeout and a furthe
         await step('ship', failUntilFixed);
       },
     });
-    const reeve = await startWorker({ handlers: { order, charge }, concurrency: 2 });
+    const reeve = await startWorker({ handlers: { order, charge } });
     const task = await reeve.submit('order', null, { retries: 0 });
     const finish = async () => {
       const { outcome } = await task.finished();

@@ -64,13 +64,25 @@ function isCleanUpIn(run: Subject, name: string): boolean {
 }
 
 /** Whether the handler has caught the failure of the call, and continued with a step or a child. */
-function hasContinued(pass: Pass, failed: ContextCall, { submissions }: Evidence): boolean {
+function hasContinued(pass: Pass, failed: ContextCall, evidence: Evidence): boolean {
   const fatal = pass.calls.findLast(({ error }) => error !== undefined && isDeepStrictEqual(error, pass.error));
-  const later = [
-    ...pass.calls.filter(({ kind }) => kind === 'step'),
-    ...submissions.filter((one) => one.pass === pass),
-  ];
-  return failed !== fatal && later.some(({ start }) => start.position > failed.start.position);
+  return failed !== fatal && listWork(pass, evidence).some(({ start }) => start.position > failed.start.position);
+}
+
+function listWork(pass: Pass, { submissions }: Evidence): readonly Pick<ContextCall, 'start'>[] {
+  return [...pass.calls.filter(({ kind }) => kind === 'step'), ...submissions.filter((one) => one.pass === pass)];
+}
+
+/** Whether the call has lost a race to a sleep, after which the handler has begun one of `work`. */
+function isReplacedLoser(loser: ContextCall, { calls }: Pass, work: readonly Pick<ContextCall, 'start'>[]): boolean {
+  return calls.some(
+    ({ kind, end, error, races = [] }) =>
+      kind === 'sleep' &&
+      error === undefined &&
+      positionOf(end) < positionOf(loser.end) &&
+      races.some((race) => loser.races?.includes(race) && timeOf(race.end) === timeOf(end)) &&
+      work.some(({ start }) => start.position > positionOf(end)),
+  );
 }
 
 /** Whether the run has to repeat all failures of the last one. */
@@ -90,6 +102,8 @@ export function mayKeepStepFailure(name: string, subject: Subject, evidence: Evi
 /** Whether the handler has continued after the child's failure, which either cannot have ended the run or has a fallback. */
 export function mayKeepChildFailure(child: Subject, { passes, run }: Subject, evidence: Evidence): boolean {
   const pass = passes.at(-1);
+  const open = pass?.calls.find(({ end, taskIds }) => end === undefined && taskIds?.includes(child.task.id));
+  if (pass?.error && open && isReplacedLoser(open, pass, listWork(pass, evidence))) return true;
   const wait = pass?.calls.find((call) => call.error !== undefined && call.taskIds?.includes(child.task.id));
   if (pass === undefined || wait === undefined || wait.error?.code === 'aborted') return false;
   const hasFallback = pass.calls.some(
@@ -240,10 +254,18 @@ function* checkRetriedSteps(subject: Subject, evidence: Evidence): Generator<Fin
         call.start.position < fatalAt,
     );
   const children = isOwn ? [] : final.calls.filter((call) => call.error?.code === 'task_failed' && isBuiltOn(call));
-  for (const { taskIds = [] } of children) {
+  const lasting = final.calls.filter(
+    (call) => hasSucceeded(call) && !call.isCleanUp && !call.handles && !call.instruction.args.undo,
+  );
+  const losers = final.calls.filter(
+    (call) => !isOwn && call.kind === 'result' && call.end === undefined && isReplacedLoser(call, final, lasting),
+  );
+  // The primary retries the children before it assigns their parent.
+  const assignedMs = subject.assignments[0]?.from ?? subject.from;
+  for (const { taskIds = [] } of [...children, ...losers]) {
     const rerun = evidence.subjects.find(
       ({ task, parent, from }) =>
-        taskIds.includes(task.id) && parent?.task === last.task && last.to < from && from <= subject.from,
+        taskIds.includes(task.id) && parent?.task === last.task && last.to < from && from <= assignedMs,
     );
     if (rerun !== undefined)
       yield ['both-branches', `child ${rerun.task.id} ran again, although the handler had gone on from its failure`];

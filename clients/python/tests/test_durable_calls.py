@@ -21,6 +21,7 @@ from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
 from reeve_tasks._durable.tries import Try, Work
+from reeve_tasks._worker.event_loop import HandlerLoop
 from reeve_tasks._worker.run import Run
 
 ROOM = 1_000_000
@@ -233,6 +234,37 @@ def test_a_step_in_a_thread_reports_its_end_while_the_event_loop_is_blocked() ->
         return messages
 
     assert [one.get("end") for one in asyncio.run(block_beside_step())] == [None, {"result": True}]
+
+
+@pytest.mark.parametrize("reason", ["cancelled", "timed_out"])
+def test_a_stopped_coroutine_ends_only_with_the_thread_that_it_has_awaited(reason: str) -> None:
+    posted: list[dict[str, Any]] = []
+    link: Any = SimpleNamespace(post=posted.append)
+    run, may_charge, has_begun, is_cancelled = Run({}, link), threading.Event(), asyncio.Event(), asyncio.Event()
+
+    def charge(loop: asyncio.AbstractEventLoop) -> None:
+        loop.call_soon_threadsafe(has_begun.set)
+        may_charge.wait(30)
+        posted.append({"type": "charge"})
+
+    async def pay() -> None:
+        try:
+            await asyncio.to_thread(charge, asyncio.get_running_loop())
+        finally:
+            is_cancelled.set()
+
+    async def stop_step() -> None:
+        one = Try(REQUEST, Work("pay", Any, pay, None), run)
+        running = asyncio.ensure_future(one.run())
+        await has_begun.wait()
+        one.stop(reason)
+        await is_cancelled.wait()
+        may_charge.set()
+        await running
+
+    with contextlib.closing(HandlerLoop()) as loop:
+        loop.wait(run, stop_step())
+    assert ["end" if "end" in one else one["type"] for one in posted] == ["begin", "try", "charge", "end"]
 
 
 @pytest.mark.skipif(not hasattr(builtins, "ExceptionGroup"), reason="requires Python 3.11")

@@ -20,7 +20,7 @@ from .._worker.django_connections import close_django_connections, own_django_co
 from .._worker.link import Json
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
-from .._worker.threads import Threads
+from .._worker.threads import Threads, offloaded_jobs
 from .ends import describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 
@@ -149,11 +149,19 @@ class Try:
 
     async def _await(self, awaitable: Awaitable[object]) -> None:
         """A task that ends with SystemExit would stop the event loop."""
+        jobs = set[Future[Any]]()
+        offloaded_jobs.set(jobs)
+        result, error = None, None
         try:
             self._begin()
-            self._end(await awaitable, None)
-        except BaseException as error:
-            self._end(None, error)
+            result = await awaitable
+        except BaseException as raised:
+            error = raised
+        if self._stop is not None and jobs:
+            # The try runs until its threads end, or its undo or retry would overtake them. As for a `def` function,
+            # the console abandons it after the grace period.
+            await asyncio.gather(*map(asyncio.wrap_future, jobs.copy()), return_exceptions=True)
+        self._end(result, error)
 
     def _end(self, result: object, error: BaseException | None) -> None:
         """Called where the function ends, because a timely result could time out behind a blocked event loop."""

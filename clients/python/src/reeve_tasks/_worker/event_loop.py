@@ -16,6 +16,7 @@ from typing import Any
 
 from .run import Run
 from .task_log import log
+from .threads import TrackingExecutor
 
 STALL_SECONDS = 1.0
 STALL_REPORT_SECONDS = 30.0
@@ -35,6 +36,7 @@ class HandlerLoop:
         self._is_start_due = False
         self._closed = threading.Event()
         if self._is_own:
+            self._loop.set_default_executor(TrackingExecutor(thread_name_prefix="asyncio"))
             threading.Thread(target=self._serve, name="reeve-loop", daemon=True).start()
         threading.Thread(target=self._watch, name="reeve-loop-watch", daemon=True).start()
 

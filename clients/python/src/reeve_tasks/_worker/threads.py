@@ -1,4 +1,4 @@
-"""Reusable daemon threads. Those of `ThreadPoolExecutor` would keep the process alive while a handler hangs."""
+"""The threads in which handlers and steps run."""
 
 from __future__ import annotations
 
@@ -6,12 +6,34 @@ import contextvars
 import queue
 import threading
 from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any, ParamSpec, TypeVar
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 IDLE_SECONDS_MAX = 60.0
 
+offloaded_jobs = contextvars.ContextVar[set[Future[Any]] | None]("reeve_offloaded_jobs", default=None)
+"""Receives the unfinished jobs that the current context has given to a `TrackingExecutor`."""
+
+
+class TrackingExecutor(ThreadPoolExecutor):
+    """The executor behind `asyncio.to_thread()`, whose thread keeps running when its caller is cancelled."""
+
+    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+        job = super().submit(fn, *args, **kwargs)
+        if (jobs := offloaded_jobs.get()) is not None:
+            jobs.add(job)
+            job.add_done_callback(jobs.discard)
+        return job
+
 
 class Threads:
-    """Starts each job at once, with empty context variables. The caller bounds the number of jobs."""
+    """Reusable daemon threads. Those of `ThreadPoolExecutor` would keep the process alive while a handler hangs.
+
+    Starts each job at once, with empty context variables. The caller bounds the number of jobs.
+    """
 
     def __init__(self, name: str) -> None:
         self._name = name

@@ -205,6 +205,15 @@ async def blocks_loop(path: str, context: DurableContext) -> None:
 
 
 @durable_handler
+async def outlasts_drain(path: str, context: DurableContext) -> None:
+    def pay(step: Step) -> None:
+        note(path, "pay")
+        step.stopped.wait()
+
+    await context.step("pay", pay, retries=0, undo=lambda: note(path, "refund"))
+
+
+@durable_handler
 async def hangs_until_cancelled(given: tuple[str, bool], context: DurableContext) -> None:
     path, is_in_step = given
 

@@ -267,6 +267,28 @@ def test_a_stopped_coroutine_ends_only_with_the_thread_that_it_has_awaited(reaso
     assert ["end" if "end" in one else one["type"] for one in posted] == ["begin", "try", "charge", "end"]
 
 
+def drain_during_step(outcome: Exception | None) -> list[dict[str, Any]]:
+    """Returns the ends that are reported for a step that returns or raises after a drain has stopped it."""
+    posted: list[dict[str, Any]] = []
+    link: Any = SimpleNamespace(post=posted.append)
+    run = Run({}, link)
+
+    def pay() -> None:
+        run.stop("draining")
+        one.stop("cancelled")
+        if outcome is not None:
+            raise outcome
+
+    one = Try(REQUEST, Work("pay", Any, pay, None), run)
+    asyncio.run(one.run())
+    return [message["end"] for message in posted if "end" in message]
+
+
+@pytest.mark.parametrize("outcome", [None, OSError("interrupted")])
+def test_a_step_that_a_drain_has_stopped_has_not_failed(outcome: Exception | None) -> None:
+    assert drain_during_step(outcome) == []
+
+
 @pytest.mark.skipif(not hasattr(builtins, "ExceptionGroup"), reason="requires Python 3.11")
 def test_an_exception_group_names_each_failed_call() -> None:
     failures = [KeyError(number) for number in range(300)]

@@ -482,3 +482,19 @@ def test_a_drain_hands_back_a_hung_step(cluster: Cluster, reeve: Reeve, tmp_path
     task.finished(WAIT)
     assert sorted(read_effects(path)) == ["beside 1", "hang 1", "hang 2", "undo 1", "undo 2"]
     worker.kill()
+
+
+@pytest.mark.long
+def test_a_step_that_a_drain_has_stopped_is_undone(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, "--drain", "1ms")
+    task = reeve.submit(app.outlasts_drain, str(path), queue=queue)
+    eventually(path.exists, "the step runs")
+    worker.terminate()
+    assert worker.wait(60) == 0
+    assert [step["state"] for step in read_steps(cluster, task)] == ["pending"]
+    task.cancel()
+    worker = start_worker(cluster, queue)
+    task.finished(WAIT)
+    assert read_effects(path) == ["pay", "refund"]
+    worker.kill()

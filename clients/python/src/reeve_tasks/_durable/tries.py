@@ -170,6 +170,9 @@ class Try:
             if self._has_ended:
                 return
             self._has_ended = True
+            if self._stop == "cancelled" and self._run.stop_reason == "draining":
+                # The console has not asked for this stop, and would take an end for a failure that needs no undo.
+                return
             if self._stop is not None:
                 end = describe_stopped_try(self._stop)
             self._link.post({"type": "try", "id": self.id, "writes": [], "end": self.misuse or end})

@@ -125,12 +125,12 @@ test("RetryAfter holds a key of the task while the task's other steps are still 
   expect(await isRecorded()).toBe(false);
 });
 
-test('a step keeps its RetryAfter if a drain cuts off the other steps before the task is deferred', async () => {
+test.each(['1h', null])('a step keeps its RetryAfter(%p) if a drain cuts off the other steps first', async (delay) => {
   const order = durableHandler({
     run: (_: null, { step }) =>
       Promise.all([
         step('pack', ({ signal }) => once(signal, 'abort')),
-        step('pay', () => Promise.reject(new RetryAfter('1h'))),
+        step('pay', () => Promise.reject(new RetryAfter(delay))),
       ]),
   });
   const { reeve, connect, stop } = await startReeve();

@@ -70,6 +70,11 @@ export function toDeferral({ error: { stack: _, ...error }, ...failure }: Failur
   return { ...failure, error: { ...error, code: 'deferred' }, retry: 'later' };
 }
 
+/** Whether a failure comes from a `RetryAfter` that asks for more than an ordinary retry. */
+export function asksForDelay({ retry, tryAfterMs, holdKey }: Failure): boolean {
+  return retry === 'later' || tryAfterMs !== undefined || holdKey !== undefined;
+}
+
 /** Ends an attempt whose task resumes when one of the conditions holds. */
 export function toSuspension(wake: WakeConditions): Failure {
   return { kind: 'failed', error: { code: 'suspended', message: 'The task is suspended' }, retry: 'resume', wake };
@@ -98,7 +103,7 @@ const BLAME_MS_MAX = 10_000;
 /** Reassigns a failed attempt without using up a retry if the stop signal at `signalMs` may have caused the failure. */
 export function excuseAfterSignal(result: AttemptResult, signalMs: number): AttemptResult {
   if (result.kind === 'succeeded' || result.retry !== 'policy' || result.error.code === 'timed_out') return result;
-  if (result.tryAfterMs !== undefined || result.holdKey !== undefined) return result;
+  if (asksForDelay(result)) return result;
   const isRecent = performance.now() - signalMs < BLAME_MS_MAX;
   return isRecent ? { ...result, retry: 'reassign' } : result;
 }

@@ -7,14 +7,14 @@ import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
 import { type RewoundSteps, toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { DEFERRAL_MS_MAX, limitDeferral, toBackoff } from '@reeve/tasks/retry';
-import { toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
+import { asksForDelay, toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
 import { readErrorProperties } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
 import { checkName, type StepPolicy, toStepPolicy, toStoredResult } from './arguments.ts';
 import type { Call } from './call.ts';
-import { dropOnError, isInterrupted } from './durable-waits.ts';
+import { ABORTED, dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import type { StepHold } from './journal.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
@@ -265,15 +265,15 @@ export class DurableSteps {
     }
   }
 
-  /** Defers the task, which may have to wait for other steps. Returns when the delay ends, if `thrown` has one. */
-  #defer(deferral: unknown, thrown: unknown): number | undefined {
+  /** Defers the task, which may have to wait for other steps. Returns when the delay of `thrown` ends. */
+  #defer(deferral: unknown, thrown: unknown): number {
     const { journal } = this.#replay;
     const { tryAfterMs } = toHandlerFailure(thrown);
     const dueAt = tryAfterMs === undefined ? undefined : journal.now() + Math.min(tryAfterMs, DEFERRAL_MS_MAX);
     const hold = this.#findHold(thrown);
     if (hold !== undefined) journal.permits?.hold(hold);
     this.#replay.defer(deferral, dueAt);
-    return dueAt;
+    return dueAt ?? journal.now() + this.#drawDeferralMs();
   }
 
   /**
@@ -290,10 +290,13 @@ export class DurableSteps {
   /** Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. */
   #findHold(thrown: unknown): StepHold | undefined {
     const { holdKey: key, tryAfterMs } = toHandlerFailure(thrown);
+    return key === undefined ? undefined : { key, delayMs: tryAfterMs ?? this.#drawDeferralMs() };
+  }
+
+  /** The delay of a `RetryAfter` that names none. */
+  #drawDeferralMs(): number {
     const { retry, attempt } = this.#options;
-    if (key === undefined) return undefined;
-    const deferrals = (attempt.message.deferrals ?? 0) + 1;
-    return { key, delayMs: tryAfterMs ?? backoffMs(toBackoff(retry), deferrals, Math.random) };
+    return backoffMs(toBackoff(retry), (attempt.message.deferrals ?? 0) + 1, Math.random);
   }
 
   /**
@@ -328,6 +331,10 @@ export class DurableSteps {
     const unwatch = journal.watchStep?.({ name, startedAt: begun.startedAt });
     const end = await this.#execute(execution, { step, entry });
     unwatch?.();
+    // An aborted attempt does not defer its task, so the entry keeps the delay. The attempt would not outlast the flush.
+    const isAborted = execution.stopError?.code === ABORTED.code;
+    if (isAborted && end.kind === 'threw' && asksForDelay(toHandlerFailure(end.error)))
+      return { entry: await this.#keepDelay(entry, this.#defer(end.error, end.error)) };
     // A recorded step never runs again, so its chunks are stored first.
     const failure = attempt.streams && (await attempt.streams.flush());
     if (failure !== undefined && failure.error.code !== 'stream_limit') {
@@ -420,7 +427,7 @@ export class DurableSteps {
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
       const dueAt = this.#defer(thrown, thrown);
-      if (dueAt !== undefined && !replay.isDeferred) return { entry: await this.#keepDelay(before, dueAt) };
+      if (!replay.isDeferred) return { entry: await this.#keepDelay(before, dueAt) };
       return { entry: before === entry ? entry : await replay.entries.record(before) };
     }
     const now = replay.journal.now();

@@ -3,13 +3,16 @@ import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
 import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
 import type { RecordedPayload, ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
+import { DEFERRALS_MAX } from '@reeve/tasks/retry';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
   abortError,
+  asksForDelay,
   type Failure,
   timeoutError,
   toAbortReason,
+  toDeferral,
   toFailure,
   toHandlerFailure,
   toSuspension,
@@ -341,10 +344,10 @@ export class RunningAttempt {
     this.#abort(abortError(reason));
   }
 
-  /** Sets the result, unless there is one. An aborted attempt fails with the abort error, whatever the handler returns. */
+  /** Sets the result, unless there is one. An aborted attempt fails, whatever the handler returns. */
   end(result: AttemptResult): void {
     if (this.ended) return;
-    this.#result = this.#abortError === undefined ? result : toFailure(this.#abortError);
+    this.#result = this.#abortError === undefined ? result : this.#toAbortedResult(result, this.#abortError);
     clearTimeout(this.#timeoutTimer);
     this.#progress?.stop();
     this.#output?.flush();
@@ -361,6 +364,16 @@ export class RunningAttempt {
     return new Promise((resolve) => {
       this.#resolve = resolve;
     });
+  }
+
+  /**
+   * A task that a drain has aborted runs again at once, so a `RetryAfter` still defers it. A drain must not fail a task,
+   * which rules out `useRetry` and the deferrals that `limitDeferral` refuses.
+   */
+  #toAbortedResult(result: AttemptResult, error: TaskError): Failure {
+    const { retriesLeft, deferrals = 0 } = this.message;
+    const mayDefer = error.code === 'worker_stopped' && retriesLeft !== undefined && deferrals < DEFERRALS_MAX;
+    return mayDefer && result.kind === 'failed' && asksForDelay(result) ? toDeferral(result) : toFailure(error);
   }
 
   #timeOut(error: TaskError): void {

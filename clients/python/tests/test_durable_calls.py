@@ -15,13 +15,15 @@ from typing import Any
 
 import pytest
 
-from reeve_tasks import DurableContext, durable_handler
+from reeve_tasks import DurableContext, RetryAfter, durable_handler
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.source import declare, find_site
 from reeve_tasks._durable.tries import Try, Work
+from reeve_tasks._worker.attempt import Attempt
 from reeve_tasks._worker.event_loop import HandlerLoop
+from reeve_tasks._worker.outcome import to_stopped
 from reeve_tasks._worker.run import Run
 
 ROOM = 1_000_000
@@ -287,6 +289,25 @@ def drain_during_step(outcome: Exception | None) -> list[dict[str, Any]]:
 @pytest.mark.parametrize("outcome", [None, OSError("interrupted")])
 def test_a_step_that_a_drain_has_stopped_has_not_failed(outcome: Exception | None) -> None:
     assert drain_during_step(outcome) == []
+
+
+@pytest.mark.parametrize("use_retry", [False, True])
+def test_a_step_that_a_drain_has_stopped_can_defer_its_task(use_retry: bool) -> None:
+    (end,) = drain_during_step(RetryAfter(60, key="bank", use_retry=use_retry))
+    assert (end.get("again"), end.get("tryAfterMs"), end.get("holdKey")) == ("later", 60_000, "bank")
+
+
+def test_a_drain_reports_a_deferred_try_before_it_hands_the_task_back() -> None:
+    attempt = Attempt({"taskId": "task", "fence": 1}, lambda: None)
+    attempt.post({"type": "start"})
+    attempt.answer_calls(None, {"tries": [REQUEST]})
+    attempt.stop("draining")
+    attempt.post({"type": "try", "id": REQUEST["id"], "writes": [], "end": {"again": "later"}})
+    attempt.finish(to_stopped())
+    assert attempt.list_unsent() == []
+    assert (attempt.report_calls(ROOM) or {})["tries"][0]["end"] == {"again": "later"}
+    attempt.give_up()
+    assert [part.text for part in attempt.list_unsent()] == [b'"returned":true']
 
 
 @pytest.mark.skipif(not hasattr(builtins, "ExceptionGroup"), reason="requires Python 3.11")

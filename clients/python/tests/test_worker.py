@@ -21,7 +21,7 @@ from typing import Any
 import pytest
 
 import reeve_tasks
-from reeve_tasks import Context, ReeveError, Worker, handler
+from reeve_tasks import Context, ReeveError, RetryAfter, Worker, handler
 from reeve_tasks._worker import attempt, attempts, command, event_loop, live_log, processes
 
 from . import worker_handlers
@@ -385,6 +385,22 @@ def test_the_end_of_a_drain_hands_back_all_but_at_most_once_tasks(console: Memor
             console.progress(task)
     assert {task: one.get("returned") for task, one in console.finished.items()} == {tasks[0]: True}
     assert console.saves == dict.fromkeys(tasks, "draining")
+
+
+def test_a_retry_after_at_the_end_of_a_drain_defers_its_task(console: MemoryConsole) -> None:
+    @handler
+    def limited(use_retry: bool, context: Context) -> None:
+        context.progress(0.5)
+        context.stopped.wait()
+        raise RetryAfter(60, key="bank", use_retry=use_retry)
+
+    with working(console, limited):
+        tasks = [console.add("limited", False), console.add("limited", True), console.add("limited", False, once=True)]
+        for task in tasks:
+            console.progress(task)
+    fields = ("returned", "again", "tryAfterMs", "holdKey")
+    reported = {task: [one.get(field) for field in fields] for task, one in console.finished.items()}
+    assert reported == {task: [None, "later", 60_000, "bank"] for task in tasks[:2]}
 
 
 def test_run_async_uses_the_current_loop_and_drains_when_cancelled(console: MemoryConsole) -> None:

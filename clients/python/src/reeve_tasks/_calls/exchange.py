@@ -84,6 +84,10 @@ class Exchange:
         """Whether the attempt only waits."""
         return not self._tries and any(self._awaited.values())
 
+    @property
+    def has_deferred_try(self) -> bool:
+        return any(state.end is not None and state.end[0].get("again") == "later" for state in self._tries.values())
+
     def post(self, message: Json) -> None:
         if self.is_hung:
             return

@@ -18,6 +18,7 @@ from .._errors import ReeveError, quote
 from .._json import InvalidValueError
 from .._worker.django_connections import close_django_connections, own_django_connections
 from .._worker.link import Json
+from .._worker.outcome import find_deferral
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
 from .._worker.threads import Threads, offloaded_jobs
@@ -171,9 +172,10 @@ class Try:
                 return
             self._has_ended = True
             if self._stop == "cancelled" and self._run.stop_reason == "draining":
-                # The console has not asked for this stop, and would take an end for a failure that needs no undo.
-                return
-            if self._stop is not None:
+                # The console has not asked for this stop, and would take another end for a failure that needs no undo.
+                if (end := find_deferral(end)) is None:
+                    return
+            elif self._stop is not None:
                 end = describe_stopped_try(self._stop)
             self._link.post({"type": "try", "id": self.id, "writes": [], "end": self.misuse or end})
 

@@ -11,7 +11,7 @@ from .._calls.exchange import QUIET_MESSAGES, Exchange
 from .._json import dumps
 from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
-from .outcome import to_stopped
+from .outcome import find_deferral, to_stopped
 from .part import Part, to_members
 from .task_log import log
 
@@ -104,6 +104,10 @@ class Attempt:
         with self._lock:
             if self.stop_reason is None and self._exchange is not None and self._exchange.is_hung:
                 self._is_end_held = True
+            elif self.stop_reason == "draining" and self._exchange is not None and self._exchange.has_deferred_try:
+                pass  # The console has to receive that try first, and then ends the attempt. Otherwise `give_up` does.
+            elif self.stop_reason == "draining" and (deferral := find_deferral(outcome)) is not None:
+                self.end = Part.from_failure(self._with_log(deferral))
             # Discard the result of a handler that was told to stop, because it may be partial.
             elif self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
                 self.end = Part.from_failure(self._describe_stop())

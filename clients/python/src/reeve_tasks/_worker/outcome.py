@@ -11,7 +11,7 @@ from .._codec import encode
 from .._errors import ReeveError
 from .._failures import DoNotRetry, RetryAfter
 from .._json import InvalidValueError, dumps
-from .link import Json
+from .link import Json, Outcome
 
 VALUE_BYTES_MAX = 32 * 1024 * 1024
 NESTING_MAX = 1000
@@ -44,6 +44,14 @@ def to_failure(code: str, message: str, *, is_final: bool = False) -> Json:
 def to_stopped() -> Json:
     """The console replaces it with the reason for which it has stopped the attempt."""
     return to_failure("handler_failed", "The attempt was stopped")
+
+
+def find_deferral(outcome: Outcome) -> Json | None:
+    """Returns the outcome of a `RetryAfter` as a deferral, even with `use_retry`, because a drain uses up no retry."""
+    if isinstance(outcome, bytes):
+        return None
+    asks_for_delay = outcome.get("again") == "later" or outcome.keys() & {"tryAfterMs", "retryAfter", "holdKey"}
+    return {**outcome, "again": "later"} if asks_for_delay else None
 
 
 def describe_exception(error: BaseException) -> Json:

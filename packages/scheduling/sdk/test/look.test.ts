@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { encodeRetry, type RetryRecord } from '@reeve/tasks';
 import { newTaskId, type Reeve, type TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -159,6 +160,50 @@ describe('the waiting reasons of status()', () => {
     await other.client.create(other.layout.assignmentsOf('w0'), null);
     await other.assign('w0', task.taskId);
     expect(await there.status()).toMatchObject({ workers: 1, lostWorkers: [{ workerId: 'w0', tasks: 1 }] });
+  });
+});
+
+describe('oldestWaitingSince of status()', () => {
+  const DAY_MS = 86_400_000;
+  let other: Stage;
+  let there: Reeve;
+
+  beforeEach(async () => {
+    other = await Stage.open();
+    there = await other.reeve();
+  });
+
+  async function submitTried(record: Pick<RetryRecord, 'notBefore' | 'suspended'>): Promise<void> {
+    const { taskId } = await there.submit('resize');
+    await other.client.create(other.layout.retry(taskId), encodeRetry({ attempts: 1, workersLost: 0, ...record }));
+  }
+
+  test('ignores tasks that are delayed, in a backoff or sleeping', async () => {
+    const notBefore = Date.now() + DAY_MS;
+    await there.submit('resize', null, { delayMs: DAY_MS });
+    await submitTried({ notBefore });
+    await submitTried({ notBefore, suspended: { until: notBefore } });
+    expect(await there.status()).not.toHaveProperty('oldestWaitingSince');
+    const { spec } = await (await there.submit('resize')).describe();
+    expect(await there.status()).toMatchObject({ tasks: { waiting: 4 }, oldestWaitingSince: spec.submittedAt });
+  });
+
+  test('counts from the end of a backoff', async () => {
+    const notBefore = Date.now() + DAY_MS;
+    await submitTried({ notBefore });
+    const clock = jest.spyOn(Date, 'now').mockReturnValue(notBefore + 1_000);
+    const status = await there.status().finally(() => clock.mockRestore());
+    expect(status.oldestWaitingSince).toBe(notBefore);
+  });
+
+  test('counts from a manual retry', async () => {
+    const submittedAt = Date.now() - DAY_MS;
+    const clock = jest.spyOn(Date, 'now').mockReturnValue(submittedAt);
+    const task = await there.submit('resize').finally(() => clock.mockRestore());
+    await other.finish([task.taskId], { outcome: 'failed' });
+    await task.retry();
+    const stat = await other.client.exists(other.layout.task(task.taskId));
+    expect((await there.status()).oldestWaitingSince).toBe(stat?.mtime);
   });
 });
 

@@ -1,4 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { getDueAt } from '@reeve/task-index';
 import { countSlots, describeMissingChange, type Layout, type TaskId, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
@@ -15,7 +16,7 @@ import {
 } from './overview.ts';
 import { explainStranded } from './releases.ts';
 import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
-import { sampleSpecs } from './task-records.ts';
+import { addRetries, sampleSpecs } from './task-records.ts';
 import { listBuckets, listFolders, type Running, type ScanOptions, scanAssignments } from './task-scan.ts';
 import { REASONS_MAX, type SampledWaiting, waitingReasons } from './waiting-reasons.ts';
 
@@ -80,7 +81,7 @@ export class OverviewReader {
     );
   }
 
-  /** Reads the waiting tasks of the sample, oldest first. */
+  /** Reads the waiting tasks of the sample, oldest first, and the earliest time at which one of them became due. */
   async #readWaiting(
     { names, factor }: BucketSample,
     running: Running,
@@ -94,12 +95,20 @@ export class OverviewReader {
       sampleSpecs(this.#client, this.#scan, taskIds),
       sampleSpecs(this.#client, this.#scan, taskIds.toSorted().slice(0, 1)),
     ]);
-    // An id may be much older than its task, for example that of a child or an outbox row.
-    const times = [...first, ...sampled].flatMap(({ record }) => record?.submittedAt ?? []);
-    const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
-    const waiting = sampled.flatMap(({ taskId, record: spec, weight }) =>
-      spec === undefined ? [] : [{ taskId, spec, weight: weight * factor }],
+    // The sample may omit the first task, whose extra copy counts only towards `since`.
+    const found = [...first.map((task) => ({ ...task, weight: 0 })), ...sampled].flatMap(
+      ({ record, weight, ...task }) =>
+        record === undefined ? [] : [{ ...task, spec: record, weight: weight * factor }],
     );
+    const tasks = await addRetries(this.#client, this.#scan, found);
+    const now = Date.now();
+    // An id may be much older than its task, for example that of a child or an outbox row.
+    const times = tasks.flatMap(({ spec, retry, rerunAt }) => {
+      const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
+      return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, rerunAt));
+    });
+    const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
+    const waiting = tasks.filter(({ weight }) => weight > 0);
     return { since, waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
   }
 }

@@ -53,7 +53,7 @@ export interface Overview {
   readonly counts: 'exact' | 'estimated';
   /** The queues with unfinished tasks, largest backlog first. */
   readonly queues: readonly QueueSummary[];
-  /** The submit time of the oldest sampled waiting task, in epoch milliseconds. */
+  /** When the longest-waiting sampled task became due, in epoch milliseconds. Absent if no waiting task is due. */
   readonly oldestWaitingSince?: number;
   /** Why tasks are waiting, most frequent first. At most 100 reasons. */
   readonly reasons: readonly ReasonSummary[];

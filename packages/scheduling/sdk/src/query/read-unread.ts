@@ -95,7 +95,7 @@ function toReadSpec(result: ReadResult | undefined): ReadSpec {
 }
 
 /** A manual retry rewrites the spec, so the znode's modification time is when the new run became due. */
-function findRerunTime(result: ReadResult | undefined, spec: TaskSpec | undefined): number | undefined {
+export function findRerunTime(result: ReadResult | undefined, spec: TaskSpec | undefined): number | undefined {
   if (result === undefined || !('data' in result)) return undefined;
   return runNumber(result.stat.version, spec) > 0 ? result.stat.mtime : undefined;
 }

@@ -10,6 +10,7 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
+import { findRerunTime } from './read-unread.ts';
 import { listFolders, type ScanOptions } from './task-scan.ts';
 
 /** Reads the retry records of those of the tasks that have a readable one. */
@@ -19,6 +20,22 @@ export async function readRetries(
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, RetryRecord>> {
   return toFoundById(taskIds, await new TaskStore(client, layout).readRetries(taskIds, request));
+}
+
+/** Adds its retry record to each task that has one. Lists the records first, because most waiting tasks have none. */
+export async function addRetries<Task extends { readonly taskId: TaskId }>(
+  client: Coordination,
+  scan: ScanOptions,
+  tasks: readonly Task[],
+): Promise<readonly (Task & { readonly retry?: RetryRecord })[]> {
+  if (tasks.length === 0) return [];
+  const retried = await listTaskIds(client, scan, scan.layout.retries);
+  const taskIds = tasks.map(({ taskId }) => taskId).filter((taskId) => retried.has(taskId));
+  const retries = await readRetries(client, scan, taskIds);
+  return tasks.map((task) => {
+    const retry = retries.get(task.taskId);
+    return retry === undefined ? task : { ...task, retry };
+  });
 }
 
 /** Reads the specs of those of the tasks that have a readable one, without large payloads. */
@@ -38,18 +55,22 @@ export interface Sampled<T> {
   readonly weight: number;
 }
 
+interface SampledSpec extends Sampled<TaskSpec> {
+  /** When the task was retried by hand, if it was. */
+  readonly rerunAt: number | undefined;
+}
+
 /** Reads all small specs and a sample of the large ones. The order of buckets is random enough for `taskIds`. */
 export async function sampleSpecs(
   client: Coordination,
   { layout, request }: ScanOptions,
   taskIds: readonly TaskId[],
-): Promise<readonly Sampled<TaskSpec>[]> {
+): Promise<readonly SampledSpec[]> {
   const paths = taskIds.map((taskId) => layout.task(taskId));
-  return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => ({
-    taskId: taskIds[at] as TaskId,
-    record: findValue(toSpecResult(result)),
-    weight,
-  }));
+  return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => {
+    const record = findValue(toSpecResult(result));
+    return { taskId: taskIds[at] as TaskId, record, weight, rerunAt: findRerunTime(result, record) };
+  });
 }
 
 /** Like `sampleSpecs`, for final statuses. */

@@ -1,9 +1,9 @@
 import type { Coordination } from '@reeve/client';
-import { BLOB_WAIT, type TaskId, type TaskSpec, type WaitingReason } from '@reeve/tasks';
+import { BLOB_WAIT, type RetryRecord, type TaskId, type TaskSpec, type WaitingReason } from '@reeve/tasks';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
-import { listTaskIds, readRetries } from './task-records.ts';
+import { listTaskIds } from './task-records.ts';
 import type { Running, ScanOptions } from './task-scan.ts';
 import { buildExplainer, NO_PRIMARY, readWaitingFacts } from './waiting-facts.ts';
 
@@ -21,6 +21,7 @@ const GROUP_PREFIXES: Readonly<Record<string, string>> = {
 export interface Waiting {
   readonly taskId: TaskId;
   readonly spec: TaskSpec;
+  readonly retry?: RetryRecord;
 }
 
 /** A waiting task of a sample. */
@@ -71,21 +72,9 @@ export async function reasonOfEach(
 ): Promise<readonly (Reason & Pick<Group, 'dueAt'>)[]> {
   if (waiting.length === 0) return [];
   if (primary === undefined) return waiting.map(() => ({ ...NO_PRIMARY, dueAt: 0 }));
-  const { layout } = scan;
   const specs = waiting.map(({ spec }) => spec);
-  const [retried, cancels] = await Promise.all([
-    listTaskIds(client, scan, layout.retries),
-    listTaskIds(client, scan, layout.cancels),
-  ]);
-  const retries = await readRetries(
-    client,
-    scan,
-    waiting.map(({ taskId }) => taskId).filter((taskId) => retried.has(taskId)),
-  );
-  const tasks = waiting.map(({ taskId, spec }) => {
-    const retry = retries.get(taskId);
-    return { taskId, spec, ...(retry && { retry }), ...(cancels.has(taskId) && { cancel: 'requested' as const }) };
-  });
+  const cancels = await listTaskIds(client, scan, scan.layout.cancels);
+  const tasks = waiting.map((task) => ({ ...task, ...(cancels.has(task.taskId) && { cancel: 'requested' as const }) }));
   const facts = await readWaitingFacts(client, scan, {
     tasks,
     workers,

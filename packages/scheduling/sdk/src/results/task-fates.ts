@@ -3,6 +3,7 @@ import { TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { MembershipReader } from '../query/membership-reader.ts';
 import type { TaskState } from '../query/task-filter.ts';
+import { addRetries } from '../query/task-records.ts';
 import { type Running, type ScanOptions, scanAssignments } from '../query/task-scan.ts';
 import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
 
@@ -54,8 +55,12 @@ async function readUnfinishedFates(
   }
   if (waiting.length === 0) return fates;
   const members = new MembershipReader(client, scan.layout, scan.request);
-  const [workers, primary] = await Promise.all([members.workers(), members.primary()]);
-  const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
+  const [workers, primary, tasks] = await Promise.all([
+    members.workers(),
+    members.primary(),
+    addRetries(client, scan, waiting),
+  ]);
+  const reasons = await reasonOfEach(client, scan, { waiting: tasks, workers, running, primary });
   const messages = reasons.map(({ message }) => message);
   return [
     ...fates,

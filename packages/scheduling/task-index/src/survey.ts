@@ -72,7 +72,7 @@ export function surveyRows(rows: IndexRows, now: number): Survey {
 
 function countInto(
   { delayed, handedBack, since, oldest }: Tallies,
-  { columns: { ids, cell, at, suspended }, cells: { state, kind } }: IndexRows,
+  { columns: { ids, cell, at, suspended, dueAfterMs }, cells: { state, kind } }: IndexRows,
   { from, to, now }: RowSpan & { readonly now: number },
 ): void {
   const { waiting, running } = STATE_NUMBERS;
@@ -89,7 +89,9 @@ function countInto(
       delayed[of] = (delayed[of] as number) + 1;
       continue;
     }
-    const readyAt = Math.max(readTimestamp(ids, row * WORDS), notBefore);
+    // The id is older than the run after a manual retry, and may be for a child or an outbox row.
+    const dueAt = readTimestamp(ids, row * WORDS) + Math.round((dueAfterMs[row] as number) || 0);
+    const readyAt = Math.max(dueAt, notBefore);
     if (readyAt >= (since[of] as number)) continue;
     since[of] = readyAt;
     oldest[of] = row;

@@ -464,6 +464,17 @@ test('a survey separates ready from delayed tasks', () => {
   expect(surveyRows(index.rows, NOW + 1)).toMatchObject({ counts: { waiting: 2, running: 1 }, open: [open] });
 });
 
+test.each([
+  ['its submit, however old its id is', NOW, undefined],
+  ['a manual retry', NOW - 3_600_000, NOW],
+])('a survey counts the wait of a task from %s', (_, submittedAt, rerunAt) => {
+  const index = new TaskIndex();
+  const taskId = idOf(1, NOW - 3_600_000);
+  index.submitted(taskId);
+  index.learnSpec(taskId, specOf('a', { submittedAt }), rerunAt);
+  expect(surveyRows(index.rows, NOW + 1).open).toMatchObject([{ ready: 1, readySince: NOW }]);
+});
+
 test('rates count each task once, at the time of the event', () => {
   const index = new TaskIndex();
   const taskId = idOf(1, NOW - 60_000);

@@ -51,6 +51,21 @@ test('a parent with a record goes to a worker of version 1.2 only while no later
   expect(plan()).toEqual([['new', undefined]]);
 });
 
+test.each<[string, WakeConditions, (tree: FakeTree) => void, number]>([
+  ['the end of its sleep', { until: 5_500 }, () => {}, 5_500],
+  ['its signal', { signals: ['approve'] }, (tree) => signal(tree, 'approve'), 5_000],
+  ['the end of its child', { anyOf: [first] }, (tree) => finish(tree, first), 5_000],
+])('survey() counts the wait of a woken task from %s', (_, conditions, wake, readySince) => {
+  const tree = startParent();
+  suspend(tree, conditions);
+  tree.worker('w', { phase: 'draining' });
+  tree.plan(5_000);
+  wake(tree);
+  tree.plan(6_000);
+  const survey = tree.state.statistics.survey().find(({ queue }) => queue === 'default');
+  expect(survey).toMatchObject({ ready: 1, readySince });
+});
+
 describe('a task that is handed back for a changed() call', () => {
   const countBlocked = (tree: FakeTree) =>
     tree.state.statistics

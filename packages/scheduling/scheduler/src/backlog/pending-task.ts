@@ -130,6 +130,7 @@ class Details {
   wasRead = false;
   isRetryInherited = false;
   slotSince: number | undefined = undefined;
+  wokenAt = 0;
   isParent = false;
 }
 
@@ -242,7 +243,12 @@ export class PendingTask {
 
   /** When it began to wait for a worker. */
   get readySince(): number {
-    return Math.max(this.submittedAt, this.notBefore);
+    return Math.max(this.submittedAt, this.notBefore, this.#details.wokenAt);
+  }
+
+  /** Records the end of a suspension: its timer, or `now` if something else has woken it. */
+  markWoken(now: number): void {
+    PendingTask.#edit(this).wokenAt = Math.min(this.notBefore, now);
   }
 
   /** When it is due, in milliseconds since the epoch; 0 without a delay. */

@@ -34,6 +34,7 @@ interface WaitingTasksOptions {
 export class WaitingTasks {
   readonly suspended = new SuspendedTasks({
     find: (taskId) => this.#cluster.task(taskId),
+    now: () => this.#clock.now,
     onWake: (view) => this.update(view),
   });
   readonly #cluster: ClusterState;

@@ -16,6 +16,7 @@ const NO_WAITS: Waits = { signals: [], anyOf: [], allOf: [] };
 
 export interface SuspendedTasksOptions {
   readonly find: (taskId: TaskId) => TaskView | undefined;
+  readonly now: () => number;
   /** Called when a task is ready to enter the backlog. */
   readonly onWake: (view: TaskView) => void;
 }
@@ -114,6 +115,7 @@ export class SuspendedTasks {
   }
 
   #wake(task: PendingTask): void {
+    task.markWoken(this.#options.now());
     this.remove(task);
     const view = this.#options.find(task.taskId);
     if (view?.phase === 'waiting') this.#options.onWake(view);

@@ -97,7 +97,7 @@ describe('with a primary and a worker', () => {
       slots: 2,
       tasks: { waiting: 10, running: 1, failed: 1 },
       reasons: [
-        { code: 'next_in_line', tasks: 5 },
+        { code: 'next_in_line', message: 'in line for 1 free slot', tasks: 5 },
         { code: 'queue_not_served', tasks: 5 },
       ],
     });

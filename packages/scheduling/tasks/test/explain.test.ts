@@ -129,12 +129,7 @@ describe('explainWaiting()', () => {
       [idle],
       'no worker that could run it offers 2048 MiB of memory: none declares its memory per task with --memory',
     ],
-    [
-      'next_in_line',
-      { spec: specOf({ on: { zone: 'a' } }) },
-      [busy, inZone('a')],
-      'a slot is free: it is about to be assigned',
-    ],
+    ['next_in_line', { spec: specOf({ on: { zone: 'a' } }) }, [busy, idle, inZone('a')], 'in line for 2 free slots'],
     [
       'workers_draining',
       plain,
@@ -167,7 +162,16 @@ describe('explainWaiting()', () => {
       [held, held],
       'all 4 slots are held by parents of waiting tasks, which is a deadlock if they wait for their children; add workers, or give the children a queue with its own workers',
     ],
-    ['next_in_line', plain, [busy, idle], 'a slot is free: it is about to be assigned'],
+    ['next_in_line', plain, [busy, idle], 'in line for 2 free slots'],
+    [
+      'next_in_line',
+      plain,
+      [
+        { ...busy, assigned: 5 },
+        { ...idle, assigned: 1 },
+      ],
+      'in line for 1 free slot',
+    ],
     [
       'next_in_line',
       { spec: specOf({ keys: ['serial:a'] }) },
@@ -198,7 +202,7 @@ describe('explainWaiting()', () => {
       'next_in_line',
       { spec: specOf({ keys: ['customer:42'] }) },
       [idle],
-      'a slot is free: it is about to be assigned, unless the limit of a key is reserved for an earlier task',
+      'in line for 2 free slots; the limit of a key may be reserved for an earlier task',
     ],
   ])('%s', (code, task, workers, message) => {
     expect(explainWaiting(task, workers, NOW)).toEqual({ code, message });

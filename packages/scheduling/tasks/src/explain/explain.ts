@@ -393,7 +393,8 @@ function describeCapacity(task: WaitingTask, workers: readonly BusyWorker[]): Wa
   const serialKey = isBusy ? undefined : spec.keys?.find((key) => isSerialKey(key) && !keptKeys.includes(key));
   if (serialKey !== undefined)
     return { code: 'next_in_line', message: `starts when any earlier tasks with key ${serialKey} have finished` };
-  if (!isBusy) return { code: 'next_in_line', message: freeSlotMessage(spec, retry) };
+  const free = withSlot.reduce((sum, { record, assigned }) => sum + record.slots - assigned, 0);
+  if (!isBusy) return { code: 'next_in_line', message: freeSlotMessage(task, free) };
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;
   const isHeld = accepting.every(({ record, parents = 0 }) => parents >= record.slots);
   if (isHeld) return { code: 'slots_held_by_parents', message: `${which} ${HELD_BY_PARENTS}` };
@@ -402,13 +403,13 @@ function describeCapacity(task: WaitingTask, workers: readonly BusyWorker[]): Wa
   return { code: 'slots_busy', message: `${which} busy` };
 }
 
-/** Names what else the primary may wait for. Only the primary knows its reservations. */
-function freeSlotMessage({ unique, needs, keys = [] }: TaskSpec, retry: RetryRecord | undefined): string {
+/** Promises no slot: more tasks may be in line than slots are free, and only the primary knows their order and its reservations. */
+function freeSlotMessage({ spec: { unique, needs, keys = [] }, retry }: WaitingTask, free: number): string {
   if (unique?.follows !== undefined && retry === undefined)
     return `starts when task ${unique.follows}, which had its deduplication key, has finished`;
-  const message = 'a slot is free: it is about to be assigned';
-  if (needs !== undefined) return `${message}, unless its resources are reserved for an earlier task`;
-  return keys.every(isSerialKey) ? message : `${message}, unless the limit of a key is reserved for an earlier task`;
+  const message = `in line for ${free} free ${free === 1 ? 'slot' : 'slots'}`;
+  if (needs !== undefined) return `${message}; its resources may be reserved for an earlier task`;
+  return keys.every(isSerialKey) ? message : `${message}; the limit of a key may be reserved for an earlier task`;
 }
 
 const HELD_BY_PARENTS =

@@ -53,16 +53,27 @@ export async function explainUnknownRow(
   );
 }
 
-/** Repeats the read of a task while its id may be that of a waiting row. After a few seconds, it rejects as `read` does. */
-export function readOnceRelayed<T>(read: () => Promise<T>, timeoutMs = RELAY_WAIT_MS_MAX): Promise<T> {
-  const giveUpAt = performance.now() + Math.min(timeoutMs, RELAY_WAIT_MS_MAX);
-  return retry(read, {
+/**
+ * Repeats the read of a task while its id may be that of a waiting row. After a few seconds, it rejects as `read` does.
+ * The slowest read does not count towards them: it may have waited for the coordinators, without which no relay can submit.
+ */
+export function readOnceRelayed<T>(read: () => Promise<T>, timeoutMs = Number.POSITIVE_INFINITY): Promise<T> {
+  const startedAt = performance.now();
+  let slowestMs = 0;
+  const timedRead = () => {
+    const readAt = performance.now();
+    return read().finally(() => {
+      slowestMs = Math.max(slowestMs, performance.now() - readAt);
+    });
+  };
+  return retry(timedRead, {
     backoff: RELAY_POLL,
     onError: (error, { waitMs }) => {
       // While history is down, every id without a task in the tree fails with `history_unavailable`.
       const mayBePending =
         error instanceof ReeveError &&
         (error.facts.reason === 'outbox_pending' || error.code === 'history_unavailable');
+      const giveUpAt = startedAt + Math.min(timeoutMs, RELAY_WAIT_MS_MAX + slowestMs);
       if (!mayBePending || performance.now() + waitMs > giveUpAt) throw error;
     },
   });

@@ -1,6 +1,14 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { initialise } from '@reeve/task-store';
-import { encodeAssignment, encodeStatus, FIRST_ATTEMPT, newTaskId, type TaskId, type TaskSpec } from '@reeve/tasks';
+import {
+  encodeAssignment,
+  encodeHistoryRecord,
+  encodeStatus,
+  FIRST_ATTEMPT,
+  newTaskId,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
@@ -50,6 +58,30 @@ describe('after a restore, the primary', () => {
     for (const taskId of [waiting, running, started, delayed])
       expect(await stage.stands(taskId, 'lost')).toMatchObject(RESTORED);
     await (await stage.worker('new')).has(repeatable, later);
+  });
+
+  test("assigns nothing to the backup's workers, also in a later term", async () => {
+    const stage = await open();
+    const old = await stage.worker('old', { slots: 99 });
+    await restore(stage);
+    const worker = await stage.worker('new', { slots: 4 });
+    const taskIds: TaskId[] = [];
+    for (const masterId of ['first', 'second']) {
+      taskIds.push(await stage.submit(), await stage.submit(ONCE));
+      const master = await stage.master(masterId);
+      for (const taskId of taskIds) await stage.stands(taskId, 'running');
+      expect([...(await old.store.assigned())]).toEqual([]);
+      await worker.has(...taskIds);
+      await master.stop();
+    }
+  });
+
+  test('assigns tasks in a tree that was then copied to coordinators with lower zxids', async () => {
+    const stage = await open();
+    const recorded = encodeHistoryRecord({ zxid: 10 ** 13, at: Date.now() - 3_600_000 });
+    await stage.client.create(stage.layout.restored, recorded);
+    await stage.master('first');
+    await (await stage.worker('new')).has(await stage.submit());
   });
 
   test("finishes a task of the backup as lost when a worker's handler makes it at-most-once", async () => {

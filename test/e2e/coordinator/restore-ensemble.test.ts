@@ -48,6 +48,7 @@ test('an ensemble is restored twice from one backup while its master, worker and
   const app = await connect({ connect: ensemble.connect });
   atTestEnd(() => app.close());
   await eventually(async () => (await app.status()).primary, { what: 'a primary is elected', deadlineMs: 60_000 });
+  await eventually(async () => (await app.workers())[0], { what: 'the worker registers' });
   const repeatable = await app.submit('fence', null, { delay: '1h' });
   const once = await app.submit('fence', null, { delay: '1h', once: true });
   await run('coordinator', 'backup', '--connect', ensemble.connect, '--out', backup);
@@ -65,6 +66,7 @@ test('an ensemble is restored twice from one backup while its master, worker and
   for (const _ of ['first', 'second']) {
     await restoreEnsemble(ensemble, backup);
     const after = await tokens();
+    expect(await repeatable.finished()).toMatchObject({ attempts: 1 });
     expect(after.fence).toBeGreaterThan(before.fence);
     expect(after.epoch).toBeGreaterThan(before.epoch);
     const lost = JSON.parse(await run('tasks', 'list', '--state', 'lost', '--json', ...common));

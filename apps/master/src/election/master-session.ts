@@ -393,6 +393,7 @@ export class MasterSession {
       state,
       store,
       assigner,
+      restore,
       specs: this.#specs,
       reader: this.#reader,
       limitsFollower: this.#limits,

@@ -79,6 +79,11 @@ export class RestoreGuard {
     return guard;
   }
 
+  /** Whether a znode came with the backup. The time matters once the tree is migrated to coordinators with lower zxids. */
+  isFromBackup({ czxid, ctime }: { readonly czxid: number; readonly ctime: number }): boolean {
+    return czxid < this.#restore.zxid && ctime <= this.#restore.at;
+  }
+
   /** Whether `screen` must see these decisions. */
   suspects(decisions: readonly Decision[]): boolean {
     return decisions.some((decision) => this.#isSuspect(decision));

@@ -29,6 +29,7 @@ import type { KeySweeper } from '../controllers/key-sweeper.ts';
 import { surveyReleases } from '../controllers/release-survey.ts';
 import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
+import type { RestoreGuard } from '../restore/restore-guard.ts';
 import type { Assigner } from './assigner.ts';
 import type { Limits, LimitsFollower } from './limits-follower.ts';
 import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
@@ -81,6 +82,8 @@ export interface SchedulerOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
+  /** Undefined unless the namespace was restored from a backup. */
+  readonly restore: RestoreGuard | undefined;
   readonly specs: SpecCache;
   readonly reader: SpecReader;
   readonly limitsFollower: LimitsFollower;
@@ -101,6 +104,7 @@ export class Scheduler {
   readonly #state: SchedulerState;
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
+  readonly #restore: RestoreGuard | undefined;
   readonly #specs: SpecCache;
   readonly #reader: SpecReader;
   readonly #limitsFollower: LimitsFollower;
@@ -135,6 +139,7 @@ export class Scheduler {
     this.#state = state;
     this.#store = store;
     this.#assigner = assigner;
+    this.#restore = options.restore;
     this.#specs = specs;
     this.#reader = options.reader;
     this.#limitsFollower = options.limitsFollower;
@@ -376,7 +381,10 @@ export class Scheduler {
         "cannot read a worker's registration; ignoring the worker",
       );
     }
-    if (found?.kind !== 'found' || this.#state.workers.learn(worker, found.value) === 'known') return;
+    if (found?.kind !== 'found') return;
+    // No session survives a restore. Like any disconnected worker, it keeps its assignments until its session expires.
+    const phase = this.#restore?.isFromBackup(found) ? 'draining' : found.value.phase;
+    if (this.#state.workers.learn(worker, { ...found.value, phase }) === 'known') return;
     const { slots, queues, handlers } = found.value;
     const facts = { workerId, slots, queues, handlers: handlers.length, epoch: this.#store.epoch };
     this.#logger.info({ event: 'worker_joined', ...facts }, 'worker joined');

@@ -26,6 +26,10 @@ test('the generated roles let workers submit child tasks', () => {
   expect(JSON.parse(files.get('roles.json') ?? '').submitter).toContain('sasl:worker');
 });
 
+test('a generated coordinator refuses to create the cluster without its roles', () => {
+  expect(files.get('a/zoo.cfg')).toContain('\nreeve.requireAclAt=/reeve\n');
+});
+
 test('a generated coordinator accepts a connection for each HTTP worker of a console', () => {
   expect(files.get('a/zoo.cfg')).toContain('\nmaxClientCnxns=0\n');
 });

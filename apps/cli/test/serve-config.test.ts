@@ -108,6 +108,15 @@ test('generateZooCfg() describes a member with TLS, and leaves memory for the ot
   });
 });
 
+test.each([
+  ['', undefined],
+  ['roles: { operator: ["digest:a:b"] }', '/shop'],
+  ['roles: { operator: ["world:anyone"] }', undefined],
+])('generateZooCfg() with %j requires an ACL at %s', async (roles, requireAclAt) => {
+  const { config } = await load(`root: /shop\nauth: digest:a:b\n${roles}`);
+  expect(parseConfigText(generateZooCfg(config, 1024 * 2 ** 20)).config).toMatchObject({ requireAclAt });
+});
+
 test('the published JSON Schema accepts a valid file and rejects an unknown key', () => {
   const published = JSON.parse(readFileSync('deploy/reeve.schema.json', 'utf8'));
   expect(published).toEqual(createJsonSchema());

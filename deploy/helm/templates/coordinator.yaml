@@ -12,6 +12,9 @@ ssl.clientAuth=none
 {{- else }}
 clientPort=2181
 {{- end }}
+{{- if .Values.roles.secretName }}
+reeve.requireAclAt={{ .Values.root }}
+{{- end }}
 {{- if gt (int .Values.coordinator.replicas) 1 }}
 quorumListenOnAllIPs=true
 {{- range $index, $host := include "reeve.coordinatorHosts" . | splitList "," }}

@@ -6,7 +6,29 @@
 {{- end }}
 {{- $_ := set $pod "env" $env }}
 {{- /* Workers submit child tasks and workflow steps, so they are submitters too. */}}
+{{- $create := join "\n" (list
+  "code=0; reeve znode ls \"$REEVE_ROOT\" >/dev/null || code=$?"
+  "if [ $code = 3 ]; then"
+  "  node -p 'const e = process.env; JSON.stringify({ operator: [e.REEVE_AUTH], master: [e.MASTER], worker: [e.WORKER], submitter: [e.SUBMITTER, e.WORKER] })' >/tmp/roles.json"
+  "  reeve access apply --roles /tmp/roles.json"
+  "elif [ $code != 0 ]; then exit $code; fi") }}
+{{- if not $.Values.zookeeper }}
+{{- /* No hook, because "helm --wait" and Argo CD run hooks only once the pods are ready, and those wait for the roles. */}}
+{{- $first := dict "root" $ "component" "create" "values" dict "role" "operator" "command" $pod.command "args" (list $create) "env" $env }}
+{{- $template := include "reeve.pod" $first }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- /* The template of a Job is immutable, so a changed one needs a new name. */}}
+  {{- include "reeve.metadata" (set $first "component" (printf "create-%s" (sha256sum $template | trunc 8))) | nindent 2 }}
+spec:
+  backoffLimit: 20
+  template:
+    {{- $template | nindent 4 }}
+---
+{{- end }}
 {{- $_ = set $pod "args" (list (join "\n" (list
+  $create
   "reeve access grant operator \"$REEVE_AUTH\""
   "reeve access grant master \"$MASTER\""
   "reeve access grant worker \"$WORKER\""

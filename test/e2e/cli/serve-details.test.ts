@@ -188,3 +188,14 @@ test('three members apply their roles, and one without a quorum is alive but not
   expect((await fetch(`${first?.url}/healthz?check=live`)).status).toBe(200);
   await first?.process.stop(WAIT_MS);
 });
+
+test("reeve serve leaves a new cluster uncreated while the coordinator rejects the operator's login", async () => {
+  const [operator, master] = ['operator', 'master'].map((role) => `digest:${role}:secret`);
+  const config = { roles: { operator: [operator], master: [master] }, dataDir: 'data', coordinator: { port: 0 } };
+  const text = JSON.stringify({ ...config, auth: master, console: { auth: 'sasl:operator:wrong' } });
+  const file = write(temporaryDirectory(), 'reeve.json', text);
+  const server = new TestProcess(reeve('serve', '--http-port', '0', '--config', file), {});
+  const [first] = await server.line(/"role":"primary"|its roles have not been applied/, WAIT_MS);
+  expect(first).toBe('its roles have not been applied');
+  await server.stop(WAIT_MS);
+});

@@ -1,5 +1,7 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { freePort, startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 import { authOf } from './stage.ts';
 
@@ -18,4 +20,28 @@ test('under roles, a worker and an agent that start before the first master wait
   await startProcess(reeve('master'), { ...as('master'), ready: /primary/ });
   await operate('submit', '--wait', '--', 'true');
   await agent.line(/Agent registered/);
+}, 180_000);
+
+test('with reeve.requireAclAt, processes that start before the roles wait, and one with the wrong role never registers', async () => {
+  const [directory, port] = [temporaryDirectory(), await freePort()];
+  const [config, roles] = [join(directory, 'zoo.cfg'), join(directory, 'roles.json')];
+  const listener = `clientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false`;
+  writeFileSync(config, `dataDir=${directory}/data\n${listener}\nreeve.requireAclAt=/reeve\n`);
+  const holders = ['operator', 'master', 'worker', 'submitter'].map((role) => [role, [authOf(role)]]);
+  writeFileSync(roles, JSON.stringify(Object.fromEntries(holders)));
+  await startProcess(reeve('coordinator', '--config', config), { ready: /coordinator started/i });
+  const run = (role: string, ...words: readonly string[]) =>
+    new TestProcess(reeve(...words), { env: { REEVE_CONNECT: `127.0.0.1:${port}`, REEVE_AUTH: authOf(role) } });
+
+  const stranger = run('submitter', 'worker', '--commands');
+  const master = run('master', 'master');
+  const worker = run('worker', 'worker', '--commands');
+  const grant = run('operator', 'access', 'grant', 'operator', authOf('operator'));
+  expect(await grant.exited).toMatchObject({ code: 5 });
+  for (const process of [stranger, master, worker, grant]) await process.line(/reeve access apply --roles/);
+
+  expect(await run('operator', 'access', 'apply', '--roles', roles).exited).toMatchObject({ code: 0 });
+  await master.line(/primary/);
+  expect(await run('submitter', 'submit', '--wait', '--', 'true').exited).toMatchObject({ code: 0 });
+  expect(await stranger.exited).toMatchObject({ code: 5 });
 }, 180_000);

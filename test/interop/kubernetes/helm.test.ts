@@ -219,6 +219,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
 
   (canRunPods ? describe : describe.skip)('as local processes with TLS and roles', () => {
     let pods: LocalPods;
+    let beforeHook: { readonly printed: string };
     const submit = (...words: readonly string[]) =>
       pods.exec('reeve-console-0', 'reeve', 'submit', ...words, '--queue', 'mail.out', '--payload', '"Ada"', '--wait');
 
@@ -241,7 +242,16 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
       ];
       pods = new LocalPods([...render(SECURED), ...secrets], { 'handlers.ts': HANDLERS });
       await pods.start();
+      beforeHook = await pods.exec('reeve-console-0', 'reeve', 'access', 'check', 'digest:worker:secret', '--json');
       expect(await pods.exec('reeve-roles-0')).toMatchObject({ code: 0 });
+    });
+
+    test('has its roles in effect once the pods are ready, before the hook has run', () => {
+      expect(JSON.parse(beforeHook.printed)).toMatchObject({
+        state: 'in effect',
+        roles: ['worker', 'submitter'],
+        open: 0,
+      });
     });
 
     test('runs a task with a child as a non-root user, and refuses a client without credentials', async () => {

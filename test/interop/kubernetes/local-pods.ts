@@ -37,12 +37,17 @@ export class LocalPods {
     this.#terminal = new Terminal({ WORLD: this.#world, CHECKOUT: checkout, NODE: process.execPath }, TIMEOUT_MS);
   }
 
-  /** Starts the pods of all workloads at once, and waits until their probes succeed. */
+  /** Like `helm install --wait`: starts the pods of all workloads but the hooks, and waits until their probes succeed. */
   async start(): Promise<void> {
     await this.#type(`. ${quote(fileURLToPath(new URL('node.sh', import.meta.url)))} && create_node`);
     for (const manifest of this.#manifests) await this.#create(manifest);
     const servers = [...this.#pods.values()].filter(({ spec }) => spec.containers[0].readinessProbe !== undefined);
     for (const { name } of servers) await this.startContainer(name);
+    for (const { kind, metadata } of this.#manifests) {
+      if (kind !== 'Job' || metadata.annotations?.['helm.sh/hook'] !== undefined) continue;
+      const succeeds = async () => (await this.exec(`${metadata.name}-0`)).code === 0;
+      await eventually(succeeds, { what: `${metadata.name} succeeds`, deadlineMs: TIMEOUT_MS });
+    }
     for (const { name } of servers) await this.waitUntilReady(name);
   }
 

@@ -107,6 +107,7 @@ ssl.clientAuth=none
 authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 java.security.auth.login.config=/etc/reeve/jaas.conf
 sessionRequireClientSASLAuth=true
+reeve.requireAclAt=/reeve
 ${MEMBERSHIP_SETTINGS.join('\n')}
 maxClientCnxns=0
 admin.enableServer=false

@@ -2,10 +2,10 @@ import { AccessStore, openAt, ROLES } from '@reeve/access';
 import { type Backoff, ignoreCodes, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type Client, connect as connectClient } from '@reeve/client';
-import { ensurePath, Mutex } from '@reeve/recipes';
+import { Mutex } from '@reeve/recipes';
 import { connect as connectReeve } from '@reeve/sdk/reeve';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
-import { parentPath } from '@reeve/wire';
+import { createRootWithRoles } from '../ensure-root.ts';
 import { parseMemory } from '../input/memory.ts';
 import { clientTls } from '../input/tls-files.ts';
 import type { Settings } from '../settings.ts';
@@ -24,15 +24,8 @@ interface SetupOptions extends Pick<Settings, 'connect' | 'root' | 'auth' | 'tls
 
 /** Creates the root of a new cluster with its roles in effect, so that the components never create an open znode. */
 export function createCluster(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
-  const { root, logger, signal } = options;
-  const create = async (client: Client) => {
-    if ((await client.exists(root, { signal })) !== undefined) return;
-    if (parentPath(root) !== '/') await ensurePath(client, parentPath(root));
-    if ((await new AccessStore(client, root).create(roles, { signal })) === 'created')
-      logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
-  };
   // A wrong operator password must not keep the masters of an existing cluster from starting. `setUpCluster` reports it.
-  return retrySetup(() => withClient(options, create).catch(ignoreCodes('auth_failed', 'no_auth')), options);
+  return retrySetup(() => createRoot(roles, options).catch(ignoreCodes('auth_failed', 'no_auth')), options);
 }
 
 /** Grants the configured roles and creates the namespaces. It only adds, so all members can run it at every start. */
@@ -50,8 +43,13 @@ export function setUpCluster(
     }
   };
   // Members that start together take turns, or one could apply the roles that another has only partly granted.
-  const setUpAlone = () =>
-    withClient(options, (client) => new Mutex(client, { path: `${root}/locks/serve-setup` }).run(setUp, { signal }));
+  const setUpAlone = async () => {
+    // The lock needs the root, which `createCluster` has not created if the operator's login was rejected.
+    if (roles !== undefined) await createRoot(roles, options);
+    await withClient(options, (client) =>
+      new Mutex(client, { path: `${root}/locks/serve-setup` }).run(setUp, { signal }),
+    );
+  };
   return retrySetup(setUpAlone, options);
 }
 
@@ -70,6 +68,14 @@ async function withClient(options: SetupOptions, work: (client: Client) => Promi
   const { connect: servers, root, auth, tls } = options;
   const client = await openAt(root, (aclOf) => connectClient({ servers, auth, ...clientTls(tls), aclOf }));
   await work(client).finally(() => client.close());
+}
+
+function createRoot(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
+  const { root, logger, signal } = options;
+  return withClient(options, async (client) => {
+    if ((await createRootWithRoles(client, { root, roles, signal })) === 'created')
+      logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
+  });
 }
 
 function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<void> {

@@ -32,7 +32,7 @@ export function generateZooCfg(config: ServeConfig, machineBytes: number): TextO
 
 /** The zoo.cfg keys that follow from other keys of the configuration. */
 export function deriveSettings(config: ServeConfig): Settings {
-  const { members = [] } = config;
+  const { members = [], roles, root } = config;
   const { logDir, memoryLimit, tick, jaas, superUser, ensembleSecretFile } = config.coordinator || {};
   const settings: Settings = {
     dataDir: locateData(config).dataDir,
@@ -42,6 +42,8 @@ export function deriveSettings(config: ServeConfig): Settings {
     ...deriveListener(config),
     ...Object.fromEntries(members.map((member) => [`server.${member.id}`, formatMember(member)])),
     'reeve.ensembleSecretFile': ensembleSecretFile,
+    // If everyone is an operator, the roles themselves give the root an open ACL.
+    'reeve.requireAclAt': roles === undefined || roles.operator?.includes('world:anyone') ? undefined : root,
     ...(jaas !== undefined && {
       'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
       'java.security.auth.login.config': jaas,

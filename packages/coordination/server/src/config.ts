@@ -86,6 +86,8 @@ export interface CoordinatorConfig {
   readonly digestAlgorithm: string;
   /** Whether ACLs are enforced (`skipACL`). */
   readonly accessLists: 'checked' | 'skipped';
+  /** A path that cannot be created with an open ACL (`reeve.requireAclAt`). */
+  readonly requireAclAt: string | undefined;
   /** The error for `reconfig` requests. `unimplemented` means enabled, and is returned only by a standalone server. */
   readonly reconfiguration: 'unimplemented' | 'reconfig_disabled';
   /** Above this many outstanding writes, connections that have one are paused (`globalOutstandingLimit`). */
@@ -154,6 +156,7 @@ export function coordinatorConfig(given: GivenConfig): CoordinatorConfig {
     quotas: 'counted',
     digestAlgorithm: 'sha1',
     accessLists: 'checked',
+    requireAclAt: undefined,
     reconfiguration: 'reconfig_disabled',
     writesMax: replicaDefaults.writesMax,
     requestsMax: undefined,

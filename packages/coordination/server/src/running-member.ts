@@ -119,6 +119,7 @@ async function replicaOptions(config: CoordinatorConfig, logger: Logger): Promis
     superDigest: config.superDigest,
     quotas: config.quotas,
     accessLists: config.accessLists,
+    requireAclAt: config.requireAclAt,
     // A standalone server cannot be reconfigured, even with `reconfigEnabled`.
     reconfiguration:
       config.ensemble !== undefined && config.reconfiguration === 'unimplemented' ? 'offered' : config.reconfiguration,

@@ -1,3 +1,4 @@
+import { validatePath } from '@reeve/wire';
 import { ignoredKeys } from './ignored-keys.ts';
 import {
   anything,
@@ -77,6 +78,10 @@ export const supportedKeys = {
   diskReserveInMb: integer('megabytes (0: no reserve)', 0),
   enforceQuota: trueOrFalse,
   skipACL: skipAcl,
+  'reeve.requireAclAt': key(
+    (path) => (validatePath(path) === undefined ? path : undefined),
+    'must be the path of a znode, such as /reeve',
+  ),
   reconfigEnabled: trueOrFalse,
   ...throttleKeys,
   ...operatorKeys,

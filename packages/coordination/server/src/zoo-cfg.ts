@@ -264,6 +264,7 @@ function buildConfig({ values, open }: ZooCfgParser, { address, ensemble }: Topo
     digestAlgorithm: values['DigestAuthenticationProvider.digestAlg'],
     quotas: pick(values.enforceQuota, { yes: 'enforced', no: 'counted' }),
     accessLists: pick(values.skipACL, { yes: 'skipped', no: 'checked' }),
+    requireAclAt: values['reeve.requireAclAt'],
     reconfiguration: pick(values.reconfigEnabled, { yes: 'unimplemented', no: 'reconfig_disabled' }),
     reapIntervalMs: values['znode.container.checkIntervalMs'],
     containerNeverUsedMs: values['znode.container.maxNeverUsedIntervalMs'],

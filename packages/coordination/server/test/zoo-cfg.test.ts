@@ -146,6 +146,7 @@ znode.container.checkIntervalMs=1000`;
     ['tickTime=fast', 'tickTime=fast: must be an integer in milliseconds, at least 1'],
     ['clientPort=99999', 'clientPort=99999: must be an integer, from 0 to 65535'],
     ['forceSync=maybe', 'forceSync=maybe: must be yes or no'],
+    ['reeve.requireAclAt=reeve', 'reeve.requireAclAt=reeve: must be the path of a znode, such as /reeve'],
     ['extendedTypesEnabled=1', 'extendedTypesEnabled=1: must be true or false'],
   ])('with %s is rejected with the valid values', (line, message) => {
     expect(refusal(`${LEAST}${line}`)).toContain('zoo.cfg, line 3: ');

@@ -47,10 +47,14 @@ function granted(acl: AccessList, identities: readonly Identity[]): number {
   }
   const known = permissionCache.get(acl);
   if (known !== undefined) return known;
-  const isRestricted = !identities.some((identity) => identity.scheme === SUPER || identity === aclBypass);
-  const perms = isRestricted ? acl.grants.of(identities) : PERMISSIONS.all;
+  const perms = isUnrestricted(identities) ? PERMISSIONS.all : acl.grants.of(identities);
   permissionCache.set(acl, perms);
   return perms;
+}
+
+/** Whether no ACL binds a client with these identities. */
+export function isUnrestricted(identities: readonly Identity[]): boolean {
+  return identities.some((identity) => identity.scheme === SUPER || identity === aclBypass);
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   validateLastSegment,
   validatePath,
 } from '@reeve/wire';
-import { type AccessRules, permits, resolveAcl } from './access.ts';
+import { type AccessRules, isUnrestricted, permits, resolveAcl } from './access.ts';
 import type { Pending } from './pending.ts';
 import type { PendingZnode } from './pending-znode.ts';
 import type { Pressure } from './pressure/pressure.ts';
@@ -39,6 +39,8 @@ export interface WriteRules extends AccessRules {
    * `reconfig_disabled` without reconfigEnabled. When it is available, the request never reaches `prepare`.
    */
   readonly reconfiguration: 'offered' | 'unimplemented' | 'reconfig_disabled';
+  /** A path that only a superuser may create with an ACL that everyone can change (`reeve.requireAclAt`). */
+  readonly requireAclAt?: string | undefined;
 }
 
 /** The write operations, excluding those on sessions. */
@@ -193,6 +195,8 @@ function prepareCreate(preparation: Preparation, request: CreateRequest, mode: M
   if (validateLastSegment(path) !== undefined) return refuse('bad_arguments');
   if (pending.child(parent, path) !== undefined) return refuse('node_exists');
   if (parent.lifetime === 'ephemeral') return refuse('no_children_for_ephemerals');
+  const lacksAcl = path === rules.requireAclAt && (acl.worldPerms & PERMISSIONS.admin) !== 0;
+  if (lacksAcl && !isUnrestricted(requester.identities)) return refuse('invalid_acl');
   if (pending.isFull) return refuse('system_error');
   if (quotas?.forbidsCreate(path, request.data) === true) return refuse('quota_exceeded');
   const kind = mode.lifetime === 'ephemeral' ? 'create_ephemeral' : 'create';

@@ -121,6 +121,25 @@ describe('create', () => {
     expect(outcome(prepare(preparation, op, request as never))).toBe('unimplemented');
   });
 
+  test.each([
+    ['/reeve', OPEN_ACL, anybody.identities, 'invalid_acl'],
+    ['/reeve', [...only('sasl', 'ada'), ...only('world', 'anyone', read)], anybody.identities, 'ok'],
+    ['/reeve', OPEN_ACL, [{ scheme: 'super', id: '' }], 'ok'],
+    ['/other', OPEN_ACL, anybody.identities, 'ok'],
+  ])('with requireAclAt, answers a create of %s with the ACL %j by %j with %s', (path, acl, identities, expected) => {
+    const requester = { ...anybody, identities };
+    const preparation = { pending: new Pending(new Tree()), requester, rules: { ...rules, requireAclAt: '/reeve' } };
+    const { op, request } = create(path, { acl });
+    expect(outcome(prepare({ ...preparation, zxid: 1 }, op, request as never))).toBe(expected);
+  });
+
+  test('with requireAclAt, still reports an existing znode as existing', () => {
+    const { pending } = prepared();
+    const preparation = { pending, requester: anybody, rules: { ...rules, requireAclAt: '/open' }, zxid: 99 };
+    const { op, request } = create('/open');
+    expect(outcome(prepare(preparation, op, request as never))).toBe('node_exists');
+  });
+
   test('copies the data out of the request frame', () => {
     const data = Buffer.from('as sent');
     const bench = new Workbench();

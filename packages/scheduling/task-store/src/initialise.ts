@@ -3,7 +3,11 @@ import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
 import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** Creates the missing folders below the root. Idempotent, and safe for concurrent masters. */
+/**
+ * Creates the missing folders below the root. Idempotent, and safe for concurrent masters.
+ *
+ * @throws TaskStoreError `roles_required` until an operator has created a root that must not be open
+ */
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
   // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
@@ -12,7 +16,14 @@ export async function initialise(client: Coordination, layout: Layout, options?:
     return addPlainFolders(client, [progress, batches, outboxes, sensitive, ...listFamilyFolders(layout)]);
   }
   await refuseLostNamespace(client, layout, options);
-  await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
+  try {
+    await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
+  } catch (error) {
+    const facts = error instanceof TaskStoreError ? error.facts : undefined;
+    if (facts?.code !== 'not_initialisable' || facts.reason !== 'invalid_acl' || facts.path !== layout.root)
+      throw error;
+    throw new TaskStoreError({ code: 'roles_required', root: layout.root });
+  }
 }
 
 /**

@@ -10,6 +10,8 @@ const BOUND_NAMES = { tasks: 'unfinished tasks', bytes: 'bytes', workers: 'worke
 export type TaskStoreFacts =
   /** No master has initialized this root. */
   | { readonly code: 'not_initialised'; readonly root: string }
+  /** The coordinators refuse to create this root with an open ACL, so an operator must create it with its roles. */
+  | { readonly code: 'roles_required'; readonly root: string }
   /** The coordinator refused to create a folder. `reason` is the protocol's error name. */
   | { readonly code: 'not_initialisable'; readonly path: string; readonly reason: string }
   /** No task has this id. */
@@ -61,6 +63,8 @@ function formatMessage(facts: TaskStoreFacts): string {
   switch (facts.code) {
     case 'not_initialised':
       return `No cluster is initialized at ${facts.root}. Start a master first, or check the root path.`;
+    case 'roles_required':
+      return `The cluster at ${facts.root} does not exist yet, because its roles have not been applied. As an operator, run "reeve access apply --roles FILE".`;
     case 'not_initialisable':
       return `Cannot create ${facts.path}: ${facts.reason}.`;
     case 'task_unknown':

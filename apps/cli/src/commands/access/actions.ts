@@ -83,6 +83,7 @@ export interface RawApply {
 export async function applyAccess(context: Context, { roles, allNamespaces }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   const { renewOtherNamespaces, warnAboutOtherNamespaces } = await import('./other-namespaces.ts');
+  if (wanted !== undefined) await createCluster(context, wanted);
   return withAccess(context, async (store, signal, client) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
     const apply = (target: Store) => applyRoles(context, target, signal);
@@ -100,6 +101,14 @@ export async function applyAccess(context: Context, { roles, allNamespaces }: Ra
     await warnAboutOtherNamespaces(context, client);
     return EXIT_CODES.ok;
   });
+}
+
+/** Creates a cluster that does not exist yet with its roles in effect. A namespace has its own command. */
+async function createCluster(context: Context, roles: RoleHolders): Promise<void> {
+  const { root, place } = context.settings;
+  if (root !== place.root) return;
+  const { createRootWithRoles } = await import('../../ensure-root.ts');
+  await withClient(context, (client) => createRootWithRoles(client, { root, roles, signal: context.signal }));
 }
 
 function applyRoles({ output }: Context, store: Store, signal: AbortSignal): Promise<Closing> {
@@ -165,8 +174,8 @@ export async function withAccess<T>(
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
       // Roles can be granted before the first master has created the root znode.
-      const { ensurePath } = await import('@reeve/recipes');
-      await ensurePath(client, root);
+      const { ensureRoot } = await import('../../ensure-root.ts');
+      await ensureRoot(client, root);
       return work(store, context.signal, client);
     }
   });

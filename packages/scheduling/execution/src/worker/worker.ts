@@ -114,7 +114,7 @@ class Worker implements RunningWorker {
       await this.#check?.run(this.#pool);
       await retryStart(() => this.#open(), {
         timeoutMs: this.#settings.startTimeoutMs,
-        transientCodes: ['not_initialised'],
+        transientCodes: ['not_initialised', 'roles_required'],
         onRetry: (error, waitMs) => this.#logRegistrationFailure(error, waitMs),
       });
     } catch (error) {

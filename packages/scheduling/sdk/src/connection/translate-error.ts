@@ -66,7 +66,8 @@ function fromStore(error: TaskStoreError): ReeveError {
         cause: error,
       });
     case 'not_initialised':
-      return new ReeveError({ code: facts.code }, error.message, { cause: error });
+    case 'roles_required':
+      return new ReeveError({ code: 'not_initialised' }, error.message, { cause: error });
     case 'spec_too_large':
     case 'spec_invalid':
     case 'task_id_invalid':

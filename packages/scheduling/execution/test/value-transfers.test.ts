@@ -33,6 +33,28 @@ function createTransfers() {
 }
 
 describe('ValueTransfers', () => {
+  test("logs the address of a failing store, and keeps it out of the deferred task's error", async () => {
+    const reason = 'The blob store is unavailable: http://history.internal:7181: ECONNREFUSED';
+    const load = () => Promise.reject(new RangeError(reason));
+    const [warn, end] = [jest.fn(), deferred<unknown>()];
+    const transfers = new ValueTransfers({
+      values: { load, findInputBlobs: () => ({}) } as unknown as AttemptValues,
+      logger: { warn } as unknown as Logger,
+      discardsResult: () => false,
+      onSlots: () => {},
+    });
+    const active = { taskId: 'task', attemptSpec: { queuedMs: 0 } } as unknown as ActiveAssignment;
+    transfers.download(active, {
+      isCached: false,
+      mayDefer: true,
+      toFinalError: async (error) => error,
+      onEnd: end.resolve,
+    });
+    const error = { code: 'blob_store_unavailable', message: expect.not.stringContaining('.internal') };
+    expect(await end.promise).toMatchObject({ kind: 'defer', error });
+    expect(JSON.stringify(warn.mock.calls)).toContain(reason);
+  });
+
   test('lends the slot of a download only while the store is silent, and keeps its place in its queue', async () => {
     const { transfers, ends, download, answer } = createTransfers();
     const spec = download();

@@ -18,6 +18,7 @@ const LOSS_OVER_MS = 2 * DELAY_MS_MAX;
 const SILENCE = { ms: 1_000, checkMsMin: 50 };
 /** How long a downloaded task waits to get its slot back. If it were handed back at once, a slow store would starve it. */
 const RECLAIM_MS = 60_000;
+const STORE_UNAVAILABLE = 'The blob store is unavailable. The log of the worker has the reason.';
 /** Beyond these, an upload keeps its slot and a download gives up, which bounds the worker's memory. */
 const STALLED_MAX = 1_000;
 const STALLED_BYTES_MAX = 128 * 1024 * 1024;
@@ -121,7 +122,8 @@ export class ValueTransfers {
         }
         const isLost = cause instanceof BlobError && cause.facts.isLost === true;
         const outageMs = isLost ? this.#noteLoss() : this.#noteFailure('download', cause);
-        const error = { code: 'blob_store_unavailable', message };
+        // Every reader of the task sees its error, so the store's address stays in the log.
+        const error = { code: 'blob_store_unavailable', message: isLost ? message : STORE_UNAVAILABLE };
         if (mayDefer) return { kind: 'defer', delayMs: this.#delays.defer(outageMs, performance.now()), error };
         this.#lendSlot(active, { bytes: 0, mayStart: false });
         await sleep(this.#delays.hold(outageMs), { signal });

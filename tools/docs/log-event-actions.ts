@@ -57,6 +57,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   console_audit_unwritten:
     'Check the coordinators and the primary. `console_changed` lines have the listed entries too.',
   console_comparison_failed: CHECK_COORDINATOR,
+  console_history_unavailable: 'Check `reeve history status`, and that this host can reach the address in `reason`.',
   console_no_grants: 'Check `namespaces:` in the [grants](sign-in.md#grants).',
   console_provider_unusable: 'Check the identity provider and `--oidc-issuer`. No restart is needed once it is back.',
   console_read_failed: CHECK_COORDINATOR,

@@ -24,7 +24,8 @@ export function toProblemDetails(error: unknown): ProblemDetails {
   const isCoded = error instanceof ReeveError || error instanceof ApiError || error instanceof TokenError;
   const code = isCoded ? error.code : mapServerCode(codeOf(error));
   const status = code === 'internal_error' ? 500 : STATUS[code];
-  const { advice } = isCoded && 'advice' in error.facts ? error.facts : {};
+  const { advice: ownAdvice } = isCoded && 'advice' in error.facts ? error.facts : {};
+  const { detail, advice = ownAdvice } = findOutageTexts(error) ?? {};
   const { taskId, index, reason, status: final } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
   return {
     type: `/problems/${code}`,
@@ -34,7 +35,7 @@ export function toProblemDetails(error: unknown): ProblemDetails {
     detail:
       status === 500
         ? 'Unexpected error. See the log of the console for details.'
-        : ((isCoded ? undefined : FASTIFY_DETAILS[code]) ?? messageOf(error)),
+        : ((isCoded ? detail : FASTIFY_DETAILS[code]) ?? messageOf(error)),
     code,
     ...(advice !== undefined && { advice }),
     ...(taskId !== undefined && { taskId }),
@@ -42,6 +43,19 @@ export function toProblemDetails(error: unknown): ProblemDetails {
     ...(reason !== undefined && { reason }),
     ...(final !== undefined && { outcome: final.outcome }),
   };
+}
+
+/** Replaces the SDK's texts that name the coordinators, history or its store, whose addresses are internal. */
+export function findOutageTexts(error: unknown): { readonly detail: string; readonly advice?: string } | undefined {
+  if (!(error instanceof ReeveError)) return undefined;
+  const { code, connect, reason } = error.facts;
+  if (code === 'blob_store_unavailable')
+    return { detail: 'The blob store is unavailable, or has not finished the transfer.' };
+  if (code === 'deadline_exceeded') return { detail: 'The request timed out. A write may still have taken effect.' };
+  if (reason === 'auth_failed')
+    return { detail: "The coordinators have rejected the console's credentials.", advice: 'Check its --auth.' };
+  if (connect === undefined) return undefined;
+  return { detail: 'The console cannot reach a coordinator.', advice: 'Check them with "reeve coordinator status".' };
 }
 
 /** Returns the value of the `Retry-After` header for an error, in seconds. */

@@ -8,6 +8,8 @@ import { DeclaredPaths } from '../sensitive/declared-paths.ts';
 import { SharedReads } from './shared-reads.ts';
 import { TaskWatcher } from './task-watcher.ts';
 
+const OUTAGE_LOG_INTERVAL_MS = 60_000;
+
 interface FollowOptions {
   readonly tasksMax: number | undefined;
   readonly logger: Logger;
@@ -28,6 +30,7 @@ export function followTasks(
     watcher.wake();
   });
   getSession(reeve).history.maskSearches(() => sensitive.current());
+  getSession(reeve).history.hideReasons(toOutageLog(logger));
   const onChange = (change: TaskChange) => {
     if (change.kind === 'armed') shared.clear();
     else shared.forget(change.taskId);
@@ -36,4 +39,17 @@ export function followTasks(
   const onRewritten = (taskId: string) => shared.forget(taskId);
   const watcher: TaskWatcher = new TaskWatcher({ reeve, index, sensitive, logger, onChange, onRewritten });
   return { index, shared, sensitive, watcher };
+}
+
+/** During an outage every request fails, so most reasons are dropped. */
+function toOutageLog(logger: Logger): (reason: string) => void {
+  let quietUntil = 0;
+  return (reason) => {
+    if (performance.now() < quietUntil) return;
+    quietUntil = performance.now() + OUTAGE_LOG_INTERVAL_MS;
+    logger.warn(
+      { event: 'console_history_unavailable', reason },
+      'cannot query task history; lookups of archived tasks fail, and lists are partial',
+    );
+  };
 }

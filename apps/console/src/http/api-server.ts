@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { invariant, type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { ApiError, findRetryAfter, toProblemDetails } from '../api/api-error.ts';
+import { ApiError, findOutageTexts, findRetryAfter, toProblemDetails } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { parseFreshness } from '../api/freshness.ts';
 import { openApi } from '../api/openapi.ts';
@@ -257,6 +257,7 @@ function sendProblem(reply: FastifyReply, error: unknown, logger: Logger): Fasti
       'request failed with status 500',
     );
   }
+  if (findOutageTexts(error) !== undefined) logger.debug({ reason: messageOf(error) }, 'request failed in an outage');
   const retryAfter = findRetryAfter(error);
   if (retryAfter !== undefined) reply.header('retry-after', retryAfter);
   if (problem.status === 401) reply.header('www-authenticate', 'Bearer realm="reeve"');

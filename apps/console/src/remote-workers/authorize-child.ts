@@ -1,7 +1,7 @@
 import { messageOf } from '@reeve/base';
 import type { AuthorizeChild } from '@reeve/execution/remote';
 import { ReeveError, type ReeveFacts, type TaskRequest } from '@reeve/sdk';
-import { ApiError } from '../api/api-error.ts';
+import { ApiError, findOutageTexts } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
 import { authorizeSubmit, findForeignIds } from '../api/tasks/authorize-submit.ts';
 import { foreignTaskError, requireQueueOfTask, requireRight } from '../auth/caller.ts';
@@ -23,11 +23,9 @@ export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown
       return undefined;
     } catch (error) {
       const isCoded = error instanceof ApiError || error instanceof ReeveError;
-      return {
-        kind: 'failed',
-        facts: (isCoded ? error.facts : { code: 'refused' }) as ReeveFacts,
-        message: messageOf(error),
-      };
+      const { connect: _, ...facts } = (isCoded ? error.facts : { code: 'refused' }) as ReeveFacts;
+      const { detail = messageOf(error), ...advice } = findOutageTexts(error) ?? {};
+      return { kind: 'failed', facts: { ...facts, ...advice }, message: detail };
     }
   };
   return authorize;

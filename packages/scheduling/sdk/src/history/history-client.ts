@@ -36,6 +36,7 @@ export class HistoryClient {
   /** The address that responded last. It is tried first. */
   #preferred: string | undefined;
   #readSensitive: (() => Promise<SensitiveHandlers>) | undefined;
+  #onHiddenReason: ((reason: string) => void) | undefined;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
@@ -45,6 +46,11 @@ export class HistoryClient {
   /** From now on, no search by text or cause matches a sensitive value. */
   maskSearches(readSensitive: () => Promise<SensitiveHandlers>): void {
     this.#readSensitive = readSensitive;
+  }
+
+  /** From now on, a process's address and failure go to `listener`, instead of into errors and partial results. */
+  hideReasons(listener: (reason: string) => void): void {
+    this.#onHiddenReason = listener;
   }
 
   /** Returns undefined if the namespace has no history. @throws ReeveError `history_unavailable` */
@@ -59,7 +65,8 @@ export class HistoryClient {
     const { declarations, isEmpty } = await this.#readSensitive();
     return this.#send(name, { ...body, sensitive: declarations }, options).catch((error: unknown) => {
       // History of version 1.2 rejects the field. It may serve searches until a worker declares a path.
-      if (isEmpty && messageOf(error).includes('"sensitive"')) return this.#send(name, body, options);
+      const failure = messageOf((error as Error).cause ?? error);
+      if (isEmpty && failure.includes('"sensitive"')) return this.#send(name, body, options);
       throw error;
     });
   }
@@ -94,7 +101,13 @@ export class HistoryClient {
     } finally {
       call.dispose();
     }
-    throw new ReeveError({ code: 'history_unavailable', advice: ADVICE }, `Task history is unavailable: ${reason}.`);
+    const facts = { code: 'history_unavailable', advice: ADVICE } as const;
+    const error = new ReeveError(facts, `Task history is unavailable: ${reason}.`);
+    if (this.#onHiddenReason === undefined || addresses.length === 0) throw error;
+    this.#onHiddenReason(reason);
+    throw new ReeveError(facts, 'Task history is unavailable. The log of the console has the reason.', {
+      cause: error,
+    });
   }
 
   /** Returns the latest archived run of each task that has one. @throws ReeveError `history_unavailable` */

@@ -29,7 +29,7 @@ latency statistics. Heap and garbage collection also appear under \`jvm_*\` name
     source: /^apps\/(?:master\/|cli\/.*(?:master|term|tenant)[^/]*$)/,
     introduction: `Only the primary reports on tasks, workers and schedules. It also counts the tasks that it finishes itself in
 \`reeve_tasks_finished_total\`. Metrics without a \`namespace\` label cover the master's own namespace. A task is \`ready\` when it waits
-for a worker, \`delayed\` when it waits for its time, and \`held\` or \`limited\` when a concurrency key blocks it.`,
+for a worker, \`delayed\` when it waits for its time, a signal or a child, and \`held\` or \`limited\` when a concurrency key blocks it.`,
   },
   {
     title: 'Workers',

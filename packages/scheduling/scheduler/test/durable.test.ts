@@ -55,15 +55,16 @@ test.each<[string, WakeConditions, (tree: FakeTree) => void, number]>([
   ['the end of its sleep', { until: 5_500 }, () => {}, 5_500],
   ['its signal', { signals: ['approve'] }, (tree) => signal(tree, 'approve'), 5_000],
   ['the end of its child', { anyOf: [first] }, (tree) => finish(tree, first), 5_000],
-])('survey() counts the wait of a woken task from %s', (_, conditions, wake, readySince) => {
+])('survey() counts a task as delayed until %s, and its wait from then', (_, conditions, wake, readySince) => {
   const tree = startParent();
   suspend(tree, conditions);
   tree.worker('w', { phase: 'draining' });
+  const survey = () => tree.state.statistics.survey().find(({ queue }) => queue === 'default');
   tree.plan(5_000);
+  expect(survey()).toMatchObject({ ready: 0, delayed: 1 });
   wake(tree);
   tree.plan(6_000);
-  const survey = tree.state.statistics.survey().find(({ queue }) => queue === 'default');
-  expect(survey).toMatchObject({ ready: 1, readySince });
+  expect(survey()).toMatchObject({ ready: 1, delayed: 0, readySince });
 });
 
 describe('a task that is handed back for a changed() call', () => {

@@ -40,6 +40,10 @@ export class SuspendedTasks {
     return this.#tasks.size;
   }
 
+  tasks(): Iterable<PendingTask> {
+    return this.#tasks.keys();
+  }
+
   /** When the next timer is due. */
   get dueAt(): number | undefined {
     return this.#timers.dueAt;

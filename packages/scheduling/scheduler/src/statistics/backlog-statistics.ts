@@ -79,10 +79,11 @@ export class BacklogStatistics {
 
   /** Returns detailed statistics per queue. Scans every ready task. */
   survey(): readonly QueueSurvey[] {
-    const { cluster, readyQueues, workers, workerLoads, resources, gates, census } = this.#options;
+    const { cluster, readyQueues, suspended, workers, workerLoads, resources, gates, census } = this.#options;
     return surveyQueues({
       missingChanges: census.listMissingChanges(),
       readyQueues: readyQueues.all(),
+      suspended: suspended.tasks(),
       loads: [...workerLoads.all()],
       pendingOf: (taskId) => cluster.task(taskId)?.pending,
       gates,

@@ -15,7 +15,7 @@ export interface QueueSurvey {
   readonly queue: string;
   /** Tasks that could start if a worker had a free slot. */
   ready: number;
-  /** Tasks that are not due yet. */
+  /** Tasks that are not due yet, or suspended. */
   delayed: number;
   /** Tasks blocked by a concurrency key. */
   held: number;
@@ -29,6 +29,7 @@ export interface QueueSurvey {
 
 export interface SurveySources {
   readonly readyQueues: Iterable<ReadyQueue>;
+  readonly suspended: Iterable<PendingTask>;
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
   readonly gates: Gates;
@@ -38,9 +39,10 @@ export interface SurveySources {
   readonly missingChanges: readonly MissingChangeCount[];
 }
 
-/** Scans every ready and running task, so call it only occasionally. */
+/** Scans every ready, suspended and running task, so call it only occasionally. */
 export function surveyQueues({
   readyQueues,
+  suspended,
   loads,
   pendingOf,
   gates,
@@ -68,6 +70,8 @@ export function surveyQueues({
       if (requirements !== undefined) ensureSurvey(requirements.queue).running += 1;
     }
   }
+  for (const { requirements } of suspended)
+    if (requirements !== undefined) ensureSurvey(requirements.queue).delayed += 1;
   const workers = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));
   for (const readyQueue of readyQueues) {
     const { requirements, ready, delayed, parked } = readyQueue;

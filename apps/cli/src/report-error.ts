@@ -135,7 +135,10 @@ export function toReport(error: unknown): Report {
     const { code, facts } = error;
     return { exitCode: EXIT_CODE_BY_ERROR[code] ?? EXIT_CODES.refused, code, message, ...errorDetails(facts) };
   }
-  const advice = 'This is a bug in Reeve. Please report it with the output of --log-level debug.';
+  const advice =
+    (error as NodeJS.ErrnoException | undefined)?.syscall === 'listen'
+      ? 'Stop the process that uses this port, or choose another address or port.'
+      : 'This is a bug in Reeve. Please report it with the output of --log-level debug.';
   return { exitCode: EXIT_CODES.failed, code: codeOf(error) ?? 'internal_error', message, advice };
 }
 

@@ -33,3 +33,9 @@ describe('error reports', () => {
     expect(formatReport(toReport(new TypeError('x')), colors)).toContain('Please report it');
   });
 });
+
+test('toReport() does not call a port that is in use a bug', () => {
+  const error = Object.assign(new Error('listen EADDRINUSE 127.0.0.1:7339'), { code: 'EADDRINUSE', syscall: 'listen' });
+  expect(toReport(error)).toMatchObject({ exitCode: 1, code: 'EADDRINUSE', advice: expect.stringContaining('port') });
+  expect(toReport(error).advice).not.toContain('bug');
+});

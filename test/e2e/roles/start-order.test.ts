@@ -38,7 +38,11 @@ test('with reeve.requireAclAt, processes that start before the roles wait, and o
   const worker = run('worker', 'worker', '--commands');
   const grant = run('operator', 'access', 'grant', 'operator', authOf('operator'));
   expect(await grant.exited).toMatchObject({ code: 5 });
-  for (const process of [stranger, master, worker, grant]) await process.line(/reeve access apply --roles/);
+  const check = run('operator', 'access', 'check', 'world:anyone');
+  const apply = run('operator', 'access', 'apply');
+  for (const process of [stranger, master, worker, grant, check, apply])
+    await process.line(/reeve access apply --roles/);
+  await check.line(/Nothing to check/);
 
   expect(await run('operator', 'access', 'apply', '--roles', roles).exited).toMatchObject({ code: 0 });
   await master.line(/primary/);

@@ -344,7 +344,7 @@ function encodeSummary(record: AccessRecord): Buffer {
 /** @throws AccessError `no_operator` */
 function withOperator(record: AccessRecord): AccessRecord {
   if ((record.roles.operator ?? []).length > 0) return record;
-  const advice = 'reeve access grant operator IDENTITY';
+  const advice = 'Name one in "reeve access apply --roles FILE", or run "reeve access grant operator IDENTITY".';
   throw new AccessError(
     { code: 'no_operator', advice },
     'This change would leave no operator, so no one could change the roles again.',

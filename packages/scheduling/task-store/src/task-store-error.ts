@@ -62,7 +62,7 @@ export class TaskStoreError extends CodedError<TaskStoreFacts> {
 function formatMessage(facts: TaskStoreFacts): string {
   switch (facts.code) {
     case 'not_initialised':
-      return `No cluster is initialized at ${facts.root}. Start a master first, or check the root path.`;
+      return `No cluster is initialized at ${facts.root}. Start a master first, or check the root path. If one is running, its log says what it waits for.`;
     case 'roles_required':
       return `The cluster at ${facts.root} does not exist yet, because its roles have not been applied. As an operator, run "reeve access apply --roles FILE".`;
     case 'not_initialisable':

@@ -50,7 +50,9 @@ export async function listAccess(context: Context): Promise<ExitCode> {
 }
 
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
-  return withAccess(context, async (store, signal) => {
+  return withAccess(context, async (store, signal, client) => {
+    const { root } = context.settings;
+    const exists = (await client.exists(root, { signal })) !== undefined;
     const record = await store.read({ signal });
     const openness = await store.openness(INSPECTED_ZNODES_MAX, { signal });
     const { looked, open, isSample, unreadable } = openness;
@@ -58,7 +60,14 @@ export async function checkAccess(context: Context, identity: string): Promise<E
     // A viewer sees no hashes, and can compare only the user name.
     const everybody = ['world:anyone', identity, maskIdentity(identity)];
     const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
-    await context.output.show({ identity, state: record.state, roles, ...openness }, () =>
+    const report = { identity, state: record.state, roles, ...openness };
+    // The coordinators may refuse to create the root open, so its absence gives no one access.
+    if (!exists) {
+      await context.output.show(report, () => `Nothing to check: ${root} does not exist yet`);
+      context.output.note('To create a cluster with its roles, run "reeve access apply --roles FILE".');
+      return EXIT_CODES.ok;
+    }
+    await context.output.show(report, () =>
       [
         ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
         ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import ctypes
 import os
+import threading
 import time
 import uuid
 from dataclasses import dataclass, field
@@ -211,6 +213,17 @@ async def outlasts_drain(path: str, context: DurableContext) -> None:
         step.stopped.wait()
 
     await context.step("pay", pay, retries=0, undo=lambda: note(path, "refund"))
+
+
+@durable_handler
+async def offloads_beyond_drain(path: str, context: DurableContext) -> None:
+    def pay() -> None:
+        # Python calls it only after it has joined its threads.
+        atexit.register(note, path, "exit")
+        note(path, "pay")
+        threading.Event().wait()
+
+    await context.step("pay", lambda: asyncio.to_thread(pay))
 
 
 @durable_handler

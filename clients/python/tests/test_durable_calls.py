@@ -7,6 +7,8 @@ import builtins
 import contextlib
 import functools
 import queue
+import subprocess
+import sys
 import threading
 from collections.abc import AsyncGenerator
 from decimal import Decimal
@@ -25,6 +27,7 @@ from reeve_tasks._worker.attempt import Attempt
 from reeve_tasks._worker.event_loop import HandlerLoop
 from reeve_tasks._worker.outcome import to_stopped
 from reeve_tasks._worker.run import Run
+from reeve_tasks._worker.threads import TrackingExecutor
 
 ROOM = 1_000_000
 REQUEST = {"id": "1 pay", "idempotencyKey": "key", "attempt": 1}
@@ -267,6 +270,46 @@ def test_a_stopped_coroutine_ends_only_with_the_thread_that_it_has_awaited(reaso
     with contextlib.closing(HandlerLoop()) as loop:
         loop.wait(run, stop_step())
     assert ["end" if "end" in one else one["type"] for one in posted] == ["begin", "try", "charge", "end"]
+
+
+EXIT_DURING_STEP = """
+import asyncio, threading
+from types import SimpleNamespace
+from reeve_tasks._durable.tries import Try, Work
+from reeve_tasks._worker.event_loop import HandlerLoop
+from reeve_tasks._worker.run import Run
+
+run, loop, has_begun = Run({}, SimpleNamespace(post=lambda message: None)), HandlerLoop(), threading.Event()
+
+def charge():
+    has_begun.set()
+    threading.Event().wait()
+
+async def pay():
+    await asyncio.to_thread(charge)
+
+one = Try({"id": "1", "idempotencyKey": "key", "attempt": 1}, Work("pay", None, pay, None), run)
+loop.start(run, one.run, print)
+has_begun.wait()
+loop.close()
+"""
+
+
+def test_the_thread_of_a_coroutine_step_ends_with_the_process() -> None:
+    ended = subprocess.run([sys.executable, "-c", EXIT_DURING_STEP], capture_output=True, timeout=30)
+    assert (ended.returncode, ended.stderr) == (0, b"")
+
+
+def test_the_default_executor_queues_the_jobs_beyond_its_limit() -> None:
+    executor, gate, called = TrackingExecutor(), threading.Event(), list[str]()
+    before = set(threading.enumerate())
+    jobs = [executor.submit(gate.wait, 30) for _ in range(40)]
+    assert executor.submit(called.append, "cancelled").cancel()
+    assert len({one for one in threading.enumerate() if one.name == "asyncio"} - before) in range(1, 33)
+    gate.set()
+    assert all(job.result(30) for job in jobs)
+    assert isinstance(executor.submit(sys.exit).exception(30), SystemExit)
+    assert called == []
 
 
 def drain_during_step(outcome: Exception | None) -> list[dict[str, Any]]:

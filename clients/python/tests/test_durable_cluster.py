@@ -498,3 +498,16 @@ def test_a_step_that_a_drain_has_stopped_is_undone(cluster: Cluster, reeve: Reev
     task.finished(WAIT)
     assert read_effects(path) == ["pay", "refund"]
     worker.kill()
+
+
+@pytest.mark.long
+def test_a_drain_abandons_the_thread_of_a_coroutine_step(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue, "--drain", "1ms")
+    reeve.submit(app.offloads_beyond_drain, str(path), queue=queue)
+    eventually(path.exists, "the step runs")
+    start = cluster.log.stat().st_size
+    worker.terminate()
+    assert worker.wait(60) == 0
+    assert read_effects(path) == ["pay", "exit"]
+    assert b"Task was destroyed" not in cluster.log.read_bytes()[start:]

@@ -54,7 +54,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def exit_process(exit_code: int) -> NoReturn:
-    """Python waits for threads such as those of `asyncio.to_thread`, whose tasks may run elsewhere by now."""
+    """Python waits for threads such as those of a handler's own executor, whose tasks may run elsewhere by now."""
     timer = threading.Timer(EXIT_SECONDS, os._exit, [exit_code])
     timer.daemon = True
     timer.start()

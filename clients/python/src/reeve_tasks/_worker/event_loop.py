@@ -36,7 +36,7 @@ class HandlerLoop:
         self._is_start_due = False
         self._closed = threading.Event()
         if self._is_own:
-            self._loop.set_default_executor(TrackingExecutor(thread_name_prefix="asyncio"))
+            self._loop.set_default_executor(TrackingExecutor())
             threading.Thread(target=self._serve, name="reeve-loop", daemon=True).start()
         threading.Thread(target=self._watch, name="reeve-loop-watch", daemon=True).start()
 

@@ -10,7 +10,7 @@ import queue
 import subprocess
 import sys
 import threading
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from decimal import Decimal
 from types import SimpleNamespace
 from typing import Any
@@ -338,6 +338,72 @@ def test_a_step_that_a_drain_has_stopped_has_not_failed(outcome: Exception | Non
 def test_a_step_that_a_drain_has_stopped_can_defer_its_task(use_retry: bool) -> None:
     (end,) = drain_during_step(RetryAfter(60, key="bank", use_retry=use_retry))
     assert (end.get("again"), end.get("tryAfterMs"), end.get("holdKey")) == ("later", 60_000, "bank")
+
+
+def stop_offloading_step(pay: Callable[[Callable[[], None]], Awaitable[None]], reason: str) -> list[dict[str, Any]]:
+    """Returns the ends that are reported for a coroutine step, which gets a function that stops it."""
+    posted: list[dict[str, Any]] = []
+    link: Any = SimpleNamespace(post=posted.append)
+    run = Run({}, link)
+
+    def stop() -> None:
+        if reason == "draining":
+            run.stop(reason)
+        one.stop("cancelled" if reason == "draining" else reason)
+
+    one = Try(REQUEST, Work("pay", Any, functools.partial(pay, stop), None), run)
+    done = threading.Event()
+    with contextlib.closing(HandlerLoop()) as loop:
+        # Another run, because only `stop()` may cancel the step.
+        loop.start(Run({}, link), one.run, lambda _: done.set())
+        assert done.wait(30)
+    return [message["end"] for message in posted if "end" in message]
+
+
+@pytest.mark.parametrize("thread_ends_first", [False, True])
+@pytest.mark.parametrize(
+    ("reason", "error", "expected"),
+    [
+        ("draining", RetryAfter(60, key="bank"), [("later", 60_000, "bank")]),
+        ("draining", OSError("interrupted"), []),
+        ("timed_out", RetryAfter(60, key="bank"), [(None, None, None)]),
+    ],
+)
+def test_the_thread_of_a_stopped_coroutine_defers_its_task_only_in_a_drain(
+    reason: str, error: Exception, expected: list[object], thread_ends_first: bool
+) -> None:
+    async def pay(stop: Callable[[], None]) -> None:
+        loop, may_raise = asyncio.get_running_loop(), threading.Event()
+
+        def charge() -> None:
+            loop.call_soon_threadsafe(stop)
+            may_raise.wait(30)
+            raise error
+
+        charging = asyncio.ensure_future(asyncio.to_thread(charge))
+        try:
+            await (asyncio.shield(charging) if thread_ends_first else charging)
+        finally:
+            loop.call_soon(may_raise.set)
+            if thread_ends_first:
+                await asyncio.wait([charging])
+                charging.exception()
+
+    ends = stop_offloading_step(pay, reason)
+    assert [(end.get("again"), end.get("tryAfterMs"), end.get("holdKey")) for end in ends] == expected
+
+
+def test_a_retry_after_that_a_coroutine_has_caught_before_a_drain_defers_nothing() -> None:
+    def charge() -> None:
+        raise RetryAfter(60)
+
+    async def pay(stop: Callable[[], None]) -> None:
+        with contextlib.suppress(RetryAfter):
+            await asyncio.to_thread(charge)
+        stop()
+        await asyncio.Event().wait()
+
+    assert stop_offloading_step(pay, "draining") == []
 
 
 def test_a_drain_reports_a_deferred_try_before_it_hands_the_task_back() -> None:

@@ -15,13 +15,14 @@ from .._calls.exchange import describe_stopped_try
 from .._calls.log_tail import LOG_LENGTH_MAX
 from .._codec import decode
 from .._errors import ReeveError, quote
+from .._failures import RetryAfter
 from .._json import InvalidValueError
 from .._worker.django_connections import close_django_connections, own_django_connections
 from .._worker.link import Json
 from .._worker.outcome import find_deferral
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
-from .._worker.threads import Threads, offloaded_jobs
+from .._worker.threads import Threads, on_offload
 from .ends import describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 
@@ -63,6 +64,8 @@ class Try:
         self._step = Step(request["idempotencyKey"], request["attempt"])
         self._stop: str | None = None
         self._awaited: asyncio.Future[Any] | None = None
+        self._jobs = set[Future[Any]]()
+        """The coroutine's `asyncio.to_thread()` calls that still run, or have raised `RetryAfter` after a drain."""
         self._written = 0
         self._has_ended = False
         self._lock = threading.Lock()
@@ -150,19 +153,28 @@ class Try:
 
     async def _await(self, awaitable: Awaitable[object]) -> None:
         """A task that ends with SystemExit would stop the event loop."""
-        jobs = set[Future[Any]]()
-        offloaded_jobs.set(jobs)
+        on_offload.set(self._track)
         result, error = None, None
         try:
             self._begin()
             result = await awaitable
         except BaseException as raised:
             error = raised
-        if self._stop is not None and jobs:
+        if self._stop is not None and self._jobs:
             # The try runs until its threads end, or its undo or retry would overtake them. As for a `def` function,
             # the console abandons it after the grace period.
-            await asyncio.gather(*map(asyncio.wrap_future, jobs.copy()), return_exceptions=True)
+            outcomes = await asyncio.gather(*map(asyncio.wrap_future, self._jobs.copy()), return_exceptions=True)
+            # The cancellation has kept a thread's `RetryAfter` from reaching the coroutine.
+            error = next((one for one in (error, *outcomes) if isinstance(one, RetryAfter)), error)
         self._end(result, error)
+
+    def _track(self, job: Future[Any]) -> None:
+        def forget(_: object) -> None:
+            if self._run.stop_reason != "draining" or job.cancelled() or not isinstance(job.exception(), RetryAfter):
+                self._jobs.discard(job)
+
+        self._jobs.add(job)
+        job.add_done_callback(forget)
 
     def _end(self, result: object, error: BaseException | None) -> None:
         """Called where the function ends, because a timely result could time out behind a blocked event loop."""

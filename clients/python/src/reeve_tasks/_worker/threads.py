@@ -15,8 +15,8 @@ T = TypeVar("T")
 
 IDLE_SECONDS_MAX = 60.0
 
-offloaded_jobs = contextvars.ContextVar[set[Future[Any]] | None]("reeve_offloaded_jobs", default=None)
-"""Receives the unfinished jobs that the current context has given to a `TrackingExecutor`."""
+on_offload = contextvars.ContextVar[Callable[[Future[Any]], None] | None]("reeve_on_offload", default=None)
+"""Receives each job that the current context gives to a `TrackingExecutor`."""
 
 
 class TrackingExecutor(ThreadPoolExecutor):
@@ -44,9 +44,8 @@ class TrackingExecutor(ThreadPoolExecutor):
                 job.set_result(result)
 
         self._daemons.start(call)
-        if (jobs := offloaded_jobs.get()) is not None:
-            jobs.add(job)
-            job.add_done_callback(jobs.discard)
+        if (track := on_offload.get()) is not None:
+            track(job)
         return job
 
 

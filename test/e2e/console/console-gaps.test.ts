@@ -1,7 +1,9 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
 import type { TaskPage } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type SubmitOptions, type TaskId } from '@reeve/sdk';
+import { ChangeFeed } from '@reeve/sdk/following';
 import { atTestEnd, eventually, type FaultProxy, startFaultProxy } from '@reeve/testkit';
 import { TaskWatcher } from '../../../apps/console/src/cache/task-watcher.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
@@ -11,8 +13,11 @@ jest.setTimeout(90_000);
 const HOUR_MS = 3_600_000;
 
 let isBroken = false;
+/** Tasks run until it resolves. */
+let mayFinish = Promise.resolve();
 const handlers = {
-  work: () => {
+  work: async () => {
+    await mayFinish;
     if (isBroken) throw new RangeError('broken');
   },
 };
@@ -26,6 +31,19 @@ let cutOff: TestConsole;
 let other: TestConsole;
 /** The number of buckets listed by each resynchronization of `cutOff`. */
 const listed: number[] = [];
+/** Each change of `cutOff` waits for the next of these, if there is one. */
+const holds: Promise<void>[] = [];
+
+/** Lets `holds` delay the changes of the next console that starts. */
+function delayChanges(): void {
+  const { read } = ChangeFeed.prototype;
+  jest.spyOn(ChangeFeed.prototype, 'read').mockImplementationOnce(async function* (this: ChangeFeed) {
+    for await (const change of read.call(this)) {
+      await holds.shift();
+      yield change;
+    }
+  });
+}
 
 beforeAll(async () => {
   box = await startReeve({ handlers });
@@ -34,6 +52,7 @@ beforeAll(async () => {
   atTestEnd(() => reeve.close());
   proxy = await startFaultProxy(Number(box.connect.split(':').at(-1)));
   const debug = (facts: object) => void ('bucketsListed' in facts && listed.push(Number(facts.bucketsListed)));
+  delayChanges();
   cutOff = await startConsole(proxy.address, { logger: { debug, info() {}, warn() {}, error() {} } });
   other = await startConsole(box.connect);
   await eventually(() => listed.length > 0, { what: 'the console has listed all tasks' });
@@ -107,6 +126,31 @@ describe('a console that reconnects to the coordinator', () => {
     const task = await known('again', 'failed');
     isBroken = false;
     await unseen(() => task.retry().then(() => task.finished()));
+    await shows(cutOff, task.taskId, { state: 'succeeded' });
+  });
+
+  test('shows the outcome of a task whose retry it applies after listing that outcome', async () => {
+    isBroken = true;
+    const task = await known('late', 'failed');
+    isBroken = false;
+    const [firstGap, retry, finish] = [deferred(), deferred(), deferred()];
+    const readThroughConsole = () => eventually(() => cutOff.ask(`/tasks/${task.taskId}`), { what: 'it is connected' });
+    holds.push(firstGap.promise, retry.promise);
+    mayFinish = finish.promise;
+    await proxy.refuse();
+    await proxy.accept();
+    await eventually(() => holds.length === 1, { what: 'the console has reconnected' });
+    await task.retry();
+    await readThroughConsole();
+    await proxy.refuse();
+    finish.resolve();
+    await task.finished();
+    await proxy.accept();
+    const before = listed.length;
+    firstGap.resolve();
+    await eventually(() => listed.length === before + 1, { what: 'the console has compared' });
+    retry.resolve();
+    await eventually(() => listed.length === before + 2, { what: 'the console has compared again' });
     await shows(cutOff, task.taskId, { state: 'succeeded' });
   });
 

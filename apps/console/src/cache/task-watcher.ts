@@ -40,12 +40,14 @@ export class TaskWatcher {
   readonly #options: TaskWatcherOptions;
   readonly #reader: TaskReader;
   readonly #versions: BucketVersions;
-  /** Buckets with missed changes. Cleared when a comparison completes. */
+  /** Buckets with missed changes. Cleared once the comparison after the latest gap has completed. */
   readonly #staleBuckets = new Set<string>();
   readonly #stopping = new AbortController();
   /** Tasks that had a watch event during the current comparison. */
   #touched: Set<TaskId> | undefined;
   #feed: ChangeFeed | undefined;
+  /** How often the watch has been armed. */
+  #armings = 0;
   #comparing: Promise<void> = Promise.resolve();
   #phase: 'comparing' | 'reading' | 'following' = 'comparing';
 
@@ -124,8 +126,10 @@ export class TaskWatcher {
   #apply(change: TaskChange): void {
     const { index } = this.#options;
     if (change.kind === 'armed') {
+      this.#armings += 1;
+      const arming = this.#armings;
       // Comparisons run one at a time.
-      this.#comparing = this.#comparing.then(() => this.#compare());
+      this.#comparing = this.#comparing.then(() => this.#compare(arming));
       return;
     }
     if (change.kind === 'progress' || change.kind === 'cancel_requested') return;
@@ -145,7 +149,7 @@ export class TaskWatcher {
     this.#reader.wake();
   }
 
-  async #compare(): Promise<void> {
+  async #compare(arming: number): Promise<void> {
     const { reeve, index, logger } = this.#options;
     const { signal } = this.#stopping;
     this.#phase = 'comparing';
@@ -153,12 +157,15 @@ export class TaskWatcher {
     try {
       await getSession(reeve).connection.run((client, request) => this.#readNames(client, request), { signal });
       logger.debug({ tasks: index.size, bucketsListed: this.#staleBuckets.size }, 'listed all tasks');
-      this.#staleBuckets.clear();
+      // The listing may be from after a later gap. Events from before that gap then overwrite it, so it must be repeated.
+      void this.#feed?.flush().then(() => {
+        if (arming === this.#armings) this.#staleBuckets.clear();
+      });
     } catch (error) {
       if (signal.aborted) return;
       logger.warn({ event: 'console_comparison_failed', reason: messageOf(error) }, 'cannot list tasks; retrying');
       await sleep(backoff.ceilingMs, { signal }).catch(() => {});
-      if (!signal.aborted) await this.#compare();
+      if (!signal.aborted) await this.#compare(arming);
     } finally {
       this.#touched = undefined;
       this.#phase = 'reading';

@@ -128,7 +128,7 @@ export class TaskIndex {
 
   /** Records that a task was assigned to a worker. */
   assigned(taskId: TaskId, worker: WorkerPlace, since: number): void {
-    const row = this.#touchRow(taskId);
+    const row = this.#touchOpenRow(taskId);
     this.rows.change(row, { state: STATE_NUMBERS.running, worker: this.rows.workerOf(worker) });
     this.rows.columns.at[row] = since;
     this.rows.learnSignals(row, []);
@@ -136,7 +136,7 @@ export class TaskIndex {
 
   /** Records that a task left its worker unfinished, and waits for another attempt. */
   released(taskId: TaskId): void {
-    const row = this.#touchRow(taskId);
+    const row = this.#touchOpenRow(taskId);
     this.rows.change(row, { state: STATE_NUMBERS.waiting });
     this.rows.columns.at[row] = 0;
     this.#unread.add(row, 'retry');
@@ -192,10 +192,11 @@ export class TaskIndex {
     this.statistics.finished(row, status);
   }
 
-  /** Applies a status that was read, unless a newer event arrived meanwhile. */
+  /** Applies a status that was read. If an event arrived meanwhile, either may be newer, so the status is read again. */
   learnStatus(taskId: TaskId, status: TaskStatus): void {
     const row = this.rows.find(taskId);
     if (row >= 0 && this.#unread.isTaken(row)) this.ended(taskId, status);
+    else this.putBack([{ taskId, parts: ['status'] }]);
   }
 
   /**
@@ -231,7 +232,8 @@ export class TaskIndex {
   /** Applies a retry record that was read, if there is one. */
   learnRetry(taskId: TaskId, record: RetryRecord | undefined): void {
     const row = this.rows.find(taskId);
-    if (row < 0 || !this.#unread.isTaken(row) || record === undefined || this.#hasEnded(row)) return;
+    if (row < 0 || record === undefined || this.#hasEnded(row)) return;
+    if (!this.#unread.isTaken(row)) return this.putBack([{ taskId, parts: ['retry'] }]);
     this.version += 1;
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts - (record.resumptions ?? 0), ATTEMPTS_MAX);
@@ -261,7 +263,7 @@ export class TaskIndex {
     return this.#unread.take(limit);
   }
 
-  /** Returns tasks to the unread set after a failed read. */
+  /** Returns tasks to the unread set after a read that failed or may be outdated. */
   putBack(tasks: readonly UnreadTask[]): void {
     for (const { taskId, parts } of tasks) {
       const row = this.rows.find(taskId);
@@ -413,6 +415,13 @@ export class TaskIndex {
     if (how === 'found') return row;
     this.#unread.add(row, 'spec');
     this.statistics.opened(row);
+    return row;
+  }
+
+  /** An assignment can outlast the end of its task, so its events do not prove that a known status is gone. */
+  #touchOpenRow(taskId: TaskId): number {
+    const row = this.#touchRow(taskId);
+    if (this.#hasEnded(row)) this.#unread.add(row, 'status');
     return row;
   }
 

@@ -1,5 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
-import { bucketOf, newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
+import {
+  bucketOf,
+  newTaskId,
+  type RetryRecord,
+  SPEC_DEFAULTS,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
 import fc from 'fast-check';
 import { failuresSince, groupTasks, surveyRows, TaskIndex, toCause } from '../src/index.ts';
 
@@ -130,6 +138,49 @@ describe('TaskIndex', () => {
     index.reopened(reopened);
     for (const taskId of [reopened, ended]) index.learnStatus(taskId, endOf('failed'));
     expect([reopened, ended].map((taskId) => index.stateOf(taskId))).toEqual(['waiting', 'failed']);
+  });
+
+  const EVENTS = {
+    submitted: (index) => index.submitted(idOf(1)),
+    assigned: (index) => index.assigned(idOf(1), { workerId: 'worker-1' }, 0),
+    released: (index) => index.released(idOf(1)),
+    reopened: (index) => index.reopened(idOf(1)),
+  } satisfies Record<string, (index: TaskIndex) => void>;
+  const takeParts = (index: TaskIndex) => index.takeUnread(10).flatMap(({ parts }) => parts);
+
+  test.each(Object.entries(EVENTS))('reads a status again if the task is %s during the read', (_, report) => {
+    const index = new TaskIndex();
+    index.endedSomehow(idOf(1));
+    index.takeUnread(10);
+    report(index);
+    index.learnStatus(idOf(1), endOf('failed'));
+    expect(takeParts(index)).toContain('status');
+    index.learnStatus(idOf(1), endOf('succeeded'));
+    expect([index.stateOf(idOf(1)), index.unreadTasks]).toEqual(['succeeded', 0]);
+  });
+
+  test('reads a retry record again if the task is assigned during the read', () => {
+    const index = new TaskIndex();
+    EVENTS.released(index);
+    index.takeUnread(10);
+    EVENTS.assigned(index);
+    index.learnRetry(idOf(1), { attempts: 1, notBefore: 0 } as RetryRecord);
+    expect(takeParts(index)).toEqual(['retry']);
+  });
+
+  test.each(['assigned', 'released'] as const)('checks the status of a finished task that is %s', (event) => {
+    const index = new TaskIndex();
+    index.ended(idOf(1), endOf('succeeded'));
+    index.takeUnread(10);
+    EVENTS[event](index);
+    expect(takeParts(index)).toContain('status');
+  });
+
+  test.each(Object.entries(EVENTS))('reads no status for an open task that is %s', (_, report) => {
+    const index = new TaskIndex();
+    index.submitted(idOf(1));
+    report(index);
+    expect(takeParts(index)).not.toContain('status');
   });
 
   test('removes tasks that a comparison did not see', () => {

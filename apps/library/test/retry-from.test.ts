@@ -1,6 +1,8 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { DoNotRetry, type DurableContext, durableHandler, type Reeve } from '@reeve/sdk';
+import { getSession, selectTasks } from '@reeve/sdk/changing';
+import { type TaskId, taskIdTime } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
@@ -484,4 +486,83 @@ test('fromRelease revives the oldest holder of a key, and names the others each 
   await reeve.task(oldest).sendSignal('end');
   await reeve.task(oldest).result();
   expect(listEffects('chat')).toBe('answer-1@fixed');
+});
+
+/** Runs tasks that fail on a release, one after the other. A durable one fails after a step that is named as its payload. */
+async function failOn(queue: string, release: string, tasks: readonly { step?: string; once?: boolean }[]) {
+  const plain = () => {
+    throw new DoNotRetry('bug');
+  };
+  const stepped = durableHandler({
+    run: async (name: string, { step }) => {
+      await step(name, () => {});
+      plain();
+    },
+  });
+  const handlers = { plain, stepped };
+  const worker = await runWorker({ connect, release, queues: [queue], handlers, signals: [], onError: () => {} });
+  const taskIds: TaskId[] = [];
+  for (const { step, once = false } of tasks) {
+    const task = await reeve.submit(step === undefined ? 'plain' : 'stepped', step ?? null, { queue, once });
+    await task.finished();
+    taskIds.push(task.taskId);
+  }
+  await worker.drain();
+  return taskIds;
+}
+
+test('fromRelease counts only the at-most-once tasks of that release as left out', async () => {
+  const queue = 'once-release';
+  await failOn(queue, 'a', [{ once: true }]);
+  await failOn(queue, 'b', [{ once: true }, { once: true }, {}]);
+  const preview = (options: object) => reeve.tasks.retry({ queue }, { ...options, dryRun: true });
+  expect(await preview({ fromRelease: 'b' })).toMatchObject({ tasks: 1, leftOut: { once: 2 } });
+  expect(await preview({ fromRelease: 'b', includeOnce: true })).toMatchObject({ tasks: 3, leftOut: { once: 0 } });
+  expect(await preview({ fromRelease: 'nosuch' })).toMatchObject({ tasks: 0, leftOut: { once: 0 } });
+  expect(await preview({})).toMatchObject({ tasks: 1, leftOut: { once: 3 } });
+});
+
+test('fromRelease does not count an at-most-once child that an earlier repair has replaced', async () => {
+  const queue = 'once-child';
+  const deploy = (release: string) => {
+    const parent = durableHandler({
+      run: async (_: null, { step, submit }) => {
+        await step('open', () => {});
+        await (await submit('child', null, { childKey: 'child', queue, once: true })).result();
+      },
+    });
+    return runWorker({ connect, release, queues: [queue], handlers: { parent, child: () => {} }, signals: [] });
+  };
+  const bad = await deploy('bad');
+  const task = await reeve.submit('parent', null, { queue });
+  await task.result();
+  await bad.drain();
+  const fixed = await deploy('fixed');
+  atTestEnd(() => fixed.stop());
+  const repair = (options: object) =>
+    reeve.tasks.retry({ queue, state: 'succeeded' }, { fromRelease: 'bad', ...options });
+  expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { once: 2 } });
+  expect(await repair({ includeOnce: true })).toMatchObject({ done: 1 });
+  await task.result();
+  expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { once: 0 } });
+});
+
+test('from counts only the at-most-once tasks with that step as left out', async () => {
+  const queue = 'once-step';
+  await failOn(queue, 'a', [{ once: true }, { step: 'pay' }, { step: 'pack' }]);
+  const preview = (options: object) => reeve.tasks.retry({ queue }, { ...options, dryRun: true });
+  expect(await preview({ from: 'pay' })).toMatchObject({ tasks: 1, leftOut: { once: 0 } });
+  expect(await preview({ from: 'pay', includeOnce: true })).toMatchObject({ tasks: 1 });
+});
+
+test('the groups of a retry from a release describe only the tasks that it retries', async () => {
+  const queue = 'groups';
+  await failOn(queue, 'a', [{}]);
+  const taskIds = await failOn(queue, 'b', [{}, {}]);
+  await failOn(queue, 'c', [{}]);
+  const [firstAt, lastAt] = taskIds.map(taskIdTime);
+  const choice = { do: 'retry', filter: { queue: [queue] }, upTo: Date.now() } as const;
+  const options = { fromRelease: 'b', signal: new AbortController().signal };
+  const { counts } = await selectTasks(getSession(reeve), choice, options);
+  expect(counts.by).toEqual([{ handler: 'plain', queue, tasks: 2, firstAt, lastAt, latest: taskIds[1] }]);
 });

@@ -156,6 +156,29 @@ describe('tasks that fail with the same cause', () => {
   });
 });
 
+test('the preview of a retry from a release describes only the tasks of that release', async () => {
+  const queue = 'released';
+  const fail = () => Promise.reject(new TypeError('bug'));
+  const taskIds: string[] = [];
+  for (const release of ['a', 'b', 'c']) {
+    const options = { connect: reeve.connect, release, queues: [queue], handlers: { fail }, onError: () => {} };
+    const worker = await runWorker({ ...options, signals: [] });
+    const task = await reeve.reeve.submit('fail', null, { queue, once: true });
+    await task.finished();
+    taskIds.push(task.taskId);
+    await worker.drain();
+  }
+  const { taskId, submittedAt } = (await tasksOf(`state=failed&queue=${queue}`, 3))[1] ?? {};
+  expect(taskId).toBe(taskIds[1]);
+  const preview = (options: object) =>
+    it.ask('/tasks/change', { do: 'retry', filter: { queue }, fromRelease: 'b', dryRun: true, ...options });
+  expect(await preview({})).toMatchObject({ tasks: 0, leftOut: { once: 1 } });
+  expect(await preview({ once: 'too' })).toMatchObject({
+    by: [{ tasks: 1, firstAt: submittedAt, lastAt: submittedAt, latest: taskId }],
+  });
+  await it.ask('/tasks/change', { do: 'delete', filter: { queue } });
+});
+
 test('tags filter task lists and bulk changes', async () => {
   const submit = (customer: string) =>
     it.ask('/tasks', { handler: 'nobody', queue: 'tagged', tags: { customer, region: 'eu' } });

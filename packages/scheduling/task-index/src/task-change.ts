@@ -1,9 +1,10 @@
-import { NOTICE_QUEUE, OUTCOMES, type TaskSpec } from '@reeve/tasks';
+import { NOTICE_QUEUE, OUTCOMES, type TaskId } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
+import { selectRows } from './row-filter.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
-import { extractKind } from './task-kind.ts';
-import type { IndexedState } from './task-row.ts';
+import { TaskIdList } from './task-id-list.ts';
+import type { IndexedState, TaskKind } from './task-row.ts';
 
 /** The bulk operations. */
 export type Change = 'retry' | 'cancel' | 'move' | 'repin' | 'delete';
@@ -44,7 +45,6 @@ export interface ChangeCounts {
 /** A selected task that is not retried after all, because of its relatives. `unmatched`: it lacks the step to begin from. */
 export interface LeftOutTask {
   readonly reason: keyof ChangeCounts['leftOut'] | 'unmatched';
-  readonly spec: TaskSpec;
 }
 
 /** The states that each operation selects by default. `POSSIBLE` lists the states it can apply to. */
@@ -98,6 +98,8 @@ export class ChangeCount {
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
   readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0, superseded: 0 };
+  /** For a retry: the id, group and submission time of each task. `leaveOut` needs them after the indexes are gone. */
+  readonly #counted = { taskIds: new TaskIdList(), keys: [] as string[], times: [] as number[] };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;
@@ -113,6 +115,7 @@ export class ChangeCount {
       this.#groups.set(key, known === undefined ? group : mergeGroups(known, group));
     }
     if (this.#groups.size > 2 * GROUPS_MAX) this.#groups = new Map(this.#largest());
+    if (this.#choice.do === 'retry') this.#remember(rows);
     if (skipsAtMostOnce(this.#choice)) {
       const all = chosenBy({ ...this.#choice, once: 'too' });
       this.#leftOut.once += groupTasks(rows, { ...all, repeat: 'once' }, []).tasks;
@@ -120,21 +123,49 @@ export class ChangeCount {
     return this;
   }
 
-  /** Subtracts tasks that `add` has counted. */
-  leaveOut(tasks: Iterable<LeftOutTask>): this {
-    for (const { reason, spec } of tasks) {
-      this.#tasks -= 1;
-      if (reason !== 'unmatched') this.#leftOut[reason] += 1;
-      const key = toGroupKey(extractKind(spec));
+  /** Subtracts tasks of a retry that `add` has counted. Call it once, after the last `add`. */
+  leaveOut(tasks: ReadonlyMap<TaskId, LeftOutTask>): this {
+    if (tasks.size === 0) return this;
+    this.#tasks -= tasks.size;
+    for (const { reason } of tasks.values()) if (reason !== 'unmatched') this.#leftOut[reason] += 1;
+    const { taskIds, keys, times } = this.#counted;
+    const remaining = new Map<string, TaskGroup>();
+    let at = 0;
+    for (const taskId of taskIds) {
+      const [key, time] = [keys[at] as string, times[at] as number];
+      at += 1;
       const group = this.#groups.get(key);
-      if (group !== undefined && group.tasks > 1) this.#groups.set(key, { ...group, tasks: group.tasks - 1 });
-      else this.#groups.delete(key);
+      if (group === undefined || tasks.has(taskId)) continue;
+      const one = { ...group, tasks: 1, firstAt: time, lastAt: time, latest: taskId };
+      const known = remaining.get(key);
+      remaining.set(key, known === undefined ? one : mergeGroups(known, one));
     }
+    this.#groups = remaining;
+    return this;
+  }
+
+  /** Subtracts at-most-once tasks that `add` has counted as left out, but that lack the step or release to begin from. */
+  dropUnmatchedOnce(tasks: number): this {
+    this.#leftOut.once -= tasks;
     return this;
   }
 
   get counts(): ChangeCounts {
     return { tasks: this.#tasks, leftOut: { ...this.#leftOut }, by: this.#largest().map(([, group]) => group) };
+  }
+
+  #remember(rows: IndexRows): void {
+    const { taskIds, keys, times } = this.#counted;
+    const keyOfKind = new Map<TaskKind | undefined, string>();
+    for (const block of selectRows(rows, chosenBy(this.#choice)).oldestFirst())
+      for (const row of block) {
+        const { kind } = rows.valuesAt(row);
+        const key = keyOfKind.get(kind) ?? toGroupKey(kind ?? {});
+        keyOfKind.set(kind, key);
+        taskIds.add(rows.idOf(row));
+        keys.push(key);
+        times.push(rows.submittedAtOf(row));
+      }
   }
 
   #largest(): readonly (readonly [string, TaskGroup])[] {

@@ -24,7 +24,7 @@ export class TaskIdList {
     this.#order.add(this.#order.length);
   }
 
-  /** Iterates in no particular order. */
+  /** Iterates in the order in which the ids were added. */
   *[Symbol.iterator](): Iterator<TaskId> {
     for (let row = 0; row < this.length; row += 1) yield readWords(this.#words, row * WORDS);
   }

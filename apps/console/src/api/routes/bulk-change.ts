@@ -7,15 +7,7 @@ import {
   takeLimited,
 } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
-import {
-  type ChangeChoice,
-  ChangeCount,
-  chosenBy,
-  type IndexFilter,
-  type LeftOutTask,
-  type TaskGroup,
-  type TaskIndex,
-} from '@reeve/task-index';
+import { type ChangeChoice, ChangeCount, chosenBy, type LeftOutTask } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue } from '../../auth/caller.ts';
@@ -115,12 +107,11 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const inHistory = body.do === 'delete' ? await addArchivedMatches(session, matches, signal) : {};
       const partial = { ...inHistory, ...loading, ...describeSearchRange(state, filter) };
       if (counted !== undefined) {
-        const { counts } = counted.leaveOut(leftOut.values());
-        const by = counts.by.map((group) => withSelectedLatest(group, { index, chosen, leftOut }));
+        if (scope !== undefined) counted.dropUnmatchedOnce(await scope.countUnmatchedOnce(signal));
+        const { counts } = counted.leaveOut(leftOut);
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
         return {
           ...counts,
-          by,
           upTo: choice.upTo,
           ...partial,
           ...unselected,
@@ -171,20 +162,6 @@ async function applyLimit(
 
 async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fields): AsyncGenerator<Line & Fields> {
   for await (const line of lines) yield { ...line, ...fields };
-}
-
-interface Selected {
-  readonly index: TaskIndex;
-  readonly chosen: IndexFilter;
-  readonly leftOut: ReadonlyMap<TaskId, LeftOutTask>;
-}
-
-/** Replaces a group's `latest` task if the change leaves that task out. */
-function withSelectedLatest(group: TaskGroup, { index, chosen, leftOut }: Selected): TaskGroup {
-  if (!leftOut.has(group.latest)) return group;
-  const { queue = '', handler = '', command = '' } = group;
-  const newest = index.ids({ ...chosen, queue: [queue], handler: [handler], command: [command] }, leftOut.size + 1);
-  return { ...group, latest: newest.find((taskId) => !leftOut.has(taskId)) ?? group.latest };
 }
 
 /** @throws ApiError `invalid_argument` for an option of another action */

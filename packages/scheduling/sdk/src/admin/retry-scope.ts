@@ -1,6 +1,6 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { ReadResult, Znode } from '@reeve/client';
-import { type IndexFilter, type LeftOutTask, surveyRows, type TaskIndex } from '@reeve/task-index';
+import { type IndexFilter, type LeftOutTask, surveyRows, TaskIdList, type TaskIndex } from '@reeve/task-index';
 import { existAll, OnceStore, RerunStore, readOutlines } from '@reeve/task-store';
 import {
   decodeEarlierOutcomes,
@@ -70,6 +70,8 @@ export class RetryScope {
   readonly #children = new Map<TaskId, number>();
   /** At-most-once tasks that may have a parent, and whether each has succeeded. */
   readonly #once = new Map<TaskId, boolean>();
+  /** For a retry from a step or a release: the tasks that are not selected only because they are at-most-once. */
+  readonly #skippedOnce = new TaskIdList();
   readonly #members = new Map<TaskId, Member | undefined>();
   /** Tasks that have a rerun. */
   readonly #originals = new Set<TaskId>();
@@ -99,7 +101,9 @@ export class RetryScope {
 
   /** Takes an index with tasks of every state: an at-most-once child counts even while it runs. */
   add(index: TaskIndex): this {
-    const { chosen, includeOnce, fromRelease } = this.#selection;
+    const { chosen, includeOnce, from, fromRelease } = this.#selection;
+    if (!includeOnce && (from ?? fromRelease) !== undefined)
+      for (const taskId of index.ids({ ...chosen, repeat: 'once' })) this.#skippedOnce.add(taskId);
     if (fromRelease !== undefined) {
       const { children } = this.#onRelease;
       for (const taskId of index.possibleChildren({ release: [fromRelease], since: chosen.since }))
@@ -127,6 +131,19 @@ export class RetryScope {
     return leftOut;
   }
 
+  /** Counts the at-most-once tasks that `from` or `fromRelease` would not select with `includeOnce` either. Call it after `findLeftOut`. */
+  async countUnmatchedOnce(signal: AbortSignal): Promise<number> {
+    const start = parseRetryStart(this.#selection);
+    if (!start) return 0;
+    const taskIds = [...this.#skippedOnce];
+    // A search of its own keeps these tasks out of the warning.
+    const search = new RewindSearch(this.#session, start);
+    const matched = await search.findMatched(taskIds, signal);
+    const owners = 'release' in start ? await this.#findOwners(matched, start.release, signal) : undefined;
+    return taskIds.filter((taskId) => isUnmatched(owners?.get(taskId), { isRepairable: search.isRepairable(taskId) }))
+      .length;
+  }
+
   async #findForRewind(
     selected: Iterable<TaskId>,
     start: RetryStart,
@@ -135,26 +152,25 @@ export class RetryScope {
     const taskIds = [...selected];
     const search = new RewindSearch(this.#session, start);
     const matched = await search.findMatched(taskIds, signal);
+    await search.refuseUnknownStep(signal);
     await this.#readWithAncestors(
       taskIds.filter((taskId) => !matched.has(taskId) || this.#children.has(taskId) || search.revived.has(taskId)),
       signal,
     );
     const owners =
       'release' in start ? await this.#findOwners(matched, start.release, signal) : new Map<TaskId, never>();
-    const isRepairable = (taskId: TaskId) => matched.has(taskId) && !search.revived.has(taskId);
-    const roots = taskIds.filter((taskId) => isRepairable(taskId) && !owners.has(taskId));
+    const roots = taskIds.filter((taskId) => search.isRepairable(taskId) && !owners.has(taskId));
     const leftOut = new Map(await this.#findRelated(roots, signal, search));
     const findReason = (taskId: TaskId): LeftOutTask['reason'] | undefined => {
       const owner = owners.get(taskId);
-      if (owner === undefined) return isRepairable(taskId) ? undefined : 'unmatched';
-      // An earlier retry has replaced the child, so its work is no part of any result.
-      if (typeof owner === 'string') return 'unmatched';
+      if (isUnmatched(owner, { isRepairable: search.isRepairable(taskId) })) return 'unmatched';
+      if (typeof owner !== 'object') return undefined;
       // Repaired on its own, the child would leave its old result in the ancestor, or run once more in that task's repair.
-      return isRepairable(owner.taskId) ? (leftOut.get(owner.taskId)?.reason ?? 'children') : 'handled';
+      return search.isRepairable(owner.taskId) ? (leftOut.get(owner.taskId)?.reason ?? 'children') : 'handled';
     };
     for (const taskId of taskIds) {
-      const [reason, spec] = [findReason(taskId), this.#members.get(taskId)?.spec];
-      if (reason !== undefined && spec !== undefined) leftOut.set(taskId, { reason, spec });
+      const reason = findReason(taskId);
+      if (reason !== undefined && this.#members.get(taskId) !== undefined) leftOut.set(taskId, { reason });
     }
     if (this.#onRelease.hasWorkflows) search.addWorkflows(await this.#findWorkflowsToRepair(taskIds, matched, signal));
     this.warning = await search.findWarning((taskId) => !leftOut.has(taskId), signal);
@@ -193,7 +209,7 @@ export class RetryScope {
     release: string,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<TaskId, RepairOwner>> {
-    const children = [...matched].filter((taskId) => this.#children.has(taskId));
+    const children = [...matched].filter((taskId) => this.#children.has(taskId) || this.#once.has(taskId));
     const lines = children.map((taskId) => this.#listLine(taskId)).filter((line) => line.length > 1);
     const owners = new Map(await findRepairOwners(this.#session, { lines, release }, signal));
     for (const [taskId, owner] of owners) {
@@ -224,8 +240,7 @@ export class RetryScope {
     const retried = new Set<TaskId>();
     for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
     const leaveOut = (taskId: TaskId, reason: LeftOutTask['reason']): void => {
-      const spec = this.#members.get(taskId)?.spec;
-      if (spec !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason, spec });
+      if (this.#members.get(taskId) !== undefined && retried.delete(taskId)) leftOut.set(taskId, { reason });
     };
     for (const taskId of superseded) leaveOut(taskId, 'superseded');
     for (const taskId of replaced) {
@@ -513,6 +528,11 @@ export class RetryScope {
       unread = [...new Set(parents)].filter((parent) => !this.#members.has(parent));
     }
   }
+}
+
+function isUnmatched(owner: RepairOwner | undefined, { isRepairable }: { readonly isRepairable: boolean }): boolean {
+  // An earlier retry has replaced a discarded child, so its work is no part of any result.
+  return owner === undefined ? !isRepairable : owner === 'discarded';
 }
 
 function hasLeftovers(task: ReadResult | undefined): boolean {

@@ -28,6 +28,8 @@ export class RewindSearch {
   readonly #session: ReeveSession;
   readonly #start: RetryStart;
   readonly #matched = new Set<TaskId>();
+  /** The first tasks that have steps. */
+  readonly #examples: TaskId[] = [];
   /** The completed steps that run again in the family of a selected task. */
   readonly #completed = new NameTally();
   /** The handlers of the children that are submitted again in the family of a selected task. */
@@ -50,11 +52,10 @@ export class RewindSearch {
     this.#start = start;
   }
 
-  /** @throws ReeveError `invalid_argument` if some tasks have steps, and none has the one that is named */
   async findMatched(taskIds: readonly TaskId[], signal: AbortSignal): Promise<ReadonlySet<TaskId>> {
     const { connection, layout } = this.#session;
     const [start, toTarget] = [this.#start, shareScan(this.#session)];
-    const examples: TaskId[] = [];
+    const examples = this.#examples;
     for (const some of chunk(taskIds, TASKS_PER_READ)) {
       const tasks = await connection.run((client, request) => readFamilyOutlines({ client, layout }, some, request), {
         signal,
@@ -68,8 +69,11 @@ export class RewindSearch {
         if (rewind !== undefined) this.#add(rewind);
       });
     }
-    if ('step' in start && this.#matched.size === 0) await this.#refuseUnknownStep(examples, signal);
     return this.#matched;
+  }
+
+  isRepairable(taskId: TaskId): boolean {
+    return this.#matched.has(taskId) && !this.revived.has(taskId);
   }
 
   addRisks(taskId: TaskId, { cleanUps, kept, notUndone: [open] }: Risks): void {
@@ -159,10 +163,12 @@ export class RewindSearch {
     return rivals;
   }
 
-  async #refuseUnknownStep(examples: readonly TaskId[], signal: AbortSignal): Promise<void> {
+  /** @throws ReeveError `invalid_argument` if `findMatched` has seen tasks with steps, and none has the one that is named */
+  async refuseUnknownStep(signal: AbortSignal): Promise<void> {
+    if (!('step' in this.#start) || this.#matched.size > 0) return;
     const { connection, layout } = this.#session;
     const names = new Set<string>();
-    await eachLimited(examples, JOURNALS_IN_FLIGHT, async (taskId) => {
+    await eachLimited(this.#examples, JOURNALS_IN_FLIGHT, async (taskId) => {
       const found = await connection.run(
         (client, request) =>
           listStartNames({ client, layout }, { taskId, start: this.#start }, request).catch(ignoreUnreadable),

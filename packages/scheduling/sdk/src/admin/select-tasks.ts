@@ -59,8 +59,9 @@ export async function selectTasks(
     const remaining = new TaskIdList();
     for (const taskId of taskIds) if (!leftOut.has(taskId)) remaining.add(taskId);
     taskIds = remaining;
-    counted.leaveOut(leftOut.values());
+    counted.leaveOut(leftOut);
   }
+  if (scope !== undefined) counted.dropUnmatchedOnce(await scope.countUnmatchedOnce(signal));
   return {
     ...partial,
     ...(scope && (await countArchivedMatches(session, chosen, signal))),

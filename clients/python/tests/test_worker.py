@@ -521,6 +521,33 @@ def test_the_command_explains_why_it_cannot_start(
     assert message in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(
+    ("path", "message"),
+    [
+        ("release/shop/jobs.py", "The module 'shop.jobs' exports no handlers"),
+        ("current/shop/jobs.py", "The module 'shop.jobs' exports no handlers"),
+        ("current/shop/linked.py", "The module 'shop.linked' exports no handlers"),
+        ("current/shop/jobs.py:resize", "The module 'shop.jobs' has no handler 'resize'"),
+        ("shortcut/jobs.py", "The module 'shop.jobs' exports no handlers"),
+        ("outside.py", "is outside the working directory"),
+    ],
+)
+def test_the_command_imports_an_absolute_path_below_the_working_directory(
+    console: MemoryConsole, tmp_path: Path, path: str, message: str
+) -> None:
+    package = tmp_path / "release" / "shop"
+    package.mkdir(parents=True)
+    (package / "jobs.py").touch()
+    (tmp_path / "outside.py").touch()
+    (package / "linked.py").symlink_to(tmp_path / "outside.py")
+    (tmp_path / "current").symlink_to(package.parent)
+    (tmp_path / "shortcut").symlink_to(package)
+    words = [sys.executable, "-m", "reeve_tasks", "worker", str(tmp_path / path), "--console", console.url]
+    ended = subprocess.run(words, cwd=tmp_path / "current", capture_output=True, text=True, timeout=WAIT_SECONDS)
+    assert ended.returncode == 2
+    assert message in ended.stderr
+
+
 def test_handlers_that_cannot_run_are_refused(console: MemoryConsole) -> None:
     @handler(name="echo")
     def twin() -> None: ...

@@ -9,6 +9,7 @@ import os
 import sys
 import types
 from collections.abc import Iterable
+from pathlib import Path
 from typing import Any, TypeAlias, cast
 
 from .._codec import find_decoder
@@ -108,7 +109,7 @@ def _import_given(text: str) -> types.ModuleType:
     """Also takes a path below the working directory, as a shell completes it."""
     name = text
     if text.endswith(".py") or "/" in text or os.sep in text:
-        name = os.path.relpath(text).removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
+        name = _to_relative_path(text).removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
     advice = "Name a module such as app.tasks, and start the worker in the directory that contains app."
     if not name or name.startswith("."):
         raise invalid_options(f"Invalid module {quote(text)}.", advice)
@@ -120,6 +121,19 @@ def _import_given(text: str) -> types.ModuleType:
         if not f"{name}.".startswith(f"{error.name}."):
             raise
         raise invalid_options(f"Cannot find the module {quote(name)} from {os.getcwd()}.", advice) from None
+
+
+def _to_relative_path(text: str) -> str:
+    """The working directory has its symbolic links resolved, while a path may reach it through one."""
+    path, directory = Path(os.path.abspath(text)), Path.cwd()
+    # Outermost first: a link below the working directory keeps its name, wherever it points.
+    for prefix in [*reversed(path.parents), path]:
+        resolved = Path(os.path.realpath(prefix))
+        if resolved.is_relative_to(directory):
+            return str(resolved.relative_to(directory) / path.relative_to(prefix))
+    message = f"The module {quote(text)} is outside the working directory {directory}."
+    advice = "Start the worker in a directory that contains it, or set PYTHONPATH and pass a name such as app.tasks."
+    raise invalid_options(message, advice)
 
 
 def _set_up_django() -> None:

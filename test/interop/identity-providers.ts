@@ -28,6 +28,22 @@ function findProgram(file: string): string {
   return fileURLToPath(new URL(`providers/${file}`, import.meta.url));
 }
 
+/** Fills in and submits the form in one script, because Glewlwyd clears it whenever a background request returns. */
+async function submitLoginForm(page: Page, user: string): Promise<void> {
+  await page.locator('#loginbut').waitFor();
+  await page.evaluate(`
+    for (const [id, text] of Object.entries(${JSON.stringify({ username: user, password: 'correct horse' })})) {
+      // Glewlwyd asks a user whom it knows only for the password.
+      const input = document.querySelector('input#' + id + ':read-write');
+      if (input === null) continue;
+      input.focus();
+      input.select();
+      document.execCommand('insertText', false, text);
+    }
+    document.querySelector('#loginbut').click();
+  `);
+}
+
 export async function startProvider(name: ProviderName, redirects: readonly string[]): Promise<Provider> {
   const flags = ['--port', `${await freePort()}`, ...redirects.flatMap((url) => ['--redirect', url])];
   const argv = [process.execPath, findProgram(`${name}.mjs`), ...flags];
@@ -36,10 +52,7 @@ export async function startProvider(name: ProviderName, redirects: readonly stri
   return {
     issuer: /^issuer (.*)$/m.exec(running.stdout)?.[1] ?? '',
     logIn: async (page, user) => {
-      await page.fill('#password', 'correct horse');
-      // Glewlwyd asks a user whom it knows only for the password.
-      if (await page.isVisible('input#username:read-write')) await page.fill('#username', user);
-      await page.click('#loginbut');
+      await submitLoginForm(page, user);
       if (name === 'glewlwyd') await page.getByRole('button', { name: 'Continue' }).click();
     },
     stop: () => running.stop(),

@@ -19,6 +19,8 @@ import {
 import { LASTING_MS, SESSION_MS } from './session-times.ts';
 
 const ACTS_PER_ROUND = 20;
+/** With every seed, this many instances remain to compare. */
+const INSTANCES_MIN = 6;
 
 describe.each(Object.values(serviceKinds))('discovery under random faults on $name', ({ start }) => {
   let service: Service;
@@ -123,7 +125,7 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
         const fresh = registrationOf(owners, `i${i}`);
         registered.set(`i${i}`, fresh);
         fresh.start().catch(() => undefined);
-      } else if (what < 0.75) {
+      } else if (what < 0.75 && registered.size > INSTANCES_MIN) {
         registered.delete(id);
         leaving.push(one.stop());
       } else one.update({ weight: i + 1 }).catch(() => undefined);
@@ -145,7 +147,7 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
     });
     const seen = () => expect(inOrder(view.instances.values())).toEqual(wanted());
     await eventually(() => seen() === undefined, { what: 'all instances are listed' });
-    expect(registered.size).toBeGreaterThan(5);
+    expect(registered.size).toBeGreaterThanOrEqual(INSTANCES_MIN);
     expect(proxy.accepted).toBeGreaterThan(10);
     await Promise.all([...[...registered.values()].map((one) => one.stop()), view.stop(), ...leaving]);
     await Promise.all([owners.client.sync('/'), callers.client.sync('/')]);

@@ -629,6 +629,25 @@ describe('a cancellation', () => {
     expect(await run(flow, { signal: cancellation.signal })).toMatchObject({ outcome: 'succeeded', result: 'paid' });
   });
 
+  test('undoes a step that another branch has run after the handler threw', async () => {
+    const { act, undo, effects } = createService();
+    const [cancellation, thrown] = [new AbortController(), deferred<void>()];
+    const decline = () => {
+      cancellation.abort();
+      throw new Error('declined');
+    };
+    const flow: Flow = ({ step }) => {
+      const book = async () => {
+        await step('quote', () => thrown.promise, { cancellable: false });
+        await step('reserve', act('reserve'), { cancellable: false, ...undo('release') });
+      };
+      return Promise.all([book(), step('pay', decline, { cancellable: false })]).finally(thrown.resolve);
+    };
+    const { outcome, error } = await run(flow, { signal: cancellation.signal });
+    expect(effects).toEqual(['reserve', 'release(reserve 1)']);
+    expect([outcome, error?.undoFailed]).toEqual(['cancelled', undefined]);
+  });
+
   test('that follows the timeout of a running step is taken by that step, not by its clean-up', async () => {
     const { act, effects } = createService();
     const cancellation = new AbortController();

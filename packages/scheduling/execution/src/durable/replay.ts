@@ -66,6 +66,8 @@ export interface ReplayOptions {
   readonly identity: CodeIdentity;
   /** Set if this pass runs the `undo` functions that the other one has collected. */
   readonly undoesFor?: Replay | undefined;
+  /** Set if the pass retraces a cancelled task, whose other branches continue after the handler has thrown. */
+  readonly wasCancelled?: boolean | undefined;
 }
 
 /** The share of the grace period for a step that the task's timeout cuts off. The rest is for recording its failure. */
@@ -520,7 +522,7 @@ export class Replay {
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
-    if (end.kind === 'threw' && !this.#isCancelled) return this.#finish(end);
+    if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true) return this.#finish(end);
     this.#requiresWaits = !this.#hasRaced;
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open

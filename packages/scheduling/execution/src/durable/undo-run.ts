@@ -6,6 +6,7 @@ import { messageOf } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
 import {
   findEarlierRuns,
+  findFinalFailure,
   INTERRUPTION_ENTRY,
   isHandlerStep,
   isInherited,
@@ -33,7 +34,7 @@ export interface OpenedPass {
   run(handler: () => unknown): Promise<ReplayEnd>;
 }
 
-export type PassOptions = Pick<ReplayOptions, 'journal' | 'entries' | 'createGate' | 'undoesFor'>;
+export type PassOptions = Pick<ReplayOptions, 'journal' | 'entries' | 'createGate' | 'undoesFor' | 'wasCancelled'>;
 
 interface UndoRunOptions {
   readonly journal: Journal;
@@ -64,6 +65,7 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
       entries.filter((entry) => !isUndo(entry)),
     ),
     createGate: (replay) => new ClosedGate(replay, { isComplete, isPastWork }),
+    wasCancelled: findFinalFailure(entries)?.isCancelled,
   });
   const replayed = await first.run(handler);
   if (first.replay.isHandingOver || first.replay.missingChange !== undefined)

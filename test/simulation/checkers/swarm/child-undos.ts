@@ -1,7 +1,7 @@
 /* The `undo` of a child: it reverses each success of a run that ends badly, once, and no retry builds on that success. */
 import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { Execution } from '../../swarm/observations.ts';
-import { type Evidence, type Finding, findForcedMs, type Subject } from './subject.ts';
+import { type Evidence, type Finding, findForcedMs, listUndos, type Subject } from './subject.ts';
 import { NEVER, timeOf } from './timing.ts';
 
 export function* checkChildUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
@@ -13,7 +13,7 @@ export function* checkChildUndos(subject: Subject, evidence: Evidence): Generato
   // The latest run of each task.
   const children = [...new Map(evidence.subjects.filter(isOwn).map((child) => [child.task, child])).values()];
   const earlier = runs.filter((run) => run !== subject);
-  for (const { undoes, start } of listUndos(subject)) {
+  for (const { undoes, start } of listUndos(subject.undoPasses)) {
     const child = children.findLast(({ job }) => toChildEntryName(job.name) === undoes?.step);
     const { outcome, result } = child?.run.status ?? {};
     if (child !== undefined && (outcome !== 'succeeded' || result !== undoes?.value || start.atMs < child.to))
@@ -79,13 +79,9 @@ function hasInterruptedWork({ kind, run, passes, children, to }: Subject, untilM
   return outcome === 'cancelled' && passes.some(({ end, error }) => end !== undefined && error === undefined);
 }
 
-function listUndos({ undoPasses }: Subject): readonly Execution[] {
-  return undoPasses.flatMap(({ executions }) => executions);
-}
-
 /** The result of a generated task differs from that of every other. */
 function listUndosOf(run: Subject, { job, run: { status } }: Subject): readonly Execution[] {
-  return listUndos(run).filter(
+  return listUndos(run.undoPasses).filter(
     ({ undoes }) => undoes?.step === toChildEntryName(job.name) && undoes.value === status?.result,
   );
 }

@@ -3,12 +3,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
 import { isAuthorOf } from '../task.ts';
-import { type Evidence, type Finding, findForcedMs, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
+import {
+  type Evidence,
+  type Finding,
+  findForcedMs,
+  findPeriod,
+  listPassesOfWork,
+  listUndos,
+  type Subject,
+} from './subject.ts';
 import { NEVER, positionOf, timeOf } from './timing.ts';
 
 const listExecutions = (passes: readonly Pass[]) => passes.flatMap(({ executions }) => executions);
-/** Code outside steps runs in every pass. */
-const listUndos = (passes: readonly Pass[]) => listExecutions(passes).filter(({ step }) => step !== undefined);
 const listCalls = (passes: readonly Pass[]) => passes.flatMap(({ calls }) => calls);
 const isWork = ({ kind }: ContextCall) => kind === 'step' || kind === 'result';
 const hasSucceeded = ({ kind, end, error }: ContextCall) => kind === 'step' && end !== undefined && !error;

@@ -7,7 +7,15 @@ import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
 import type { Instruction } from '../../swarm/program.ts';
 import type { JournalWrite } from '../journals.ts';
 import type { RetryWrite } from '../task.ts';
-import { type Evidence, findCancellation, findDueTime, findPeriod, findStartedMs, type Subject } from './subject.ts';
+import {
+  type Evidence,
+  findCancellation,
+  findDueTime,
+  findPeriod,
+  findStartedMs,
+  listUndos,
+  type Subject,
+} from './subject.ts';
 import { NEVER, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 const REPLAY_PAUSE_MS = 2_000;
@@ -180,7 +188,7 @@ function explainWait(
 
 /** The undo begins at once. After that, the task waits only for a child with an undo, or for the backoff or deferral of an undo. */
 function findUndoDueMs({ subject, evidence, atMs }: Ended): number {
-  const last = subject.undoPasses.flatMap(({ executions }) => executions).findLast(({ start }) => start.atMs <= atMs);
+  const last = listUndos(subject.undoPasses).findLast(({ start }) => start.atMs <= atMs);
   const step = subject.undoPasses.flatMap(({ calls }) => calls).find(({ name }) => name === last?.undoes?.step);
   if (last?.outcome === 'deferred') return atMs + (last.instruction.args.deferMs ?? 1);
   const children = evidence.subjects.filter(

@@ -3,7 +3,7 @@ import type { TaskStatus } from '@reeve/sdk';
 import type { Pass } from '../../swarm/observations.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import { listWaits, toPolicy } from './due.ts';
-import { type Evidence, type Finding, findCancellation, findPeriod, type Subject } from './subject.ts';
+import { type Evidence, type Finding, findCancellation, findPeriod, listUndos, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
 
 /** A repeatable task ends as `lost` with this many lost workers. */
@@ -120,7 +120,7 @@ function* checkCounters(subject: Subject, evidence: Evidence): Generator<Finding
   }
   if (status?.outcome !== 'succeeded' && status?.outcome !== 'failed') return;
   const count = (wanted: string) => listWaits(subject, evidence).filter(({ cause }) => cause === wanted).length;
-  const deferredUndos = undoPasses.filter(({ executions }) => executions.at(-1)?.outcome === 'deferred').length;
+  const deferredUndos = undoPasses.filter((pass) => listUndos([pass]).at(-1)?.outcome === 'deferred').length;
   const expected = {
     attempts: passes.length + undoPasses.length,
     deferrals: count('deferral') + deferredUndos,

@@ -1,4 +1,5 @@
 /* What a journal holds: the payload with which the task began, no result of an interrupted step, and each failed try. */
+import { isStepEntry } from '@reeve/tasks/journal';
 import { type Evidence, type Finding, listPassesOfWork, type Subject } from './subject.ts';
 
 export function* checkPayload(subject: Subject, evidence: Evidence): Generator<Finding> {
@@ -16,7 +17,7 @@ export function* checkPayload(subject: Subject, evidence: Evidence): Generator<F
 
 export function* checkStepRecords({ journal, passes }: Subject): Generator<Finding> {
   const executions = passes.flatMap((pass) => pass.executions);
-  for (const { entry } of journal) {
+  for (const entry of journal.map((write) => write.entry).filter(isStepEntry)) {
     const { name, state, value, failures = 0, failedTries = [] } = entry;
     const own = executions.filter((one) => one.name === name);
     if (state === 'succeeded' && own.some((one) => one.value === value && one.abort !== undefined))

@@ -2,7 +2,7 @@
 import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { Call, History } from '../../history.ts';
 import { EPOCH_MS } from '../../runtime/process.ts';
-import type { Job, Observations, Pass } from '../../swarm/observations.ts';
+import type { Execution, Job, Observations, Pass } from '../../swarm/observations.ts';
 import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
@@ -333,4 +333,9 @@ export function findPeriod(pass: Pick<Pass, 'start' | 'end' | 'fence'>, { run, t
 /** The passes of all runs that do the same work. */
 export function listPassesOfWork({ identity }: Subject, { subjects }: Evidence): Pass[] {
   return subjects.flatMap((other) => (other.identity === identity ? other.passes : []));
+}
+
+/** The executions of `undo` functions. Code outside steps also runs in these passes. */
+export function listUndos(undoPasses: readonly Pass[]): readonly Execution[] {
+  return undoPasses.flatMap(({ executions }) => executions).filter(({ step }) => step !== undefined);
 }

@@ -67,7 +67,8 @@ describe('a coordinator whose log', () => {
   test('ends in a torn write truncates it, reports that and starts', async () => {
     const { directory, file, zxid } = await writtenLog();
     const bytes = readFileSync(file);
-    appendFileSync(file, bytes.subarray(32, 100));
+    // A batch's header and the start of its body. Trailing zeros count as unwritten space, so the body has none.
+    appendFileSync(file, Buffer.concat([bytes.subarray(32, 64), Buffer.alloc(36, 0xff)]));
     const server = await serving(config(directory));
     expect(server.recovered).toMatchObject({ lastZxid: zxid, tornBytes: 68 });
     const warning = `"file":"${file}","offset":${bytes.length},"bytes":68`;

@@ -62,7 +62,10 @@ export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
   const isByRelease = ids.length === 0 && raw.fromRelease !== undefined;
   const isFiltered = raw.all === true || isByRelease || FILTER_OPTIONS.some((name) => raw[name] !== undefined);
   if (ids.length > 0 && given.length > 0)
-    throw usageError('Task ids cannot be combined with filter options', 'Pass either ids or filters.');
+    throw usageError(
+      'Task ids cannot be combined with filter options, or with options of a bulk change such as --dry-run',
+      'Pass either ids or filters.',
+    );
   if (ids.length === 0 && !isFiltered)
     throw usageError('No tasks were selected', 'Pass task ids, filters such as --state or --handler, or --all.');
   if (isFiltered && raw.repeatCaught)

@@ -662,6 +662,7 @@ describe('a record from before a rollback', () => {
     await stage.client.setData(path, Buffer.from(JSON.stringify({ ...record, workflows: 'run' })));
     await reeve.workflows.retry(workflow, { from: 'a' }).finally(() => stage.client.delete(path));
     await expect(stateOf(a)).rejects.toMatchObject({ code: 'task_unknown' });
+    expect((await readEntries(workflow)).at(-1)).toEqual({ kind: 'reset', step: 'a', run: 1, hasDeletedTasks: true });
   });
 
   test('lets a retry reach the children and grandchildren with their own id', async () => {

@@ -271,14 +271,15 @@ export class TaskRetrier {
     const { toTarget } = this.#inspector;
     // The primary stops the tasks of a cancelled run. Those of a lost one would run beside their replacements.
     if (root.status?.outcome !== 'cancelled') await this.#requireFinished(family, steps, options);
-    const pages = family.writer?.toPages(toResets(steps, root.run + 1));
-    if (pages !== undefined && !(await this.#mayGetOldWorker([root], options))) return pages;
+    const { writer } = family;
+    const resets = toResets(steps, root.run + 1);
+    if (writer !== undefined && !(await this.#mayGetOldWorker([root], options))) return writer.toPages(resets);
     await this.#checkRedrive(root, { ...options, finishedUntil });
     await connection.runGuarded(
       (client, call) => forgetSteps(toTarget(client), { workflow: root, steps }, call),
       options,
     );
-    return pages;
+    return writer?.toPages(resets.map((reset) => ({ ...reset, hasDeletedTasks: true })));
   }
 
   /** A worker of version 1.2 would ignore the record, and keep the steps. */

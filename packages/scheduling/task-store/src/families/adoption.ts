@@ -4,7 +4,7 @@
  * whose `resumes` lists the runs of its predecessors; a record numbers those runs -1, -2 and so on, from the newest.
  */
 
-import { isRecord, tryParseJson } from '@reeve/base';
+import { isRecord } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
 import {
   type ChildLink,
@@ -15,8 +15,6 @@ import {
   isWorkflow,
   type Layout,
   listOwnTasks,
-  type RunHalt,
-  type StepFailure,
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
@@ -31,13 +29,12 @@ import { TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { childId, type Parent } from './child-id.ts';
 import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
+import { readCheckpoint } from './former-checkpoint.ts';
 import type { IdScan } from './id-scan.ts';
 
 const JOIN_MARKER = '~joined-for-';
 const FACT_MARKER = /^~(tolerated|items_[\da-f]+)-(\d+)-(.+)$/;
 const WAIT_NAME = /^(\S+)(?: \(retry (\d+)\))?$/;
-/** In the failures of a checkpoint, the index of a step as a whole. */
-const WHOLE_STEP = -1;
 
 export interface AdoptionTarget extends Target {
   readonly scan: IdScan;
@@ -52,13 +49,6 @@ interface Marker {
   readonly owner: TaskId;
   readonly path: string;
   readonly name: string;
-}
-
-interface Checkpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>> {
-  readonly failures?: {
-    readonly run: number;
-    readonly steps: readonly { step: string; failure: Omit<StepFailure, 'step'>; indexes: readonly number[] }[];
-  };
 }
 
 /** Infers the record of a parent that has none. Writes nothing. */
@@ -341,25 +331,4 @@ async function inferWaits(
     }
   }
   return waits;
-}
-
-async function readCheckpoint(
-  { client, layout }: Target,
-  { taskId, run }: FamilyTask,
-  options?: RequestOptions,
-): Promise<readonly FamilyEntry[]> {
-  const [stored] = await readAll(client, [layout.checkpoint(taskId)], options);
-  const raw = stored !== undefined && 'data' in stored ? tryParseJson(stored.data) : undefined;
-  const state = (isRecord(raw) && isRecord(raw.state) ? raw.state : {}) as Checkpoint & { readonly hosts?: unknown };
-  // The checkpoint of a broadcast has a `run` too, which does not mean a halt. Its `hosts` tell it apart.
-  const isHalted = state.run === run && state.hosts === undefined;
-  const halt: readonly RunHalt[] = isHalted ? [{ kind: 'halt', run, ...(state.cause && { cause: state.cause }) }] : [];
-  const failures = (state.failures?.run === run ? state.failures.steps : []).flatMap(({ step, failure, indexes }) =>
-    indexes.map((index, at): StepFailure => {
-      const { diagnostics, ...common } = failure;
-      const key = index === WHOLE_STEP ? step : `${step}[${index}]`;
-      return { ...common, ...(at === 0 && diagnostics && { diagnostics }), kind: 'failure', step, key, run };
-    }),
-  );
-  return [...halt, ...failures];
 }

@@ -1,5 +1,5 @@
 import type { TaskId } from '../records/task-id.ts';
-import type { ChildLink, ChildRepair, DueChild, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
+import type { ChildLink, ChildRepair, DueChild, FamilyEntry, RunHalt, StepEntry, StepReset } from './family-entry.ts';
 
 /** The current run of a parent. */
 export interface RecordedRun {
@@ -111,7 +111,7 @@ export function readSubmitRun({ submittedIn, run }: ChildLink): number {
 }
 
 /** Returns the entries that start steps over in a run. */
-export function toResets(steps: readonly string[], run: number): readonly FamilyEntry[] {
+export function toResets(steps: readonly string[], run: number): readonly StepReset[] {
   return steps.map((step) => ({ kind: 'reset', step, run }));
 }
 

@@ -25,7 +25,7 @@ import {
 } from '@reeve/tasks';
 import { toFenceParts } from './families/record-pages.ts';
 import { readKeys } from './key-holders.ts';
-import { writeMulti } from './multi-write.ts';
+import { type MultiWrite, writeMulti } from './multi-write.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { type Receipt, readReceipts, toReceiptParts } from './receipts.ts';
@@ -70,14 +70,20 @@ interface EncodedClaim extends Claim, Pick<LinkedTask, 'page'> {
   readonly receipt: Receipt | undefined;
 }
 
+/** `writeMulti` with its client. */
+type WriteTasks = <T>(batch: MultiWrite<T>) => Promise<readonly (Refusal | undefined)[]>;
+
 /** Submits deduplicated tasks: at most one unfinished task per key, besides those that are being cancelled. */
 export class UniqueStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
+  readonly #writeTasks: WriteTasks | undefined;
 
-  constructor(client: Coordination, layout: Layout) {
+  /** @param writeTasks replaces the write that creates tasks, so that the caller can order it among its other writes */
+  constructor(client: Coordination, layout: Layout, writeTasks?: WriteTasks) {
     this.#client = client;
     this.#layout = layout;
+    this.#writeTasks = writeTasks;
   }
 
   /**
@@ -229,16 +235,10 @@ export class UniqueStore {
     const write = (ends?: 'primary') => {
       const toParts = (claim: EncodedClaim) =>
         claimParts(this.#layout, ends === undefined ? claim : { ...claim, ends });
-      return writeMulti(
-        this.#client,
-        {
-          items: claims,
-          toParts,
-          prefix: toFenceParts(claims),
-          ordered: claims.some(({ spec }) => hasSerialKey(spec)),
-        },
-        options,
-      );
+      const ordered = claims.some(({ spec }) => hasSerialKey(spec));
+      const batch = { items: claims, toParts, prefix: toFenceParts(claims), ordered };
+      if (this.#writeTasks !== undefined && claims.length > 0) return this.#writeTasks(batch);
+      return writeMulti(this.#client, batch, options);
     };
     const refusals = await write().catch((error: unknown) => {
       if (codeOf(error) !== 'no_auth' || !claims.some(isReplacing)) throw error;

@@ -1,7 +1,7 @@
 import { type Backoff, backoffMs, measureJson } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import { OldProcesses, type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
 import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
-import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, toRefusal } from '../durable/signals.ts';
 import { warnUnknownOptions } from '../options/warnings.ts';
@@ -11,7 +11,7 @@ import { invalid } from './invalid-task.ts';
 import { requireSignallable } from './signallable.ts';
 import { encodeTask } from './task-writer.ts';
 import type { UniqueThen } from './unique-options.ts';
-import { type Placed, toSubscription } from './unique-submitter.ts';
+import { type OrderedCallOptions, type Placed, toSubscription } from './unique-submitter.ts';
 
 /** A signal for the task that holds the submit's `unique` key, or else for the new task. */
 export interface SubmitSignal {
@@ -60,18 +60,21 @@ function requireSmall(what: string, bytes: number): void {
 export async function submitSignalled(
   { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
   task: NewTask & ParsedSignal,
-  options: CallOptions,
+  options: OrderedCallOptions,
 ): Promise<Placed> {
   // Declared outside the retried work, so that a repetition knows where the signal may be.
   const submit = { ...task, subscription: toSubscription(task.spec.notify), tried: new Set() } as SignalledSubmit;
-  const overtakeAt = performance.now() + FORWARD_WAIT_MS;
+  let overtakeAt: number | undefined;
+  const send = (client: Coordination, request: RequestOptions) => {
+    overtakeAt ??= performance.now() + FORWARD_WAIT_MS;
+    return submitWithSignal({ client, layout }, submit, { ...request, mayOvertake: performance.now() >= overtakeAt });
+  };
   const outcome = await connection.run(async (client, request, call) => {
     if (await new OldProcesses('signal_starts').hasMaster(client, layout, request))
       throw invalid('A submit with `signal` requires masters of version 1.3.', 'Upgrade all masters.');
     for (let tries = 1; ; tries += 1) {
       call.check();
-      const mayOvertake = performance.now() >= overtakeAt;
-      const tried = await submitWithSignal({ client, layout }, submit, { ...call.request, mayOvertake });
+      const tried = await (options.turn?.write({ client, call }, send) ?? send(client, call.request));
       if ('taskId' in tried) return tried;
       await call.pause(backoffMs(CONTENTION, tries, Math.random));
     }

@@ -31,10 +31,11 @@ import {
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
-import { DebounceOrder } from './debounce-order.ts';
 import { withRequestIndex } from './invalid-task.ts';
+import { ReplacementOrder } from './replacement-order.ts';
 import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
 import { groupInOrder } from './serial-groups.ts';
+import { SerialOrder } from './serial-order.ts';
 import { type ParsedSignal, parseSubmitSignal, type SubmitSignal, submitSignalled } from './signal-submitter.ts';
 import { newTaskId, taskIdOf } from './task-id.ts';
 import { buildSpec, type TaskRequest } from './task-request.ts';
@@ -105,7 +106,8 @@ export class Submitter {
   readonly #writer: TaskWriter;
   readonly #uploader: PayloadUploader;
   readonly #retryMarkers: RetryMarkers;
-  readonly #debounceOrder = new DebounceOrder();
+  readonly #replacementOrder = new ReplacementOrder();
+  readonly #serialOrder: SerialOrder;
   readonly #parent: () => TaskId | undefined;
 
   /** @param parent returns the task whose attempt is submitting, if any */
@@ -118,6 +120,7 @@ export class Submitter {
     this.#writer = new TaskWriter(connection, layout);
     this.#uploader = new PayloadUploader(connection, layout);
     this.#retryMarkers = new RetryMarkers(connection, layout);
+    this.#serialOrder = new SerialOrder(connection);
     this.#parent = parent;
   }
 
@@ -224,7 +227,7 @@ export class Submitter {
           const at = codeOf(error) === 'invalid_task' ? tasks.findIndex((task) => !isEncodable(task)) : -1;
           throw at === -1 ? error : withRequestIndex(error, requests, first + at);
         });
-      // A batch that is sent again after a lost connection would fall behind the batches in flight.
+      // A batch must not be written if the one before it has failed, and its timeout starts only after that one.
       const isSerial = tasks.some(({ spec }) => hasSerialKey(spec));
       const sent = isSerial ? lastSerial.then(send) : send();
       if (isSerial) lastSerial = sent;
@@ -245,8 +248,10 @@ export class Submitter {
   }
 
   #submitNow(tasks: readonly OwnTask[], options: CallOptions, parent: TaskId | undefined): Promise<readonly Placed[]> {
-    return this.#debounceOrder.run(tasks, (earlier) =>
-      this.#admitAndPlace(tasks, earlier === undefined ? options : { ...options, earlier }, parent),
+    return this.#replacementOrder.run(tasks, (earlier) =>
+      this.#serialOrder.run(tasks, (turn) =>
+        this.#admitAndPlace(tasks, (earlier ?? turn) === undefined ? options : { ...options, earlier, turn }, parent),
+      ),
     );
   }
 

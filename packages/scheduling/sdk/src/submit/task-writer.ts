@@ -1,11 +1,12 @@
 import { onAbort } from '@reeve/base/signals';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import { type EncodedTask, specBytes, TaskStore } from '@reeve/task-store';
 import { hasSerialKey, type Layout, type LinkedTask, type TaskId } from '@reeve/tasks';
-import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireSignal } from './argument-checks.ts';
+import type { OrderedCallOptions } from './unique-submitter.ts';
 
 /** When a submit found an existing task with its id. After a retry, that task may be its own. */
 type DuplicateOrigin = 'first try' | 'retry';
@@ -43,7 +44,7 @@ export class TaskWriter {
     this.#layout = layout;
   }
 
-  write(tasks: readonly LinkedTask[], options: CallOptions): Promise<Duplicates> {
+  write(tasks: readonly LinkedTask[], options: OrderedCallOptions): Promise<Duplicates> {
     const [task] = tasks;
     const { signal, timeoutMs } = options;
     requireSignal(signal);
@@ -108,12 +109,21 @@ export class TaskWriter {
   }
 
   /** @param doubtfulTries the number of earlier writes of these tasks whose outcome is unknown */
-  async #writeAlone(tasks: readonly LinkedTask[], options: CallOptions, doubtfulTries: number): Promise<Duplicates> {
+  async #writeAlone(
+    tasks: readonly LinkedTask[],
+    options: OrderedCallOptions,
+    doubtfulTries: number,
+  ): Promise<Duplicates> {
     let tries = doubtfulTries;
-    const existing = await this.#connection.run((client, request) => {
+    const send = (client: Coordination, request: RequestOptions) => {
       tries += 1;
       return new TaskStore(client, this.#layout).submit(tasks, request);
-    }, options);
+    };
+    const { turn } = options;
+    const existing = await this.#connection.run(
+      turn === undefined ? send : (client, _request, call) => turn.write({ client, call }, send),
+      options,
+    );
     if (existing.length === 0) return NO_DUPLICATES;
     const origin = tries <= 1 ? 'first try' : 'retry';
     return new Map(existing.map((taskId) => [taskId, origin]));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Backoff, backoffMs } from '@reeve/base';
-import { type KeyJoin, TaskStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import { type KeyJoin, TaskStore, UniqueStore, type UniqueTask, writeMulti } from '@reeve/task-store';
 import {
   isWorkflow,
   type Layout,
@@ -13,6 +13,7 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from './argument-checks.ts';
+import type { Turn } from './serial-order.ts';
 import type { UniqueThen } from './unique-options.ts';
 
 /**
@@ -26,6 +27,8 @@ export interface Placed {
 export interface OrderedCallOptions extends CallOptions {
   /** The submits that must be written first. Waiting for them counts towards the deadline. */
   readonly earlier?: Promise<unknown> | undefined;
+  /** Set if a task has a serial key. Every write that creates a task goes through it. */
+  readonly turn?: Turn | undefined;
 }
 
 /** Backoff when concurrent submits keep winning the race for a key. */
@@ -49,12 +52,17 @@ export async function submitUnique(
   const looped = new Set<UniqueTask>();
   const deleted = new Set<TaskId>();
   await connection.run(async (client, _request, call) => {
-    if (options.earlier !== undefined) await options.earlier;
-    const store = new UniqueStore(client, layout);
+    const { earlier, turn } = options;
+    if (earlier !== undefined) await call.until(earlier);
+    const store = new UniqueStore(
+      client,
+      layout,
+      turn && ((batch) => turn.write({ client, call }, (current, request) => writeMulti(current, batch, request))),
+    );
     for (let failedRounds = 0; ; ) {
       const open = tasks.filter(({ taskId }) => !placed.has(taskId));
       if (open.length === 0) return;
-      call.check();
+      call.check(connection.outage);
       const outcomes = await store.submit(open, call.request);
       const before = placed.size;
       const joins: (KeyJoin & { readonly taskId: TaskId })[] = [];

@@ -1,4 +1,4 @@
-import { describe, expect, jest, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
 import { findCleanUpSteps, findEarlierRuns, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
@@ -282,6 +282,101 @@ describe('the undo of a step', () => {
     const ended = await run((context) => book(service)(context), { crashTest: { setup, verify } });
     expect(ended.crashes).toBe(22);
   });
+});
+
+describe('a step behind a timer outside steps', () => {
+  afterEach(() => void jest.restoreAllMocks());
+
+  /** In the first pass, the timer fires at `fire()`. In a replay, it fires once the engine has paused for `delayMs`. */
+  function createTimer(delayMs: number) {
+    const fired = deferred<void>();
+    let latest: typeof fired | undefined;
+    const { pause } = VirtualTime.prototype;
+    jest.spyOn(VirtualTime.prototype, 'pause').mockImplementation(async function (this: VirtualTime, ms, signal) {
+      await pause.call(this, ms, signal);
+      // A real timer fires after the waits that are already due.
+      await this.wait({ until: this.now }, signal);
+      await pause.call(this, ms, signal);
+      if (signal.aborted || ms < delayMs || latest === fired) return;
+      latest?.resolve();
+      await pause.call(this, ms, signal);
+    });
+    const wait = () => {
+      latest = latest === undefined ? fired : deferred<void>();
+      return latest.promise;
+    };
+    return { wait, fire: () => fired.resolve() };
+  }
+
+  interface Branch {
+    readonly delayMs: number;
+    readonly before?: Flow;
+    readonly after?: Flow;
+  }
+
+  const EFFECTS = ['reserve', 'charge', 'refund(charge 2)', 'release(reserve 1)'];
+
+  /** Charges after the timer. The step `finish` of the other branch lasts until then, but takes no time in a replay. */
+  function createFlow({ act, undo }: Service, { delayMs, before, after }: Branch): Flow {
+    const timer = createTimer(delayMs);
+    const charged = deferred<void>();
+    const charge = (step: StepContext) => {
+      charged.resolve();
+      return act('charge')(step);
+    };
+    const outlast = () => {
+      timer.fire();
+      return charged.promise;
+    };
+    return (context) => {
+      const { step } = context;
+      const late = timer.wait().then(() => step('charge', charge, undo('refund')));
+      const early = async () => {
+        await step('reserve', act('reserve'), undo('release'));
+        try {
+          await before?.(context);
+        } finally {
+          await step('finish', outlast);
+        }
+        await after?.(context);
+      };
+      return Promise.all([late, early()]);
+    };
+  }
+
+  describe.each([1_200, 50_000])('of %i ms is undone in order', (delayMs) => {
+    test.each<[string, Flow, RunDurableOptions, string]>([
+      ['a cancellation', ({ step }) => step('work', hang), { cancelAfter: 10 }, 'cancelled'],
+      ['an error', () => Promise.reject(new Error('no')), {}, 'handler_failed'],
+    ])('after %s', async (_, before, options, code) => {
+      const service = createService();
+      const { error } = await run(createFlow(service, { delayMs, before }), { timeoutMs: 0, ...options });
+      expect([error?.code, error?.undoFailed, service.effects]).toEqual([code, undefined, EFFECTS]);
+    });
+
+    test('after misuse, which the handler does not catch in the replay either', async () => {
+      const service = createService();
+      const caught = jest.fn();
+      const repeat: Flow = ({ step }) => step('reserve', () => 1).catch(caught);
+      const { error } = await run(createFlow(service, { delayMs, after: repeat }), { timeoutMs: 0 });
+      expect([error?.code, error?.undoFailed, service.effects]).toEqual(['step_duplicate', undefined, EFFECTS]);
+      expect(caught).not.toHaveBeenCalled();
+    });
+  });
+
+  test.each<[string, number, RunDurableOptions]>([
+    ['never fires', Number.POSITIVE_INFINITY, { timeoutMs: 0 }],
+    ['would take most of the timeout', 50_000, { timeoutMs: 60_000 }],
+  ])(
+    'that %s in a replay is named with the error of that replay, and the others are undone',
+    async (_, delayMs, options) => {
+      const service = createService();
+      const flow = createFlow(service, { delayMs, after: () => Promise.reject(new Error('no')) });
+      const { error } = await run(flow, options);
+      expect(service.effects).toEqual(['reserve', 'charge', 'release(reserve 1)']);
+      expect(error?.message).toMatch(/step "charge" did not complete: a replay .* and ended with: no$/);
+    },
+  );
 });
 
 describe('a hand-written clean-up', () => {

@@ -68,6 +68,16 @@ export interface ReplayOptions {
   readonly undoesFor?: Replay | undefined;
   /** Set if the pass retraces a cancelled task, whose other branches continue after the handler has thrown. */
   readonly wasCancelled?: boolean | undefined;
+  /** Set if the pass collects `undo` functions. It requires a closed gate, which ends the pass. */
+  readonly undoSearch?: UndoSearch | undefined;
+}
+
+/** Recorded steps take no time in a replay, but timers and I/O do. One branch may thus end before another has reached its step. */
+interface UndoSearch {
+  /** Whether the handler has yet to reach a step that has to be undone. */
+  readonly isOpen: () => boolean;
+  /** How long the pass waits for those steps, in addition to its usual pauses. */
+  readonly waitMs: number;
 }
 
 /** The share of the grace period for a step that the task's timeout cuts off. The rest is for recording its failure. */
@@ -111,7 +121,10 @@ export class Replay {
   readonly #overOrCancelled = new LazyAbort();
   readonly #handlerAbort = new LazyAbort();
   readonly #closed = new LazyAbort();
+  readonly #searchUntil: number;
   #handlerEnd: ReplayEnd | undefined;
+  /** The error with which the pass ends once it has stopped looking for steps to undo. */
+  #postponedEnd: ReplayEnd | undefined;
   #stuckStep: Promise<void> | undefined;
   #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
@@ -156,6 +169,7 @@ export class Replay {
       onIdle,
       permits: this.admission,
     });
+    this.#searchUntil = options.undoSearch ? journal.now() + this.suspender.limit(options.undoSearch.waitMs) : 0;
     this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
     this.earlierRuns = findEarlierRuns(entries.all);
@@ -368,7 +382,7 @@ export class Replay {
         (value) => deliver(() => succeed(value)),
         (error: unknown) => {
           if (error instanceof MisuseError) this.fail(error);
-          if (!this.over.aborted || error instanceof StepFailedError) deliver(() => fail(error));
+          else if (!this.over.aborted || error instanceof StepFailedError) deliver(() => fail(error));
         },
       );
     });
@@ -414,7 +428,8 @@ export class Replay {
 
   /** Gives the handler's code outside steps a moment, and at least `minMs`. */
   pause(signal: AbortSignal, minMs = 0): Promise<void> {
-    return this.pace.pause(Math.max(minMs, this.suspender.idleMs), signal);
+    const searchMs = this.#options.undoSearch?.isOpen() === true ? this.#searchUntil - this.journal.now() : 0;
+    return this.pace.pause(Math.max(minMs, searchMs, this.suspender.idleMs), signal);
   }
 
   /** Claims a name for the rest of the pass. @throws MisuseError */
@@ -452,7 +467,8 @@ export class Replay {
 
   /** Ends the pass with an error that the handler does not get to catch. */
   fail(error: unknown): void {
-    this.#finish({ kind: 'failed', error });
+    if (error instanceof MisuseError) this.#finishAfterSearch({ kind: 'failed', error });
+    else this.#finish({ kind: 'failed', error });
   }
 
   /**
@@ -474,6 +490,7 @@ export class Replay {
 
   /** Ends the pass, and leaves the handler where it is. Another pass may continue at `until`. */
   stop(until = this.journal.now()): void {
+    if (this.#postponedEnd !== undefined) return this.#finish(this.#postponedEnd);
     this.#finish({ kind: 'suspended', conditions: { until } });
   }
 
@@ -493,7 +510,8 @@ export class Replay {
 
   /** Ends the pass of a cancelled task whose handler hangs outside its steps. */
   abandonHandler(): void {
-    if (this.#handlerEnd !== undefined) return this.#finish(this.#handlerEnd);
+    const end = this.#postponedEnd ?? this.#handlerEnd;
+    if (end !== undefined) return this.#finish(end);
     this.host.onAbandon();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
@@ -522,7 +540,8 @@ export class Replay {
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
-    if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true) return this.#finish(end);
+    if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true)
+      return this.#finishAfterSearch(end);
     this.#requiresWaits = !this.#hasRaced;
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
@@ -534,7 +553,14 @@ export class Replay {
       if (this.#rejections.hasAny) await this.suspender.work(() => journal.wait({ until: journal.now() }));
     } while (!isDone());
     const unobserved = end.kind === 'returned' ? this.#rejections.findUnobserved(isFailure) : undefined;
-    this.#finish(unobserved === undefined ? end : { kind: 'threw', error: unobserved.error });
+    this.#finishAfterSearch(unobserved === undefined ? end : { kind: 'threw', error: unobserved.error });
+  }
+
+  /** Ends the pass. If another branch may still reach a step to undo, the gate does so when it has, or is stuck. */
+  #finishAfterSearch(end: ReplayEnd): void {
+    if (this.over.aborted || this.#options.undoSearch?.isOpen() !== true) return this.#finish(end);
+    this.#postponedEnd ??= end;
+    void this.gate?.enter();
   }
 
   #finish(end: ReplayEnd): void {

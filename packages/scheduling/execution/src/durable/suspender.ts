@@ -67,7 +67,7 @@ export class Suspender {
 
   /** How long the handler may be idle, in case its own code is still busy. It leaves time before the attempt's timeout. */
   get idleMs(): number {
-    return this.#limit(LINGER_MS);
+    return this.limit(LINGER_MS);
   }
 
   /** Runs work that a suspension must not interrupt. */
@@ -128,7 +128,7 @@ export class Suspender {
     if (!this.#isOnlyWaiting) return this.#clearTimer();
     const { journal, runsUserCode = false, onIdle } = this.#options;
     const now = journal.now();
-    const lingerUntil = this.#isHurried ? now : now + this.#limit(this.#lingerMs);
+    const lingerUntil = this.#isHurried ? now : now + this.limit(this.#lingerMs);
     const mayEnd = this.#mayEndBy(lingerUntil);
     this.#suspendAt = mayEnd || runsUserCode ? lingerUntil : now;
     // A timer that fires too early is set again, which is cheaper than replacing it for each of many children.
@@ -136,7 +136,8 @@ export class Suspender {
     if (!mayEnd) this.#endIdle ??= onIdle?.();
   }
 
-  #limit(ms: number): number {
+  /** Shortens a wait to half of the time that is left before the attempt's timeout. */
+  limit(ms: number): number {
     const { journal, timeoutAt = Number.POSITIVE_INFINITY } = this.#options;
     return Math.min(ms, Math.max(0, Math.floor((timeoutAt - journal.now()) / 2)));
   }

@@ -5,6 +5,7 @@
 import { messageOf } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
 import {
+  countUndoFailures,
   findEarlierRuns,
   findFinalFailure,
   INTERRUPTION_ENTRY,
@@ -26,6 +27,12 @@ import { JournalEntries } from './journal-entries.ts';
 import type { Replay, ReplayEnd, ReplayOptions } from './replay.ts';
 import { awaitChildToUndo, type ParentPass } from './undoable-child.ts';
 
+/**
+ * How long each attempt to undo waits for the handler to reach its steps. The first one has only the usual pauses, because
+ * it waits in vain before it skips a step that a deployment has added.
+ */
+const SEARCH_WAITS_MS = [0, 5_000, 15_000, 60_000];
+
 /** A pass that has not begun. */
 export interface OpenedPass {
   readonly replay: Replay;
@@ -34,7 +41,10 @@ export interface OpenedPass {
   run(handler: () => unknown): Promise<ReplayEnd>;
 }
 
-export type PassOptions = Pick<ReplayOptions, 'journal' | 'entries' | 'createGate' | 'undoesFor' | 'wasCancelled'>;
+export type PassOptions = Pick<
+  ReplayOptions,
+  'journal' | 'entries' | 'createGate' | 'undoesFor' | 'wasCancelled' | 'undoSearch'
+>;
 
 interface UndoRunOptions {
   readonly journal: Journal;
@@ -58,6 +68,10 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     first.replay.missingChange === undefined && targets.every(({ name }) => first.steps.hasUndo(name));
   const isPastWork = () =>
     work.every(({ name, order = 0 }) => first.replay.hasClaimed(name) || first.replay.order.isUnplaced(order));
+  const hasUnreached = () => {
+    const bypassed = findBypassed(first.replay, targets);
+    return targets.some((entry) => !first.replay.hasClaimed(entry.name) && !bypassed.has(entry));
+  };
   const first: OpenedPass = openPass({
     journal: readOnly,
     entries: new JournalEntries(
@@ -66,6 +80,7 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     ),
     createGate: (replay) => new ClosedGate(replay, { isComplete, isPastWork }),
     wasCancelled: findFinalFailure(entries)?.isCancelled,
+    undoSearch: { isOpen: hasUnreached, waitMs: SEARCH_WAITS_MS[countUndoFailures(entries)] ?? 0 },
   });
   const replayed = await first.run(handler);
   if (first.replay.isHandingOver || first.replay.missingChange !== undefined)

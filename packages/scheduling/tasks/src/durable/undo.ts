@@ -169,8 +169,13 @@ export function findFinalFailure(entries: readonly JournalEntry[]): FinalFailure
   return findUndoing(entries)?.value as FinalFailure | undefined;
 }
 
+/** The number of attempts to undo that have ended early. */
+export function countUndoFailures(entries: readonly JournalEntry[]): number {
+  return findUndoing(entries)?.failures ?? 0;
+}
+
 export function isLastUndoAttempt(entries: readonly JournalEntry[]): boolean {
-  return (findUndoing(entries)?.failures ?? 0) >= UNDO_RETRIES;
+  return countUndoFailures(entries) >= UNDO_RETRIES;
 }
 
 function findUndoing(entries: readonly JournalEntry[]): JournalEntry | undefined {

@@ -96,7 +96,9 @@ export class Turn {
       const woken = deferred();
       this.#wake = woken.resolve;
       await call.until(woken.promise);
-      call.check(this.#connection.outage ?? { what: 'an earlier submit with the same serial key is still pending' });
+      call.check(
+        this.#connection.outage ?? { what: 'its last try was waiting for an earlier submit with the same serial key' },
+      );
     }
     if (this.#abandoned?.aborted) throw new ReeveError({ code: 'aborted' }, 'The attempt of the parent has ended.');
     this.#abandoned = undefined;

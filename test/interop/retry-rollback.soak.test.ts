@@ -62,7 +62,7 @@ test.each([
   for (const role of roles) await members[role].stop();
   for (const role of roles) members[role] = await start(role, address, released);
   await task.sendSignal('go');
-  await expect(task.result()).rejects.toThrow(/older than version 1\.3 .*"--from count"/);
+  await expect(task.result()).rejects.toThrow(/step count: A worker older than version 1\.3/);
 
   for (const role of roles) await members[role].stop();
   for (const role of roles) await start(role, address);

@@ -665,6 +665,27 @@ describe('a record from before a rollback', () => {
     expect((await readEntries(workflow)).at(-1)).toEqual({ kind: 'reset', step: 'a', run: 1, hasDeletedTasks: true });
   });
 
+  test.each(['may run', 'has run'])('starts no wait over that a worker of version 1.2 %s', async (how) => {
+    const steps = { a: job, wait: { after: 'a', signal: 'go' }, b: { ...job, after: 'wait' } };
+    const workflow = await addJournal((await reeve.workflows.submit('flow', { steps })).taskId);
+    const path = stage.layout.worker('older');
+    if (how === 'may run') {
+      await stage.finish([await submitStep(workflow, 'a')]);
+      await stage.addWorker('older');
+      const record = JSON.parse(String((await stage.client.getData(path)).data));
+      const offer = { ...record, workflows: 'run', features: ['durable'] };
+      await stage.client.setData(path, Buffer.from(JSON.stringify(offer)));
+    }
+    await stage.finish([workflow]);
+    await expect(reeve.workflows.retry(workflow, { from: 'wait' })).rejects.toMatchObject({ code: 'refused' });
+    const corrected = { steps: { ...steps, wait: { after: 'a', signal: 'other' } } };
+    await expect(reeve.workflows.retry(workflow, { workflow: corrected })).rejects.toMatchObject({ code: 'refused' });
+    expect(await stateOf(workflow)).toBe('succeeded');
+    await reeve.workflows.retry(workflow, { workflow: corrected, from: 'a' });
+    if (how === 'may run') await stage.client.delete(path);
+    expect(await stateOf(workflow)).toBe('waiting');
+  });
+
   test('lets a retry reach the children and grandchildren with their own id', async () => {
     const parent = await addDurable();
     const child = await addJournal(await addChild(parent));

@@ -15,7 +15,7 @@ describe('a worker of version 1.2', () => {
     ['has failed since it started over', 2, [reset(1), end(1, 'failed')]],
     ['starts over a second time', 2, [reset(1), reset(2)]],
   ])('is refused a step that %s', (_, run, entries) => {
-    const failure = { message: expect.stringContaining('--from a'), started: false };
+    const failure = { message: expect.stringContaining('older than version 1.3'), started: false };
     expect(refuse(run, entries)).toMatchObject({ failures: { run, steps: [{ step: 'a', failure, indexes: [-1] }] } });
   });
 

@@ -17,7 +17,7 @@ import { LEFTOVERS_MAX, type RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { UnreversedStep } from '../results/task-handle.ts';
-import { requireStep } from '../workflows/require-step.ts';
+import { requireForgettable, requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import type { FamilySession } from './family-session.ts';
 import {
@@ -261,7 +261,7 @@ export class TaskRetrier {
     return { ...inspection, superseded };
   }
 
-  /** Returns the pages that start steps over. @throws ReeveError `task_not_finished` */
+  /** Returns the pages that start steps over. @throws ReeveError `task_not_finished`, `refused` */
   async #reset(
     { root, family, steps }: { readonly root: FamilyTask; readonly family: Family; readonly steps: readonly string[] },
     { finishedUntil, ...options }: Pick<RetryRequest, 'finishedUntil'> & CallOptions,
@@ -275,6 +275,8 @@ export class TaskRetrier {
     const resets = toResets(steps, root.run + 1);
     if (writer !== undefined && !(await this.#mayGetOldWorker([root], options))) return writer.toPages(resets);
     await this.#checkRedrive(root, { ...options, finishedUntil });
+    // Without a journal, no wait has begun.
+    if (root.journalZxid !== undefined) await requireForgettable(root, steps);
     await connection.runGuarded(
       (client, call) => forgetSteps(toTarget(client), { workflow: root, steps }, call),
       options,

@@ -75,7 +75,7 @@ function hidesEarlierTasks(record: FamilyRecord, reset: StepReset): boolean {
 }
 
 function toRefusal(step: string): StoredFailures {
-  const advice = `Retry the workflow on a worker of version 1.3, or retry it with "--from ${step}" again.`;
+  const advice = 'Upgrade the workers and retry the workflow, or start it over with --fresh.';
   const message = `A worker older than version 1.3 cannot continue the retry from this step. ${advice}`;
   const failure = { kind: 'failed', key: step, message, started: false, isRefusal: true } as const;
   return { step, failure, indexes: [WHOLE_STEP] };

@@ -50,6 +50,15 @@ describe('StepWatch', () => {
     expect(watch.findOverdue(66_000, GRACE_MS)).toBe(BLOCKED_CLEAN_UP);
   });
 
+  test('lets a cancelled attempt run while it sends heartbeats', () => {
+    const watch = new StepWatch();
+    watch.onHeartbeat(0);
+    expect(watch.findOverdue(1e9, GRACE_MS)).toBeUndefined();
+    watch.onReply({ do: 'load' }, reply({ isCancelled: true }), 0);
+    watch.onHeartbeat(60_000);
+    expect([62_000, 66_000].map((now) => watch.findOverdue(now, GRACE_MS)?.code)).toEqual([undefined, 'timed_out']);
+  });
+
   test('fails an attempt that began cancelled and blocks, because a restart would block again', () => {
     const watch = new StepWatch();
     watch.onReply({ do: 'load' }, reply({ isCancelled: true }), 0);

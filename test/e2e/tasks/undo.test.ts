@@ -22,10 +22,10 @@ beforeAll(async () => {
   await worker.ready();
 }, 90_000);
 
-async function submit(handler: string, faults: readonly string[]) {
+async function submit(handler: string, faults: readonly string[], options = {}) {
   const directory = temporaryDirectory();
   for (const fault of faults) writeFileSync(join(directory, fault), '');
-  const task = await cluster.reeve.submit(handler, directory);
+  const task = await cluster.reeve.submit(handler, directory, options);
   const takeLog = () => {
     const lines = readFileSync(join(directory, 'log'), 'utf8').trim().split('\n');
     rmSync(join(directory, 'log'));
@@ -63,6 +63,19 @@ describe('a durable handler in a child process', () => {
       'The task was cancelled by ada; the undo of step "charge" did not complete: refund is down',
     );
     expect((await task.steps()).entries.filter(({ cleanUp }) => cleanUp)).toMatchObject([{ undoes: 'charge' }]);
+  });
+
+  test('undoes the steps of a cancelled task whose replay outlasts the grace period', async () => {
+    const words = ['--connect', cluster.connect, '--handlers', HANDLERS, '--queues', 'hasty', '--grace', '100ms'];
+    const worker = new Member('worker', 'hasty', words);
+    worker.start();
+    atTestEnd(() => worker.stop());
+    const { task, takeLog } = await submit('slowReplay', [], { queue: 'hasty' });
+    await untilWaiting(task);
+    await task.cancel({ by: 'ada' });
+    const { outcome, error } = await task.finished();
+    expect([outcome, error?.undoFailed]).toEqual(['cancelled', undefined]);
+    expect(takeLog()).toEqual(['reserve', 'charge', 'refund', 'release']);
   });
 
   test('undoes nothing after a forced cancellation', async () => {

@@ -105,6 +105,7 @@ export abstract class HandlerProcess implements SupervisedRunner {
         return this.exitIfDrained();
       case 'journal':
       case 'step_limits':
+      case 'heartbeat':
         return this.#onDurableReport(report);
       case 'save':
       case 'ask':
@@ -161,12 +162,13 @@ export abstract class HandlerProcess implements SupervisedRunner {
     }
   }
 
-  #onDurableReport(report: Extract<FromRunner, { kind: 'journal' | 'step_limits' }>): void {
+  #onDurableReport(report: Extract<FromRunner, { kind: 'journal' | 'step_limits' | 'heartbeat' }>): void {
     const spec = this.findRunning(report.n);
     if (spec === undefined) return;
     const watch = this.#stepWatches.get(spec) ?? new StepWatch();
     this.#stepWatches.set(spec, watch);
     if (report.kind === 'step_limits') return watch.onLimits(report.limits, performance.now());
+    if (report.kind === 'heartbeat') return watch.onHeartbeat(performance.now());
     watch.onRequest(report.request);
     serveRequest(report, { spec, requests: this.supervisor.host.requests }, (reply) => {
       watch.onReply(report.request, reply, performance.now());

@@ -40,6 +40,11 @@ export class StepWatch {
     this.#isExempt = isExempt;
   }
 
+  /** An attempt that undoes its steps ignores a cancellation, so it only has to show that its process is not blocked. */
+  onHeartbeat(nowMs: number): void {
+    this.#cancelledMs = Math.max(this.#cancelledMs, nowMs);
+  }
+
   onReply(request: JournalRequest, reply: HandlerReply, nowMs: number): void {
     if (precedesHandler(request)) this.#loadedMs = nowMs;
     if (reply.kind !== 'journal' || reply.answer.kind !== 'done') return;

@@ -35,6 +35,7 @@ export type FromRunner =
   | { readonly kind: 'declined'; readonly n: number }
   | { readonly kind: WaitState; readonly n: number }
   | { readonly kind: 'step_limits'; readonly n: number; readonly limits: StepLimits }
+  | { readonly kind: 'heartbeat'; readonly n: number }
   | HandlerMessage
   | ResultReport
   /** A line of `context.logger`. */
@@ -79,6 +80,7 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   uncaught: true,
   abandoned: true,
   step_limits: true,
+  heartbeat: true,
   stuck: true,
   log: true,
   hook_failed: true,

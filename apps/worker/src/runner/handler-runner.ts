@@ -95,6 +95,7 @@ export abstract class HandlerRunner {
       send: (request) => reporter.sendNow(request),
       writeWorkerLog: (record) => reporter.sendNow({ kind: 'log', record }),
       onStepLimits: (limits) => reporter.sendNow({ kind: 'step_limits', n: message.n, limits }),
+      onHeartbeat: () => reporter.sendNow({ kind: 'heartbeat', n: message.n }),
       onAbandon: (step) => {
         reporter.report({ kind: 'abandoned', taskId: attempt.taskId, handler: attempt.handler, step });
         this.retire();

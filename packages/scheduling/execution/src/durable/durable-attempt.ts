@@ -48,6 +48,8 @@ import { describeUnreachedWork } from './unreached-work.ts';
 import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
+/** Well below the time that an executor allows for the reaction to a cancellation. */
+const HEARTBEAT_MS = 500;
 
 /** The latest pass through the handler of each attempt. */
 const passes = new WeakMap<RunningAttempt, Replay>();
@@ -288,7 +290,11 @@ export class DurableAttempt {
     // The attempt that failed has already called the `onError` hook, so do not call it again.
     this.#attempt.onFailure = undefined;
     const openPass = (options: PassOptions) => this.#openPass(options);
-    const undone = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
+    // Undos ignore a cancellation, which the executor would otherwise take for a blocked process.
+    const { onHeartbeat } = this.#attempt.host;
+    const heartbeat = onHeartbeat && setInterval(onHeartbeat, HEARTBEAT_MS).unref();
+    const undoing = runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
+    const undone = await undoing.finally(() => clearInterval(heartbeat));
     const end = (await this.#handBack(undone)) ?? undone;
     if (end.kind === 'suspended') {
       this.#suspension = end.conditions;

@@ -1,3 +1,4 @@
+import { setInterval } from '@reeve/base/timers';
 import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk/handlers';
 import type { ChildActivity } from '@reeve/sdk/in-handler';
 import { findReturnError } from '@reeve/sdk/return-check';

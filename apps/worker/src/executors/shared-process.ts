@@ -4,6 +4,7 @@ import { toAttemptResult } from '../protocol/messages.ts';
 import { type AttemptEvent, type AttemptTimes, HandlerProcess } from './handler-process.ts';
 import type { RunnerExit } from './runner-process.ts';
 import type { RunnerSupervisor } from './runner-supervisor.ts';
+import { BLOCKED_REPLAY } from './step-watch.ts';
 
 /** When an attempt has to be killed, the others in its process get this long to finish before they are requeued. */
 const NEIGHBOUR_GRACE_MS = 5_000;
@@ -26,7 +27,7 @@ export class SharedProcess extends HandlerProcess {
   #killAtMs = Number.POSITIVE_INFINITY;
   #isKilled = false;
 
-  /** @param onExit receives the attempts that may have crashed the process */
+  /** @param onExit receives the attempts that may have crashed or blocked the process */
   constructor(supervisor: RunnerSupervisor, onExit: (suspects: readonly AttemptSpec[]) => void) {
     super(supervisor);
     this.#onExit = onExit;
@@ -99,13 +100,17 @@ export class SharedProcess extends HandlerProcess {
     const left = [...this.#running.values()];
     this.#running.clear();
     const requeued: AttemptSpec[] = [];
+    const blocked: AttemptSpec[] = [];
     for (const { spec, killError, aborted, startedAt } of left) {
-      const error = killError ?? aborted?.error;
+      // Any attempt may have blocked the process, so only one that was alone in it is blamed.
+      const isSuspect = killError === BLOCKED_REPLAY && aborted === undefined && left.length > 1;
+      if (isSuspect) blocked.push(spec);
+      const error = isSuspect ? undefined : (killError ?? aborted?.error);
       if (error === undefined) requeued.push(spec);
       else this.failKilled(spec, error, startedAt);
     }
     const isCrash = !this.#isKilled && !exit.leaseExpired && exit.code !== 0;
-    this.#onExit(isCrash ? requeued : []);
+    this.#onExit(isCrash ? requeued : blocked);
     host.returned(requeued);
   }
 }

@@ -13,6 +13,12 @@ const REACTION_MS = 3_000;
 /** The attempt has to start again in another process, where it cleans up without entering the step that blocked. */
 export const BLOCKED_CLEAN_UP: TaskError = { code: 'timed_out', message: 'The handler blocked its clean-up' };
 
+/** The attempt began cancelled, so it would block again. */
+export const BLOCKED_REPLAY: TaskError = {
+  code: 'timed_out',
+  message: 'The handler blocked its process, and did not react to the cancellation',
+};
+
 /**
  * Watches a durable attempt from outside its process. The runner enforces the timeouts of steps and delivers a
  * cancellation, but it cannot while a step blocks its event loop.
@@ -40,7 +46,7 @@ export class StepWatch {
     this.#isExempt = isExempt;
   }
 
-  /** An attempt that undoes its steps ignores a cancellation, so it only has to show that its process is not blocked. */
+  /** A runner that is not blocked deals with the cancellation itself. */
   onHeartbeat(nowMs: number): void {
     this.#cancelledMs = Math.max(this.#cancelledMs, nowMs);
   }
@@ -57,10 +63,8 @@ export class StepWatch {
   /** Returns why the process has to be killed. The runner gets one grace period for the step, and one to report. */
   findOverdue(nowMs: number, graceMs: number): TaskError | undefined {
     const cutoffMs = nowMs - 2 * graceMs;
-    if (!this.#isExempt && this.#cancelledMs + REACTION_MS < cutoffMs) {
-      const message = 'The handler blocked its process, and did not react to the cancellation';
-      return this.#beganCancelled ? { code: 'timed_out', message } : BLOCKED_CLEAN_UP;
-    }
+    if (!this.#isExempt && this.#cancelledMs + REACTION_MS < cutoffMs)
+      return this.#beganCancelled ? BLOCKED_REPLAY : BLOCKED_CLEAN_UP;
     if (this.#dueMs + REACTION_MS >= cutoffMs) return undefined;
     return { code: 'timed_out', message: 'A step exceeded its timeout, and blocked its process' };
   }

@@ -40,6 +40,19 @@ function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
   return eventually(isWaiting, { what: 'the task waits', deadlineMs: 40_000 });
 }
 
+function untilSuspended(task: DurableTaskHandle): Promise<unknown> {
+  const isSuspended = async () => (await task.describe()).state === 'waiting';
+  return untilWaiting(task).then(() => eventually(isSuspended, { what: 'the task is suspended', deadlineMs: 40_000 }));
+}
+
+/** Starts a worker that kills a blocked process after about three seconds. */
+function startHastyWorker(queue: string, ...more: readonly string[]): void {
+  const words = ['--connect', cluster.connect, '--handlers', HANDLERS, '--queues', queue, '--grace', '100ms'];
+  const worker = new Member('worker', queue, [...words, ...more]);
+  worker.start();
+  atTestEnd(() => worker.stop());
+}
+
 describe('a durable handler in a child process', () => {
   test('undoes its steps after a step and then an undo have killed the process, and again after a retry', async () => {
     const { task, takeLog } = await submit('book', ['kill charge', 'kill release']);
@@ -65,17 +78,29 @@ describe('a durable handler in a child process', () => {
     expect((await task.steps()).entries.filter(({ cleanUp }) => cleanUp)).toMatchObject([{ undoes: 'charge' }]);
   });
 
-  test('undoes the steps of a cancelled task whose replay outlasts the grace period', async () => {
-    const words = ['--connect', cluster.connect, '--handlers', HANDLERS, '--queues', 'hasty', '--grace', '100ms'];
-    const worker = new Member('worker', 'hasty', words);
-    worker.start();
-    atTestEnd(() => worker.stop());
+  test('cleans up and undoes a cancelled task whose replay outlasts the grace period', async () => {
+    startHastyWorker('hasty');
     const { task, takeLog } = await submit('slowReplay', [], { queue: 'hasty' });
-    await untilWaiting(task);
+    await untilSuspended(task);
     await task.cancel({ by: 'ada' });
     const { outcome, error } = await task.finished();
     expect([outcome, error?.undoFailed]).toEqual(['cancelled', undefined]);
-    expect(takeLog()).toEqual(['reserve', 'charge', 'refund', 'release']);
+    expect(takeLog()).toEqual(['reserve', 'charge', 'close', 'refund', 'release']);
+  });
+
+  test('is not blamed for a cancelled neighbour that blocks their shared process', async () => {
+    startHastyWorker('shared', '--concurrency', '4');
+    const [shared, own, other] = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()];
+    writeFileSync(join(other, 'blocks'), '');
+    const start = (directory: string) => cluster.reeve.submit('neighbour', { directory, shared }, { queue: 'shared' });
+    const [task, blocker] = [await start(own), await start(other)];
+    await Promise.all([task, blocker].map(untilSuspended));
+    writeFileSync(join(shared, 'cancelled'), '');
+    await Promise.all([task.cancel(), blocker.cancel()]);
+    const { error } = await task.finished();
+    await blocker.cancel({ force: true }).catch(() => {});
+    expect([error?.undoFailed, readFileSync(join(own, 'log'), 'utf8')]).toEqual([undefined, 'reserve\nrelease\n']);
+    expect(JSON.stringify(await task.describe())).not.toContain('blocked its process');
   });
 
   test('undoes nothing after a forced cancellation', async () => {

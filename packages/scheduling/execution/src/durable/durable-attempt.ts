@@ -1,4 +1,3 @@
-import { setInterval } from '@reeve/base/timers';
 import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk/handlers';
 import type { ChildActivity } from '@reeve/sdk/in-handler';
 import { findReturnError } from '@reeve/sdk/return-check';
@@ -28,6 +27,7 @@ import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
+import { beatOnceCancelled } from './heartbeat.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
@@ -49,8 +49,6 @@ import { describeUnreachedWork } from './unreached-work.ts';
 import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
-/** Well below the time that an executor allows for the reaction to a cancellation. */
-const HEARTBEAT_MS = 500;
 
 /** The latest pass through the handler of each attempt. */
 const passes = new WeakMap<RunningAttempt, Replay>();
@@ -208,7 +206,14 @@ export class DurableAttempt {
   }
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */
-  async replay(handler: () => unknown): Promise<unknown> {
+  replay(handler: () => unknown): Promise<unknown> {
+    const { onHeartbeat } = this.#attempt.host;
+    if (onHeartbeat === undefined) return this.#runHandler(handler);
+    const stop = beatOnceCancelled(this.#journal.cancellation, onHeartbeat);
+    return this.#runHandler(handler).finally(stop);
+  }
+
+  async #runHandler(handler: () => unknown): Promise<unknown> {
     const journal = this.#journal;
     const finalFailure = findFinalFailure(this.#loaded.entries);
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
@@ -291,11 +296,7 @@ export class DurableAttempt {
     // The attempt that failed has already called the `onError` hook, so do not call it again.
     this.#attempt.onFailure = undefined;
     const openPass = (options: PassOptions) => this.#openPass(options);
-    // Undos ignore a cancellation, which the executor would otherwise take for a blocked process.
-    const { onHeartbeat } = this.#attempt.host;
-    const heartbeat = onHeartbeat && setInterval(onHeartbeat, HEARTBEAT_MS).unref();
-    const undoing = runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
-    const undone = await undoing.finally(() => clearInterval(heartbeat));
+    const undone = await runUndos({ journal: this.#journal, entries: this.#loaded.entries, handler, openPass });
     const end = (await this.#handBack(undone)) ?? undone;
     if (end.kind === 'suspended') {
       this.#suspension = end.conditions;

@@ -29,6 +29,7 @@ export interface InterruptedPass {
   readonly calls: number;
   readonly openCalls: number;
   readonly isComplete: boolean;
+  readonly isBehindJournal: boolean;
   readonly missingChange: string | undefined;
   readonly betweenCallsSince: number | undefined;
   readonly pace: { pause(ms: number, signal: AbortSignal): Promise<void> };
@@ -43,6 +44,8 @@ export interface InterruptedPass {
 const ABORT = `${ORDER_PREFIX}of the abort`;
 /** The entry that holds the error of a limit, if that and not a cancellation is what interrupts the handler. */
 const LIMIT = `${ORDER_PREFIX}of the limit`;
+/** How long the replay of a cancelled task may take from one recorded call to the next. */
+const CATCH_UP_MS = 60_000;
 
 /**
  * Delivers a cancellation to a handler, once, and at the same point of every replay. Each branch first runs up to its first
@@ -203,14 +206,28 @@ export class Interruption {
    */
   async #endWhenStuck(): Promise<void> {
     const replay = this.#replay;
-    while (!replay.over.aborted) {
+    for (let awaitedAt = -1; !replay.over.aborted; ) {
       await replay.order.until(() => replay.openCalls === 0);
       const { calls } = replay;
       const isAborted = replay.handlerSignal.aborted;
-      await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
+      if (calls > awaitedAt && replay.isBehindJournal) await this.#awaitCall();
+      else await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
+      awaitedAt = calls;
       if (replay.calls > calls || replay.over.aborted) continue;
       if (isAborted) return replay.abandonHandler();
       await this.#abortSignal();
     }
+  }
+
+  /** An earlier pass has got past this point, so the handler is probably repeating a timer or I/O, and not stuck. */
+  async #awaitCall(): Promise<void> {
+    const replay = this.#replay;
+    const { calls, order, over, suspender, host } = replay;
+    const pause = new AbortController();
+    const unsubscribe = onAbort(over.signal, () => pause.abort());
+    void order.until(() => pause.signal.aborted || replay.calls > calls).then(() => pause.abort());
+    await replay.pause(pause.signal, Math.max(host.graceMs, suspender.limit(CATCH_UP_MS)));
+    unsubscribe();
+    pause.abort();
   }
 }

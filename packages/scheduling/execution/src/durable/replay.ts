@@ -2,12 +2,13 @@ import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
-import type { ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
-import { type EarlierRuns, findEarlierRuns, toNextPosition } from '@reeve/tasks/journal';
+import type { JournalEntry, ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
+import { type EarlierRuns, findEarlierRuns, isInherited, toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
+import { RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
 import { CallHistory } from './call-history.ts';
 import type { CodeIdentity } from './code-identity.ts';
@@ -248,6 +249,13 @@ export class Replay {
   /** A change of which the task has taken a branch that this code does not have, or has not reached yet. */
   get missingChange(): string | undefined {
     return this.#unsupportedChange ?? this.gate?.missingChange;
+  }
+
+  /** Whether the handler is still running, and has yet to repeat a step or wait of this run. */
+  get isBehindJournal(): boolean {
+    const isAhead = (entry: JournalEntry) =>
+      !entry.name.startsWith(RESERVED_PREFIX) && !this.hasClaimed(entry.name) && !isInherited(entry, this.earlierRuns);
+    return this.#handlerEnd === undefined && this.entries.all.some(isAhead);
   }
 
   hasClaimed(name: string): boolean {

@@ -50,7 +50,7 @@ export interface AttemptHost {
   onAbandon(step?: string): void;
   /** Lets an executor that can kill the process do so if a step blocks the event loop. */
   onStepLimits?(limits: StepLimits): void;
-  /** Tells such an executor that the event loop is running, while the attempt has no cancellation to react to. */
+  /** Tells such an executor that the event loop of a cancelled attempt is running. */
   readonly onHeartbeat?: () => void;
 }
 

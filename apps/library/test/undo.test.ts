@@ -364,6 +364,39 @@ describe('a step behind a timer outside steps', () => {
     });
   });
 
+  test('is given up if the whole replay hangs before it', async () => {
+    const { act, undo, effects } = createService();
+    const flow: Flow = async ({ step }) => {
+      await step('reserve', act('reserve'), undo('release'));
+      if (effects.includes('charge')) await new Promise(() => {});
+      await step('charge', act('charge'), undo('refund'));
+      throw new Error('no');
+    };
+    const { error } = await run(flow, { timeoutMs: 0 });
+    expect([error?.undoFailed, effects]).toEqual([true, ['reserve', 'charge', 'release(reserve 1)']]);
+  });
+
+  test.each([
+    [50_000, ['first', 'second'], /^The task was cancelled$/],
+    [Number.POSITIVE_INFINITY, ['first'], /abandoned outside a step/],
+  ])('of %d ms in the clean-up of a cancelled task runs, or the error says so', async (delayMs, expected, message) => {
+    const { act, effects } = createService();
+    const timer = createTimer(delayMs);
+    // The second wait behaves as in a replay.
+    void timer.wait();
+    const flow: Flow = async ({ step }) => {
+      try {
+        await step('work', hang);
+      } finally {
+        await step('first', act('first'));
+        await timer.wait();
+        await step('second', act('second'));
+      }
+    };
+    const { error } = await run(flow, { timeoutMs: 0, cancelAfter: 10 });
+    expect([effects, error?.message]).toEqual([expected, expect.stringMatching(message)]);
+  });
+
   test.each<[string, number, RunDurableOptions]>([
     ['never fires', Number.POSITIVE_INFINITY, { timeoutMs: 0 }],
     ['would take most of the timeout', 50_000, { timeoutMs: 60_000 }],

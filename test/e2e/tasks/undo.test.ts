@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import type { DurableTaskHandle } from '@reeve/sdk';
-import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 
 jest.setTimeout(90_000);
@@ -101,6 +101,13 @@ describe('a durable handler in a child process', () => {
     await blocker.cancel({ force: true }).catch(() => {});
     expect([error?.undoFailed, readFileSync(join(own, 'log'), 'utf8')]).toEqual([undefined, 'reserve\nrelease\n']);
     expect(JSON.stringify(await task.describe())).not.toContain('blocked its process');
+  });
+
+  test('ends the process in which the replay for the undos is still running', async () => {
+    const { task, takeLog } = await submit('polling', []);
+    await task.finished();
+    const pid = Number(takeLog().at(-1)?.split(' ')[1]);
+    await eventuallyPasses(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), 40_000);
   });
 
   test('undoes nothing after a forced cancellation', async () => {

@@ -49,6 +49,7 @@ import { describeUnreachedWork } from './unreached-work.ts';
 import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
+const ABANDONED_NOTE = ' (its handler was abandoned outside a step, so any catch or finally block did not complete)';
 
 /** The latest pass through the handler of each attempt. */
 const passes = new WeakMap<RunningAttempt, Replay>();
@@ -448,7 +449,8 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
       end.kind === 'threw' && !isInterruption(end.error)
         ? ` (its handler threw: ${toErrorDetail(end.error).message})`
         : '';
-    return new AttemptError(toFailure({ code, message: message + thrown }));
+    const abandoned = replay.isAbandoned ? ABANDONED_NOTE : '';
+    return new AttemptError(toFailure({ code, message: message + thrown + abandoned }));
   }
   const cause = toErrorDetail(error);
   return new AttemptError(

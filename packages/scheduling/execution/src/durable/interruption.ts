@@ -12,6 +12,7 @@ import { ABORTED, toInterrupted } from './durable-waits.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
+import { awaitNextCall } from './outside-steps.ts';
 import type { StepExecution } from './step-execution.ts';
 import type { Suspender } from './suspender.ts';
 
@@ -44,8 +45,6 @@ export interface InterruptedPass {
 const ABORT = `${ORDER_PREFIX}of the abort`;
 /** The entry that holds the error of a limit, if that and not a cancellation is what interrupts the handler. */
 const LIMIT = `${ORDER_PREFIX}of the limit`;
-/** How long the replay of a cancelled task may take from one recorded call to the next. */
-const CATCH_UP_MS = 60_000;
 
 /**
  * Delivers a cancellation to a handler, once, and at the same point of every replay. Each branch first runs up to its first
@@ -130,6 +129,12 @@ export class Interruption {
     return openCalls > 0 && this.#held + order.ready + order.arrived >= openCalls;
   }
 
+  /** Whether the handler has made a call since it received the cancellation. */
+  get #hasBegunCleanUp(): boolean {
+    const { entries, calls } = this.#replay;
+    return this.#delivered.aborted && calls > Number(entries.find(INTERRUPTION)?.value ?? calls);
+  }
+
   async #abortSignal(): Promise<void> {
     const { entries, order } = this.#replay;
     const recorded = entries.find(ABORT)?.order;
@@ -202,7 +207,8 @@ export class Interruption {
 
   /**
    * Ends a cancelled handler that has no open call to reject, because it awaits something outside steps. First aborts
-   * `context.signal`, and abandons the handler if it makes no call within the grace period.
+   * `context.signal`, and abandons the handler if it makes no call within the grace period. A handler that is on its way
+   * to a recorded call, or is cleaning up, gets more time first.
    */
   async #endWhenStuck(): Promise<void> {
     const replay = this.#replay;
@@ -210,24 +216,12 @@ export class Interruption {
       await replay.order.until(() => replay.openCalls === 0);
       const { calls } = replay;
       const isAborted = replay.handlerSignal.aborted;
-      if (calls > awaitedAt && replay.isBehindJournal) await this.#awaitCall();
+      if (calls > awaitedAt && (replay.isBehindJournal || this.#hasBegunCleanUp)) await awaitNextCall(replay);
       else await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
       awaitedAt = calls;
       if (replay.calls > calls || replay.over.aborted) continue;
       if (isAborted) return replay.abandonHandler();
       await this.#abortSignal();
     }
-  }
-
-  /** An earlier pass has got past this point, so the handler is probably repeating a timer or I/O, and not stuck. */
-  async #awaitCall(): Promise<void> {
-    const replay = this.#replay;
-    const { calls, order, over, suspender, host } = replay;
-    const pause = new AbortController();
-    const unsubscribe = onAbort(over.signal, () => pause.abort());
-    void order.until(() => pause.signal.aborted || replay.calls > calls).then(() => pause.abort());
-    await replay.pause(pause.signal, Math.max(host.graceMs, suspender.limit(CATCH_UP_MS)));
-    unsubscribe();
-    pause.abort();
   }
 }

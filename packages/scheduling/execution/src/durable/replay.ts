@@ -143,6 +143,7 @@ export class Replay {
   #isDeferred = false;
   #unsupportedChange: string | undefined;
   #isCancelled = false;
+  #isAbandoned = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
   constructor(options: ReplayOptions) {
@@ -219,6 +220,11 @@ export class Replay {
   /** Whether the worker is draining or the task is being deferred, so that no further step may start here. */
   get isHandingOver(): boolean {
     return this.#isHandingOver;
+  }
+
+  /** Whether the handler was left running outside its steps. */
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
   }
 
   /** Whether the pass has ended with a deferral. */
@@ -516,11 +522,18 @@ export class Replay {
     this.#handlerAbort.abort(toAbortReason(error));
   }
 
+  /** Reports a handler that is still running outside its steps, so that its process is not used again. */
+  leaveHandler(): void {
+    if (this.#isAbandoned || this.#handlerEnd !== undefined || this.#openCalls > 0) return;
+    this.#isAbandoned = true;
+    this.host.onAbandon();
+  }
+
   /** Ends the pass of a cancelled task whose handler hangs outside its steps. */
   abandonHandler(): void {
     const end = this.#postponedEnd ?? this.#handlerEnd;
     if (end !== undefined) return this.#finish(end);
-    this.host.onAbandon();
+    this.leaveHandler();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
 

@@ -24,6 +24,7 @@ import { ClosedGate } from './closed-gate.ts';
 import type { DurableSteps } from './durable-steps.ts';
 import type { Journal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
+import { awaitHang } from './outside-steps.ts';
 import type { Replay, ReplayEnd, ReplayOptions } from './replay.ts';
 import { awaitChildToUndo, type ParentPass } from './undoable-child.ts';
 
@@ -82,7 +83,9 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     wasCancelled: findFinalFailure(entries)?.isCancelled,
     undoSearch: { isOpen: hasUnreached, waitMs: SEARCH_WAITS_MS[countUndoFailures(entries)] ?? 0 },
   });
-  const replayed = await first.run(handler);
+  const replaying = first.run(handler);
+  void awaitHang(first.replay).then(() => first.replay.stop());
+  const replayed = await replaying;
   if (first.replay.isHandingOver || first.replay.missingChange !== undefined)
     return { kind: 'suspended', conditions: { until: journal.now() } };
   const bypassed = findBypassed(first.replay, targets);
@@ -110,6 +113,7 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   const end = await second.run(async () => {
     for (const entry of due) await undoing.expose(undoing.track('work', () => undoOne(entry)));
   });
+  first.replay.leaveHandler();
   return end.kind === 'returned' && missing !== -1 ? { kind: 'failed', error: toUnreachedError(replayed) } : end;
 }
 

@@ -386,7 +386,8 @@ export class MasterSession {
     const audit = new AuditController({ ...parts, logger });
     const { rates, all: limiting } = createLimitControllers({ ...parts, state, limits: this.#limits });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
-    const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: new BatchStore(parts) });
+    const batchStore = new BatchStore(parts);
+    const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: batchStore, onCount: this.#onCount });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
     const term: Scheduler = new Scheduler({
       layout: this.#layout,

@@ -19,10 +19,10 @@ export { type AdoptionTarget, forgetSteps, listPredecessors, withPredecessorsOf 
 export type { KeyedChild } from './families/child-keys.ts';
 export { type Family, FamilyStore, findChildIds, isResumedFor, toFamily } from './families/family-store.ts';
 export { type FamilyTask, readFamilyOutlines, readFamilyTask } from './families/family-task.ts';
-export { refuseResetSteps } from './families/former-checkpoint.ts';
 export { IdScan, listAllTasks } from './families/id-scan.ts';
 export { requireResumable } from './families/needed-tasks.ts';
 export { type PageWriter, readStoredRecord, writePages } from './families/record-pages.ts';
+export { refuseResetSteps } from './families/reset-refusals.ts';
 export { type RequestProgress, RetryStore, toPrepareRequest } from './families/retry-store.ts';
 export { findBlocked, listRewinds, planRewind, type Rewind } from './families/rewind-plan.ts';
 export { readHandlerFailures } from './handler-failures.ts';

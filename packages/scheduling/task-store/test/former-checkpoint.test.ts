@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { type FamilyEntry, FamilyRecord, toResets } from '@reeve/tasks';
-import { refuseResetSteps, toCheckpointEntries } from '../src/families/former-checkpoint.ts';
+import { toCheckpointEntries } from '../src/families/former-checkpoint.ts';
+import { refuseResetSteps } from '../src/families/reset-refusals.ts';
 
 const reset = (run: number, more = {}): FamilyEntry => ({ kind: 'reset', step: 'a', run, ...more });
 const end = (run: number, state: 'succeeded' | 'failed'): FamilyEntry => ({ kind: 'end', step: 'a', run, state });

@@ -12,7 +12,15 @@ import {
   toPrepareRequest,
 } from '@reeve/task-store';
 import { findSuitedWorker } from '@reeve/task-store/families';
-import { bucketOf, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
+import {
+  bucketOf,
+  findFanOutKind,
+  listOwnTasks,
+  type RecordPage,
+  type Retried,
+  type TaskId,
+  toResets,
+} from '@reeve/tasks';
 import { LEFTOVERS_MAX, type RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -91,13 +99,14 @@ export class TaskRetrier {
    * @throws ReeveError `task_not_resumable` or `key_taken`, and then nothing is retried
    */
   async retry(taskId: TaskId, request: RetryRequest): Promise<RetryFindings> {
-    const { retried, fresh = false, start, repeatCaught, finishedUntil, change, isById, ...options } = request;
+    const { retried, fresh: isFresh = false, start, repeatCaught, finishedUntil, change, isById, ...options } = request;
     const root = await this.#inspector.readRoot(taskId, options);
     if (repeatCaught && root && root.kind !== 'durable') throw notDurableError(taskId);
     const changes: WorkflowChanges = root
       ? { repeatCaught, ...change?.(root), ...(start && (await this.#planStart(root, start, options))) }
       : {};
     const { rewind } = changes;
+    const fresh = isFresh || restartsFanOut(root, changes);
     const undos = root ? await this.#inspector.findUndos(root, { fresh, ...changes }, options) : NO_UNDOS;
     const inspection: CheckedInspection =
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
@@ -343,6 +352,11 @@ export class TaskRetrier {
     const message = `Cannot retry task ${taskId} with its children, because a master is older than version 1.3.`;
     throw new ReeveError({ code: 'refused', taskId, advice }, message);
   }
+}
+
+/** A sharded task or a broadcast has only one step. Unlike a reset of that step, a fresh run works on every version. */
+function restartsFanOut(root: FamilyTask | undefined, { resetSteps = [] }: WorkflowChanges): boolean {
+  return root !== undefined && resetSteps.length > 0 && findFanOutKind(root.spec.work) !== undefined;
 }
 
 /** Leaves out the steps of workflows, whose keys may be free by the time that they are reached. */

@@ -2,14 +2,12 @@
 
 import { isRecord, tryParseJson } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import type { FamilyEntry, FamilyRecord, RunHalt, StepFailure, StepReset } from '@reeve/tasks';
+import type { FamilyEntry, RunHalt, StepFailure } from '@reeve/tasks';
 import { readAll } from '../read-records.ts';
 import type { FamilyTask, Target } from './family-task.ts';
 
 /** The index of a step as a whole. */
-const WHOLE_STEP = -1;
-/** Keeps the checkpoint small. The first refusal already fails the workflow. */
-const REFUSALS_MAX = 100;
+export const WHOLE_STEP = -1;
 
 interface StoredFailure extends Omit<StepFailure, 'step' | 'kind' | 'run'> {
   readonly kind: 'failed';
@@ -17,7 +15,7 @@ interface StoredFailure extends Omit<StepFailure, 'step' | 'kind' | 'run'> {
   readonly isRefusal?: true;
 }
 
-interface StoredFailures {
+export interface StoredFailures {
   readonly step: string;
   readonly failure: StoredFailure;
   readonly indexes: readonly number[];
@@ -54,29 +52,4 @@ export function toCheckpointEntries(
     }),
   );
   return [...halt, ...failures];
-}
-
-/**
- * Returns a checkpoint that makes a worker of version 1.2 fail the steps that a retry has started over. Such a worker does not
- * read the record, so after a rollback it would pass the results of their earlier tasks to the later steps.
- */
-export function refuseResetSteps(record: FamilyRecord): FormerCheckpoint {
-  const steps = record.entries.flatMap((entry) =>
-    entry.kind === 'reset' && hidesEarlierTasks(record, entry) ? toRefusal(entry.step) : [],
-  );
-  return steps.length === 0 ? {} : { failures: { run: record.run, steps: steps.slice(0, REFUSALS_MAX) } };
-}
-
-/** Version 1.2 takes the latest task of a past run, which is the right one once the step has succeeded in such a run. */
-function hidesEarlierTasks(record: FamilyRecord, reset: StepReset): boolean {
-  if (reset.hasDeletedTasks || reset !== record.list('reset', reset.step).at(-1)) return false;
-  const ends = record.list('end', reset.step);
-  return !ends.some(({ run, state }) => state === 'succeeded' && reset.run <= run && run < record.run);
-}
-
-function toRefusal(step: string): StoredFailures {
-  const advice = 'Upgrade the workers and retry the workflow, or start it over with --fresh.';
-  const message = `A worker older than version 1.3 cannot continue the retry from this step. ${advice}`;
-  const failure = { kind: 'failed', key: step, message, started: false, isRefusal: true } as const;
-  return { step, failure, indexes: [WHOLE_STEP] };
 }

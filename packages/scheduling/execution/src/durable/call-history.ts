@@ -101,6 +101,31 @@ export class CallHistory {
     return this.#openWork.size > 0;
   }
 
+  /**
+   * Whether the handler may be in a `catch` or `finally` block: since its last ordinary work, a call has rejected, or a block
+   * has made one. No call marks the end of a block, so only further ordinary work shows that the handler has left it.
+   */
+  get mayBeCleaningUp(): boolean {
+    const since = this.#findLastWorkTime();
+    const isBlockCall = (call: PastCall) => call.startedAt > since && this.isInBlock(call);
+    return this.#listRejections(since).length > 0 || [...this.#calls].some(isBlockCall);
+  }
+
+  #listRejections(since: number): readonly PastCall[] {
+    return this.#failures.filter(({ endedAt = 0, wasAwaited }) => wasAwaited === true && endedAt > since);
+  }
+
+  /**
+   * When the handler began its last step or submit outside blocks, before any interruption. One in a parallel branch does
+   * not count, because another branch may be cleaning up meanwhile.
+   */
+  #findLastWorkTime(): number {
+    const end = this.#interruptedAt || this.#time;
+    const isOrdinary = (call: PastCall) =>
+      call.trace !== undefined && this.findPlace(call) === 'plain' && findSurroundings(call.trace).isSequential;
+    return [...this.#calls].findLast((call) => call.startedAt <= end && isOrdinary(call))?.startedAt ?? 0;
+  }
+
   findPlace(call: PastCall): CallPlace {
     if (call.trace === undefined) return call.child === undefined ? 'plain' : 'unknown';
     const place = this.#places.get(call) ?? findPlace(call.trace);
@@ -213,12 +238,13 @@ export class CallHistory {
   }
 
   /** Call it when the handler receives the outcome. */
-  end(call: PastCall, rejection?: { readonly error: unknown }): void {
+  end(call: PastCall, rejection?: { readonly error: unknown; readonly isAwaited: boolean }): void {
     this.#time += 1;
     call.endedAt = this.#time;
     this.#openWork.delete(call);
     if (rejection === undefined) return;
     call.errors = [rejection.error, ...(call.errors ?? [])];
+    call.wasAwaited = rejection.isAwaited;
     this.#calls.add(call);
     this.#failures.push(call);
     if (call.step !== undefined) this.#failedEntry = call.step;

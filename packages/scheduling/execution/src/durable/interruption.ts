@@ -129,10 +129,11 @@ export class Interruption {
     return openCalls > 0 && this.#held + order.ready + order.arrived >= openCalls;
   }
 
-  /** Whether the handler has made a call since it received the cancellation. */
-  get #hasBegunCleanUp(): boolean {
-    const { entries, calls } = this.#replay;
-    return this.#delivered.aborted && calls > Number(entries.find(INTERRUPTION)?.value ?? calls);
+  /** Whether the handler may be cleaning up, after an error or the cancellation. Each call after the latter is a clean-up. */
+  get #mayBeCleaningUp(): boolean {
+    const { entries, calls, history } = this.#replay;
+    const hasCalledSince = this.#delivered.aborted && calls > Number(entries.find(INTERRUPTION)?.value ?? calls);
+    return hasCalledSince || history.mayBeCleaningUp;
   }
 
   async #abortSignal(): Promise<void> {
@@ -208,7 +209,7 @@ export class Interruption {
   /**
    * Ends a cancelled handler that has no open call to reject, because it awaits something outside steps. First aborts
    * `context.signal`, and abandons the handler if it makes no call within the grace period. A handler that is on its way
-   * to a recorded call, or is cleaning up, gets more time first.
+   * to a recorded call gets more time before the abort, and one that is cleaning up gets it after the abort.
    */
   async #endWhenStuck(): Promise<void> {
     const replay = this.#replay;
@@ -216,9 +217,10 @@ export class Interruption {
       await replay.order.until(() => replay.openCalls === 0);
       const { calls } = replay;
       const isAborted = replay.handlerSignal.aborted;
-      if (calls > awaitedAt && (replay.isBehindJournal || this.#hasBegunCleanUp)) await awaitNextCall(replay);
-      else await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
-      awaitedAt = calls;
+      if (calls > awaitedAt && (replay.isBehindJournal || (isAborted && this.#mayBeCleaningUp))) {
+        awaitedAt = calls;
+        await awaitNextCall(replay);
+      } else await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
       if (replay.calls > calls || replay.over.aborted) continue;
       if (isAborted) return replay.abandonHandler();
       await this.#abortSignal();

@@ -24,6 +24,8 @@ export interface PastCall {
   endedAt?: number;
   /** The error that the call rejected with, followed for `all()` by the errors of its other failed items. */
   errors?: readonly unknown[];
+  /** Whether the handler was awaiting the call when it rejected. */
+  wasAwaited?: boolean;
 }
 
 export function toNamePattern(name: string): string {

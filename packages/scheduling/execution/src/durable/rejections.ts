@@ -10,6 +10,11 @@ export class WatchedPromise<T> extends Promise<T> {
     return Promise;
   }
 
+  /** Whether its outcome would resume the handler. */
+  get isAwaited(): boolean {
+    return this.isObserved;
+  }
+
   // biome-ignore lint/suspicious/noThenProperty: it is a promise.
   override then<A = T, B = never>(
     onValue?: ((value: T) => A | PromiseLike<A>) | null,

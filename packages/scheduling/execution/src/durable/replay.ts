@@ -384,7 +384,7 @@ export class Replay {
     };
     const promise: WatchedPromise<T> = new Exposed((resolve, reject) => {
       const fail = (error: unknown) => {
-        this.history.end(past, { error });
+        this.history.end(past, { error, isAwaited: promise.isAwaited });
         this.#rejections.add(promise, error);
         reject(error);
       };

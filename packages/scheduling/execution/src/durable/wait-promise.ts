@@ -122,6 +122,10 @@ export class WaitPromise<T> extends WatchedPromise<T> {
     return WaitPromise as unknown as PromiseConstructor;
   }
 
+  override get isAwaited(): boolean {
+    return this.isObserved && !this.interest.hasLostRace;
+  }
+
   // biome-ignore lint/suspicious/noThenProperty: it is a promise.
   override then<A = T, B = never>(
     onValue?: ((value: T) => A | PromiseLike<A>) | null,

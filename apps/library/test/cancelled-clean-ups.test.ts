@@ -1,0 +1,148 @@
+import { once } from 'node:events';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import { VirtualTime } from '../src/testing/virtual-time.ts';
+import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
+
+const PROTECTED = { cancellable: false } as const;
+
+function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
+  const handler = durableHandler({ run: (_: null, given) => flow(given) });
+  return runHandler(handler, null, { graceMs: 10, timeoutMs: 0, cancelAfter: 10, ...options });
+}
+
+/** Returns a timer outside steps. It fires if the engine pauses for `delayMs`, which takes no time in a test. */
+function createTimer(delayMs: number): () => Promise<void> {
+  let latest = deferred<void>();
+  const { pause } = VirtualTime.prototype;
+  jest.spyOn(VirtualTime.prototype, 'pause').mockImplementation(async function (this: VirtualTime, ms, signal) {
+    await pause.call(this, ms, signal);
+    if (signal.aborted || ms < delayMs) return;
+    latest.resolve();
+    await pause.call(this, ms, signal);
+  });
+  return () => {
+    latest = deferred<void>();
+    return latest.promise;
+  };
+}
+
+const nothing = () => {};
+const jam = () => Promise.reject(new Error('the printer is jammed'));
+const failStep: Flow = ({ step }) => step('ticket', jam, { retries: 0 });
+const unlock: Flow = ({ step }) => step('unlock', nothing, PROTECTED);
+const skip: Flow = async () => {};
+
+interface Saga {
+  readonly work: Flow;
+  /** The part of the clean-up before its timer. */
+  readonly first: Flow;
+  readonly delayMs?: number;
+  readonly cancellable?: boolean;
+}
+
+function createSaga({ work, first, delayMs = 50_000, cancellable = false }: Saga) {
+  const [timer, release] = [createTimer(delayMs), jest.fn(nothing)];
+  const flow: Flow = async (context) => {
+    await context.step('reserve', nothing);
+    try {
+      await work(context);
+    } finally {
+      await first(context);
+      await timer();
+      await context.step('release', release, { cancellable });
+    }
+  };
+  return { flow, release };
+}
+
+afterEach(() => void jest.restoreAllMocks());
+
+describe('a cancellation lets a clean-up await a timer outside steps', () => {
+  test.each<[string, Flow, Flow]>([
+    ['after a failed step and a clean-up step', failStep, unlock],
+    ['directly after a failed step', failStep, skip],
+    ['after an error outside steps and a clean-up step', jam, unlock],
+    ['directly after an interrupted wait', ({ waitForSignal }) => waitForSignal('paid'), skip],
+  ])('%s', async (_, work, first) => {
+    const { flow, release } = createSaga({ work, first });
+    const { outcome, error } = await run(flow);
+    expect([outcome, release.mock.calls.length]).toEqual(['cancelled', 1]);
+    expect(error?.message).not.toContain('abandoned');
+  });
+
+  test('in the replay of a task that was suspended in the block', async () => {
+    const first: Flow = ({ sleep }) => sleep('settle', '1d').catch(nothing);
+    const { flow, release } = createSaga({ work: failStep, first });
+    await run(flow, { cancelAfter: '1h' });
+    expect(release).toHaveBeenCalledTimes(1);
+  });
+
+  test('in the replay of an attempt that was cut off in the block', async () => {
+    const { steps } = await run(
+      async (context) => {
+        await context.step('reserve', nothing);
+        await failStep(context).catch(nothing);
+        await unlock(context);
+        await context.waitForSignal('never');
+      },
+      { cancelAfter: undefined },
+    );
+    const { flow, release } = createSaga({ work: failStep, first: unlock });
+    await run(flow, { steps: steps.filter(({ kind }) => kind === 'step') });
+    expect(release).toHaveBeenCalledTimes(1);
+  });
+
+  test('after a parallel branch has run further steps', async () => {
+    const failed = deferred<void>();
+    const { flow, release } = createSaga({ work: failStep, first: async () => failed.resolve() });
+    const other: Flow = async ({ step }) => {
+      await failed.promise;
+      await step('notify', nothing);
+    };
+    await run((context) => Promise.all([flow(context), other(context)]));
+    expect(release).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe('a cancellation does not wait for a timer outside steps', () => {
+  test.each<[string, Flow]>([
+    ['before the first step', skip],
+    ['after a step', ({ step }) => step('work', nothing)],
+    ['beside a sleep that has lost a race', ({ step, sleep }) => Promise.race([step('a', nothing), sleep('b', '1d')])],
+    ['beside a wait that is not awaited yet', async ({ waitForSignal }) => void waitForSignal('paid')],
+    [
+      'once the handler has continued after a failure',
+      async (context) => {
+        try {
+          await failStep(context);
+        } catch {
+          await unlock(context);
+        }
+        await context.step('work', nothing);
+      },
+    ],
+  ])('%s', async (_, before) => {
+    const [timer, after] = [createTimer(5_000), jest.fn()];
+    const { error } = await run(async (context) => {
+      await before(context);
+      await timer();
+      after();
+    });
+    expect(after).not.toHaveBeenCalled();
+    expect(error?.message).toMatch(/^The task was cancelled \(its handler was abandoned[^(]*$/);
+  });
+
+  test('that listens to context.signal, even in a clean-up', async () => {
+    const [timer, isAborted] = [createTimer(5_000), jest.fn()];
+    await run(async (context) => {
+      await failStep(context).catch(nothing);
+      await Promise.race([timer(), once(context.signal, 'abort')]);
+      isAborted(context.signal.aborted);
+    });
+    expect(isAborted.mock.calls).toEqual([[true]]);
+  });
+});

@@ -146,3 +146,17 @@ describe('a cancellation does not wait for a timer outside steps', () => {
     expect(isAborted.mock.calls).toEqual([[true]]);
   });
 });
+
+describe('the error of a cancelled task names the failure that began its clean-up', () => {
+  const failUnlock: Flow = ({ step }) => step('unlock', () => Promise.reject(new Error('stuck')), { retries: 0 });
+
+  test.each<[string, Partial<Saga>]>([
+    ['completes', {}],
+    ['is abandoned', { delayMs: Number.POSITIVE_INFINITY }],
+    ['is interrupted at its next step', { cancellable: true }],
+    ['has caught another failure', { cancellable: true, first: (context) => failUnlock(context).catch(nothing) }],
+  ])('once, if the block %s', async (_, saga) => {
+    const { error } = await run(createSaga({ work: failStep, first: unlock, ...saga }).flow);
+    expect([error?.code, error?.message.match(/the printer is jammed/g)?.length]).toEqual(['cancelled', 1]);
+  });
+});

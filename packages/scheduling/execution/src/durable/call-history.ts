@@ -111,6 +111,13 @@ export class CallHistory {
     return this.#listRejections(since).length > 0 || [...this.#calls].some(isBlockCall);
   }
 
+  /** The error that may have begun that clean-up, unless the interruption did. */
+  get cleanUpCause(): unknown {
+    const end = this.#interruptedAt || this.#time;
+    const failures = this.#listRejections(this.#findLastWorkTime()).filter(({ endedAt = 0 }) => endedAt <= end);
+    return (failures.findLast((call) => !this.isInBlock(call)) ?? failures[0])?.errors?.[0];
+  }
+
   #listRejections(since: number): readonly PastCall[] {
     return this.#failures.filter(({ endedAt = 0, wasAwaited }) => wasAwaited === true && endedAt > since);
   }

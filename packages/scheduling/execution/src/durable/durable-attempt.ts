@@ -442,7 +442,7 @@ function createPace(journal: Journal): Pace {
 function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   const { interruption } = replay;
   const { code, message: cancelled } = abortError('cancelled');
-  const message = cancelled + describeUnreachedWork(replay);
+  const message = cancelled + describeCleanUpCause(replay, end) + describeUnreachedWork(replay);
   const error = 'error' in end && interruption.delivered.aborted ? end.error : undefined;
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
     const thrown =
@@ -456,6 +456,13 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   return new AttemptError(
     toFailure({ code, message: `${message}, and its clean-up did not complete. ${toTaskError(error).message}`, cause }),
   );
+}
+
+/** Names the failure that the handler was reacting to, unless it has ended with that failure. */
+function describeCleanUpCause({ history }: Replay, end: ReplayEnd): string {
+  const cause = history.cleanUpCause;
+  if (cause === undefined || ('error' in end && end.error === cause)) return '';
+  return ` (after this failure: ${toErrorDetail(cause).message})`;
 }
 
 function toLimitError(end: ReplayEnd, limit: TaskError): AttemptError {

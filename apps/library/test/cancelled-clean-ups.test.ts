@@ -160,3 +160,18 @@ describe('the error of a cancelled task names the failure that began its clean-u
     expect([error?.code, error?.message.match(/the printer is jammed/g)?.length]).toEqual(['cancelled', 1]);
   });
 });
+
+describe('the error says that a clean-up did not complete', () => {
+  const options = { cancelAfter: undefined, retries: 0 };
+
+  test('if the attempt times out outside a step', async () => {
+    const { error } = await run(() => new Promise(nothing), { ...options, timeoutMs: 100 });
+    expect(error).toMatchObject({ code: 'timed_out', message: expect.stringContaining('did not complete') });
+  });
+
+  test('if the handler is abandoned after it has reached a limit', async () => {
+    const work: Flow = ({ sleep }) => sleep('wait', '800d');
+    const { error } = await run(createSaga({ work, first: unlock, delayMs: Number.POSITIVE_INFINITY }).flow, options);
+    expect(error).toMatchObject({ code: 'step_limit', message: expect.stringContaining('did not complete') });
+  });
+});

@@ -18,6 +18,7 @@ import type { SubmittedHandler } from '../handler/child-submitter.ts';
 import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
+import { ABANDONED_NOTE, describeCleanUpCause } from './abandonment.ts';
 import type { Call } from './call.ts';
 import { ChangeGate } from './change-gate.ts';
 import { CodeChanges } from './code-changes.ts';
@@ -49,7 +50,6 @@ import { describeUnreachedWork } from './unreached-work.ts';
 import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
-const ABANDONED_NOTE = ' (its handler was abandoned outside a step, so any catch or finally block did not complete)';
 
 /** The latest pass through the handler of each attempt. */
 const passes = new WeakMap<RunningAttempt, Replay>();
@@ -232,7 +232,7 @@ export class DurableAttempt {
     const { limit, isNoticeable } = replay.interruption;
     if (end.kind === 'returned' && limit === undefined && !isNoticeable) return end.value;
     if (journal.cancellation.aborted) this.#verdict = toCancelledError(end, replay);
-    else if (limit !== undefined) this.#verdict = toLimitError(end, limit);
+    else if (limit !== undefined) this.#verdict = toLimitError(end, limit, replay);
     if (this.#verdict !== undefined) throw this.#verdict;
     if (end.kind === 'returned') return end.value;
     if (end.kind === 'threw') throw end.error;
@@ -442,8 +442,9 @@ function createPace(journal: Journal): Pace {
 function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   const { interruption } = replay;
   const { code, message: cancelled } = abortError('cancelled');
-  const message = cancelled + describeCleanUpCause(replay, end) + describeUnreachedWork(replay);
-  const error = 'error' in end && interruption.delivered.aborted ? end.error : undefined;
+  const endError = 'error' in end ? end.error : undefined;
+  const message = cancelled + describeCleanUpCause(replay.history, endError) + describeUnreachedWork(replay);
+  const error = interruption.delivered.aborted ? endError : undefined;
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
     const thrown =
       end.kind === 'threw' && !isInterruption(end.error)
@@ -458,18 +459,12 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   );
 }
 
-/** Names the failure that the handler was reacting to, unless it has ended with that failure. */
-function describeCleanUpCause({ history }: Replay, end: ReplayEnd): string {
-  const cause = history.cleanUpCause;
-  if (cause === undefined || ('error' in end && end.error === cause)) return '';
-  return ` (after this failure: ${toErrorDetail(cause).message})`;
-}
-
-function toLimitError(end: ReplayEnd, limit: TaskError): AttemptError {
+function toLimitError(end: ReplayEnd, limit: TaskError, { isAbandoned }: Replay): AttemptError {
   const error = 'error' in end ? end.error : undefined;
   const isIncomplete = error instanceof StepFailedError || error instanceof MisuseError;
   const note = isIncomplete ? ` The task's clean-up did not complete. ${toTaskError(error).message}` : '';
-  return new AttemptError(toFailure({ ...limit, message: limit.message + note }, 'never'));
+  const abandoned = isAbandoned ? ABANDONED_NOTE : '';
+  return new AttemptError(toFailure({ ...limit, message: limit.message + note + abandoned }, 'never'));
 }
 
 /** Whether the handler has only passed on its cancellation, or was abandoned because of it. */

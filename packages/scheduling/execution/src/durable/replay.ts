@@ -8,6 +8,7 @@ import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
+import { ABANDONED_NOTE, describeCleanUpCause } from './abandonment.ts';
 import { RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
 import { CallHistory } from './call-history.ts';
@@ -555,6 +556,13 @@ export class Replay {
     for (const step of this.runningSteps) step.stop(error, this.host.graceMs * CUT_OFF_GRACE_SHARE);
     this.abortHandler(error);
     return true;
+  }
+
+  /** Adds to the error of a timeout that fails the attempt, because the handler's further calls then never run. */
+  explainTimeout(error: TaskError): TaskError {
+    const isUndoing = this.undoesFor !== undefined || this.#options.undoSearch !== undefined;
+    if (isUndoing || this.#handlerEnd !== undefined) return error;
+    return { ...error, message: error.message + describeCleanUpCause(this.history) + ABANDONED_NOTE };
   }
 
   /** Lets the branches that the handler has not awaited finish their work, or their clean-up. */

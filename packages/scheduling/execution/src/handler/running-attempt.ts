@@ -67,6 +67,8 @@ export interface DurablePass {
   readonly handlerSignal: LazySignal;
   /** Returns false if the attempt has to fail with the timeout. */
   timeOut(error: TaskError): boolean;
+  /** Returns the error with which it then fails. */
+  explainTimeout(error: TaskError): TaskError;
   handOver(): void;
   /** Copies output to the step that is writing it. Replays repeat all other output, so for that it returns a position. */
   placeOutput(text: string): ReplayPosition | undefined;
@@ -379,7 +381,9 @@ export class RunningAttempt {
   }
 
   #timeOut(error: TaskError): void {
-    if (this.isAborted || this.#pass?.timeOut(error) !== true) return this.#abort(error);
+    const pass = this.#pass;
+    if (this.isAborted || pass === undefined) return this.#abort(error);
+    if (!pass.timeOut(error)) return this.#abort(pass.explainTimeout(error));
     this.#timeoutTimer = setTimeout(() => this.#abort(error), Math.max(this.host.graceMs, RECORD_MS_MIN));
   }
 

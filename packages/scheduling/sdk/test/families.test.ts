@@ -665,6 +665,20 @@ describe('a record from before a rollback', () => {
     expect((await readEntries(workflow)).at(-1)).toEqual({ kind: 'reset', step: 'a', run: 1, hasDeletedTasks: true });
   });
 
+  test('refuses to continue an earlier retry from a step, if a worker of version 1.2 may run the workflow', async () => {
+    const workflow = await addWorkflow();
+    await stage.finish([await submitStep(workflow, 'a'), workflow]);
+    await reeve.workflows.retry(workflow, { from: 'a' });
+    await stage.finish([workflow]);
+    await stage.addWorker('rolled-back');
+    const path = stage.layout.worker('rolled-back');
+    const record = JSON.parse(String((await stage.client.getData(path)).data));
+    await stage.client.setData(path, Buffer.from(JSON.stringify({ ...record, workflows: 'run' })));
+    const retried = reeve.workflows.retry(workflow).finally(() => stage.client.delete(path));
+    await expect(retried).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining('step "a"') });
+    await reeve.workflows.retry(workflow);
+  });
+
   test.each(['may run', 'has run'])('starts no wait over that a worker of version 1.2 %s', async (how) => {
     const steps = { a: job, wait: { after: 'a', signal: 'go' }, b: { ...job, after: 'wait' } };
     const workflow = await addJournal((await reeve.workflows.submit('flow', { steps })).taskId);

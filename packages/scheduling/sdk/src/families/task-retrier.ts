@@ -11,7 +11,7 @@ import {
   TaskChangesStore,
   toPrepareRequest,
 } from '@reeve/task-store';
-import { findSuitedWorker } from '@reeve/task-store/families';
+import { findSuitedWorker, listHidingSteps } from '@reeve/task-store/families';
 import {
   bucketOf,
   findFanOutKind,
@@ -64,6 +64,12 @@ export interface RetryRequest extends CallOptions {
   readonly isById?: boolean;
   /** For a workflow: returns what the retry changes, given the run that it retries. */
   readonly change?: ((workflow: FamilyTask) => WorkflowChanges) | undefined;
+}
+
+interface ResetSteps {
+  readonly root: FamilyTask;
+  readonly family: Family;
+  readonly steps: readonly string[];
 }
 
 interface CheckedInspection extends Inspection {
@@ -122,6 +128,7 @@ export class TaskRetrier {
       await this.#admitMasters(taskId, resumed, options);
     }
     const steps = fresh ? [] : (changes.resetSteps ?? []);
+    if (root && family && !fresh) await this.#requireResetsKnown({ root, family, steps }, options);
     const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
     const pages = rewind
@@ -272,7 +279,7 @@ export class TaskRetrier {
 
   /** Returns the pages that start steps over. @throws ReeveError `task_not_finished`, `refused` */
   async #reset(
-    { root, family, steps }: { readonly root: FamilyTask; readonly family: Family; readonly steps: readonly string[] },
+    { root, family, steps }: ResetSteps,
     { finishedUntil, ...options }: Pick<RetryRequest, 'finishedUntil'> & CallOptions,
   ): Promise<readonly RecordPage[] | undefined> {
     if (steps.length === 0) return undefined;
@@ -291,6 +298,16 @@ export class TaskRetrier {
       options,
     );
     return writer?.toPages(resets.map((reset) => ({ ...reset, hasDeletedTasks: true })));
+  }
+
+  /** @throws ReeveError `refused` if an earlier retry has started a step over, and an old worker could keep its result */
+  async #requireResetsKnown({ root, family, steps }: ResetSteps, options: CallOptions): Promise<void> {
+    if (root.kind !== 'workflow') return;
+    const step = listHidingSteps(family.record.toRetried()).find((name) => !steps.includes(name));
+    if (step === undefined || !(await this.#mayGetOldWorker([root], options))) return;
+    const message = `Cannot continue the retry of workflow ${root.taskId} from step "${step}", because a worker older than version 1.3 could run it.`;
+    const advice = 'Upgrade its workers first, or start over with `fresh` (--fresh).';
+    throw new ReeveError({ code: 'refused', taskId: root.taskId, advice }, message);
   }
 
   /** A worker of version 1.2 would ignore the record, and keep the steps. */

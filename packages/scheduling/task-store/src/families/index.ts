@@ -4,4 +4,4 @@ export type { WriteItems } from '../multi-write.ts';
 export { findSuitedWorker } from '../old-processes.ts';
 export { DeletionStore, hasRelatives } from './deletion-store.ts';
 export { reopenRecords } from './record-pages.ts';
-export { findRefusedRun } from './reset-refusals.ts';
+export { findRefusedRun, listHidingSteps } from './reset-refusals.ts';

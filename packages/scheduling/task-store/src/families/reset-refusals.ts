@@ -19,7 +19,7 @@ import { readStoredRecord } from './record-pages.ts';
 /** Keeps the checkpoint small. The first refusal already fails the workflow. */
 const REFUSALS_MAX = 100;
 const MESSAGE =
-  'A worker older than version 1.3 cannot continue the retry from this step. Upgrade the workers and retry the workflow, or start it over with --fresh.';
+  'A worker older than version 1.3 cannot continue the retry from this step. Upgrade the workers and then retry the workflow, or start it over with --fresh. A plain retry on old workers may keep the earlier result of the step.';
 
 /** Returns a checkpoint that makes an old worker fail those steps, and run the clean-up steps. */
 export function refuseResetSteps(record: FamilyRecord): FormerCheckpoint {
@@ -45,7 +45,8 @@ export async function findRefusedRun(
   return decodeEarlierOutcomes(task.znode.data).hadOpenUndo ? withOpenUndo(status) : status;
 }
 
-function listHidingSteps(record: FamilyRecord): readonly string[] {
+/** Lists the steps that have been started over, and whose earlier tasks an old worker would still take. */
+export function listHidingSteps(record: FamilyRecord): readonly string[] {
   return record.entries.flatMap((entry) =>
     entry.kind === 'reset' && hidesEarlierTasks(record, entry) ? entry.step : [],
   );

@@ -29,24 +29,37 @@ export interface GatedPass {
   readonly suspender: Suspender;
   readonly over: LazySignal;
   readonly calls: number;
-  pause(signal: AbortSignal): Promise<void>;
+  pause(signal: AbortSignal, minMs: number): Promise<void>;
 }
 
 /**
  * Resolves when the handler has received the recorded outcomes that it has reached, and either `isComplete` holds or no
- * branch has made another call for a while.
+ * branch has made another call for a while, and for at least `minMs`. The task's timeout may shorten both.
  */
-export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean): Promise<void> {
-  const { order, suspender, over } = pass;
-  for (let calls = -1; ; ) {
+export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean, minMs = 0): Promise<void> {
+  const { order, suspender } = pass;
+  for (let quietAt = -1; ; ) {
     await order.until(() => order.isCaughtUp);
-    if (isComplete() || pass.calls === calls) return;
-    calls = pass.calls;
-    const pause = new AbortController();
-    const unsubscribe = onAbort(over.signal, () => pause.abort());
-    void order.until(() => pause.signal.aborted || pass.calls > calls).then(() => pause.abort());
-    await suspender.work(() => pass.pause(pause.signal));
-    unsubscribe();
-    pause.abort();
+    const { calls } = pass;
+    if (isComplete() || calls === quietAt) return;
+    const hasProgressed = () => pass.calls > calls || isComplete();
+    if (!(await suspender.work(() => pauseUntil(pass, hasProgressed, suspender.limit(minMs))))) quietAt = calls;
   }
+}
+
+/** Pauses for at least `minMs`. Resolves early, and to true, if `holds` becomes true or the pass ends. */
+async function pauseUntil(
+  pass: Pick<GatedPass, 'order' | 'over' | 'pause'>,
+  holds: () => boolean,
+  minMs: number,
+): Promise<boolean> {
+  if (pass.over.aborted) return true;
+  const pause = new AbortController();
+  const unsubscribe = onAbort(pass.over.signal, () => pause.abort());
+  void pass.order.until(() => pause.signal.aborted || holds()).then(() => pause.abort());
+  await pass.pause(pause.signal, minMs);
+  const isEarly = pause.signal.aborted;
+  unsubscribe();
+  pause.abort();
+  return isEarly;
 }

@@ -238,9 +238,13 @@ export class Replay {
     return this.#isCancelled;
   }
 
+  get hasReturned(): boolean {
+    return this.#handlerEnd?.kind === 'returned';
+  }
+
   /** Whether the handler has returned, and has no open call that the task has to finish. */
   get isComplete(): boolean {
-    return this.#handlerEnd?.kind === 'returned' && this.#unfinishedCalls === 0;
+    return this.hasReturned && this.#unfinishedCalls === 0;
   }
 
   get #unfinishedCalls(): number {
@@ -543,6 +547,7 @@ export class Replay {
     this.#isHandingOver = true;
     this.admission.handOver();
     this.suspender.hurry();
+    this.order.notify();
   }
 
   /**

@@ -10,6 +10,9 @@ import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
 
 const NAMES_MAX = 5;
 
+/** How long a replay may take from one call to the next. A branch may await a timer or I/O on its way to the clean-up. */
+const REACH_MS = 60_000;
+
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
  * has thrown, or was cut off in such a block, must reach the steps of those blocks again before it does anything new.
@@ -73,6 +76,8 @@ export class RetryGuard implements Gate {
   enter({ isCancellable } = { isCancellable: false }): Promise<void> {
     this.#hasProtectedCall ||= !isCancellable;
     this.#checked ??= this.#check();
+    // The handler may have returned, which ends the wait of a running check.
+    this.#replay.order.notify();
     const checked = this.#checked;
     if (!isCancellable) return checked;
     const { overOrCancelled } = this.#replay;
@@ -86,7 +91,15 @@ export class RetryGuard implements Gate {
   async #check(): Promise<void> {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
-    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0);
+    const isDecided = () => isUnneeded() || this.#listMissing().length === 0;
+    await awaitReplayed(replay, () => isDecided() || replay.hasReturned || replay.isHandingOver, REACH_MS);
+    // The branches that the handler has not awaited get only the usual pause.
+    if (replay.hasReturned) await awaitReplayed(replay, isDecided);
+    else if (replay.isHandingOver && !isDecided()) {
+      // A draining worker must not wait for the deadline, so the next attempt repeats the check.
+      replay.stop();
+      return new Promise(() => {});
+    }
     const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
       // The replay has reached every guarded step. Clear the record, so that later replays of changed code may leave

@@ -186,17 +186,18 @@ final class EnsembleCases {
       List<CompletableFuture<Integer>> all = List.of(1, 2, 3).stream().map(n -> CompletableFuture.supplyAsync(() -> {
         int had = 0;
         try {
-          InterProcessMutex lock = new InterProcessMutex(stage.curator(), "/lock");
+          CuratorFramework curator = stage.curator();
+          InterProcessMutex lock = new InterProcessMutex(curator, "/lock");
           while (had < 5) {
-            if (!lock.acquire(20, TimeUnit.SECONDS)) continue;
+            if (!tryAcquire(curator, lock)) continue;
             if (inside.incrementAndGet() != 1) wrong.add("two were inside at once");
             Thread.sleep(50);
             inside.decrementAndGet();
             had += 1;
             released(lock);
           }
-        } catch (Exception e) {
-          wrong.add(e.toString());
+        } catch (Exception | AssertionError e) {
+          wrong.add("client " + n + ": " + e);
         }
         return had;
       })).toList();
@@ -204,8 +205,11 @@ final class EnsembleCases {
       stage.server("start");
       stage.server("kill");
       stage.server("start");
-      for (CompletableFuture<Integer> one : all) same(5, one.get(40, TimeUnit.SECONDS));
+      // A client that hangs must not hide the exception of another one.
+      for (CompletableFuture<Integer> one : all) one.completeOnTimeout(null, 60, TimeUnit.SECONDS);
+      List<Integer> counts = all.stream().map(CompletableFuture::join).toList();
       same(List.of(), List.copyOf(wrong));
+      same(List.of(5, 5, 5), counts);
     });
     cases.add("ensemble: a paused leader is replaced, and follows when it resumes", stage -> {
       CuratorFramework curator = stage.curator();
@@ -243,11 +247,33 @@ final class EnsembleCases {
     });
   }
 
-  /** If the reply to a release is lost, it has either been applied or Curator retries it in the background. */
+  /**
+   * An election may outlast the retry policy, and even the session, which Curator ends itself when it has had no
+   * connection for the session timeout. Curator deletes the znode of the failed request, so the caller can try again.
+   */
+  private static boolean tryAcquire(CuratorFramework curator, InterProcessMutex lock) throws Exception {
+    long sessionId = curator.getZookeeperClient().getZooKeeper().getSessionId();
+    try {
+      return lock.acquire(20, TimeUnit.SECONDS);
+    } catch (KeeperException.NoNodeException e) {
+      // The znode of a waiting client may vanish only with its session.
+      if (curator.getZookeeperClient().getZooKeeper().getSessionId() == sessionId) throw e;
+    } catch (KeeperException.ConnectionLossException | KeeperException.SessionExpiredException e) {
+      curator.blockUntilConnected(20, TimeUnit.SECONDS);
+    }
+    return false;
+  }
+
+  /**
+   * If the reply to a release is lost, it has either been applied or Curator retries it in the background. The end of
+   * the session also releases the lock.
+   */
   private static void released(InterProcessMutex lock) throws Exception {
     try {
       lock.release();
-    } catch (KeeperException.ConnectionLossException | KeeperException.NoNodeException e) {
+    } catch (KeeperException.ConnectionLossException
+        | KeeperException.SessionExpiredException
+        | KeeperException.NoNodeException e) {
       return;
     }
   }

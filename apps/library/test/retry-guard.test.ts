@@ -112,3 +112,33 @@ describe('the check for a skipped clean-up', () => {
     expect(elapsedMs).toEqual([]);
   });
 });
+
+describe('the check for a missing changed() call', () => {
+  /** The timer delays the call only when the task resumes from its first sleep. */
+  function createHandler(timer: Promise<void>) {
+    let passes = 0;
+    return durableHandler({
+      run: async (_: null, { changed, sleep }) => {
+        passes += 1;
+        const ask = async () => {
+          if (passes > 1) await timer;
+          return changed('pricing');
+        };
+        await Promise.all([sleep('nap', '1d'), ask()]);
+      },
+    });
+  }
+
+  test('waits for a branch with a timer if this code has recorded the call', async () => {
+    const { fired } = createTimer(3_000);
+    expect((await runHandler(createHandler(fired), null, { stopAfter: '25h' })).outcome).toBe('succeeded');
+  });
+
+  test('hands the task back after the usual pause on other code', async () => {
+    const { fired, elapsedMs } = createTimer(3_000);
+    const { steps } = await runHandler(createHandler(fired), null, { stopAfter: '1h' });
+    const oldHandler = durableHandler({ run: (_: null, { sleep }) => sleep('nap', '1d') });
+    expect((await runHandler(oldHandler, null, { steps })).waitingFor).toMatchObject({ missingChange: 'pricing' });
+    expect(Math.max(...elapsedMs)).toBe(2_000);
+  });
+});

@@ -3,6 +3,9 @@ import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
 import type { Suspender } from './suspender.ts';
 
+/** How long a replay may take from one call to the next. A branch may await a timer or I/O on its way to a recorded call. */
+const REACH_MS = 60_000;
+
 /** Holds back what a pass does beyond its journal: a step that has to run, an open wait, or a new child. */
 export interface Gate {
   readonly isOpen: boolean;
@@ -45,6 +48,19 @@ export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean, 
     const hasProgressed = () => pass.calls > calls || isComplete();
     if (!(await suspender.work(() => pauseUntil(pass, hasProgressed, suspender.limit(minMs))))) quietAt = calls;
   }
+}
+
+/**
+ * Like `awaitReplayed`, but gives timers and I/O outside steps enough time that the caller may conclude that the handler
+ * has taken another path. Resolves at once if the worker drains, which shows nothing about the path.
+ */
+export async function awaitSlowBranches(
+  pass: GatedPass & { readonly hasReturned: boolean; readonly isHandingOver: boolean },
+  isComplete: () => boolean,
+): Promise<void> {
+  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, REACH_MS);
+  // The branches that the handler has not awaited get only the usual pause.
+  if (pass.hasReturned) await awaitReplayed(pass, isComplete);
 }
 
 /** Pauses for at least `minMs`. Resolves early, and to true, if `holds` becomes true or the pass ends. */

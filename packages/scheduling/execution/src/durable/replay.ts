@@ -577,6 +577,7 @@ export class Replay {
     if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true)
       return this.#finishAfterSearch(end);
     this.#requiresWaits = !this.#hasRaced;
+    order.notify();
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
     // waits.

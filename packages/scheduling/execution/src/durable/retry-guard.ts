@@ -2,16 +2,13 @@ import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
-import { awaitReplayed, type Gate } from './gate.ts';
+import { awaitSlowBranches, type Gate } from './gate.ts';
 import { misuse } from './misuse-error.ts';
 import type { BlockRecord } from './open-block.ts';
 import type { Replay } from './replay.ts';
 import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
 
 const NAMES_MAX = 5;
-
-/** How long a replay may take from one call to the next. A branch may await a timer or I/O on its way to the clean-up. */
-const REACH_MS = 60_000;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
@@ -76,8 +73,6 @@ export class RetryGuard implements Gate {
   enter({ isCancellable } = { isCancellable: false }): Promise<void> {
     this.#hasProtectedCall ||= !isCancellable;
     this.#checked ??= this.#check();
-    // The handler may have returned, which ends the wait of a running check.
-    this.#replay.order.notify();
     const checked = this.#checked;
     if (!isCancellable) return checked;
     const { overOrCancelled } = this.#replay;
@@ -92,10 +87,8 @@ export class RetryGuard implements Gate {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
     const isDecided = () => isUnneeded() || this.#listMissing().length === 0;
-    await awaitReplayed(replay, () => isDecided() || replay.hasReturned || replay.isHandingOver, REACH_MS);
-    // The branches that the handler has not awaited get only the usual pause.
-    if (replay.hasReturned) await awaitReplayed(replay, isDecided);
-    else if (replay.isHandingOver && !isDecided()) {
+    await awaitSlowBranches(replay, isDecided);
+    if (replay.isHandingOver && !isDecided()) {
       // A draining worker must not wait for the deadline, so the next attempt repeats the check.
       replay.stop();
       return new Promise(() => {});

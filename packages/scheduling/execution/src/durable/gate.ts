@@ -3,8 +3,8 @@ import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
 import type { Suspender } from './suspender.ts';
 
-/** How long a replay may take from one call to the next. A branch may await a timer or I/O on its way to a recorded call. */
-const REACH_MS = 60_000;
+/** How long the handler may take from one call to the next, where it may be awaiting a timer or I/O. */
+export const OUTSIDE_STEPS_MS = 60_000;
 
 /** Holds back what a pass does beyond its journal: a step that has to run, an open wait, or a new child. */
 export interface Gate {
@@ -58,13 +58,13 @@ export async function awaitSlowBranches(
   pass: GatedPass & { readonly hasReturned: boolean; readonly isHandingOver: boolean },
   isComplete: () => boolean,
 ): Promise<void> {
-  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, REACH_MS);
+  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, OUTSIDE_STEPS_MS);
   // The branches that the handler has not awaited get only the usual pause.
   if (pass.hasReturned) await awaitReplayed(pass, isComplete);
 }
 
 /** Pauses for at least `minMs`. Resolves early, and to true, if `holds` becomes true or the pass ends. */
-async function pauseUntil(
+export async function pauseUntil(
   pass: Pick<GatedPass, 'order' | 'over' | 'pause'>,
   holds: () => boolean,
   minMs: number,

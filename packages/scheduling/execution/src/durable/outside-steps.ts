@@ -1,12 +1,9 @@
 /* The deadline for timers and I/O outside steps, in a task that is cleaning up. The engine cannot tell them from a hang. */
 
-import { onAbort } from '@reeve/base/signals';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
+import { OUTSIDE_STEPS_MS, pauseUntil } from './gate.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
 import type { Suspender } from './suspender.ts';
-
-/** How long the handler may take from one call to the next. */
-const OUTSIDE_STEPS_MS = 60_000;
 
 /** The members of `Replay` that these waits use. */
 interface WatchedPass {
@@ -21,13 +18,8 @@ interface WatchedPass {
 
 /** Resolves when the handler makes a call, the pass ends, or the deadline passes. */
 export async function awaitNextCall(pass: WatchedPass): Promise<void> {
-  const { calls, order, over, suspender, host } = pass;
-  const pause = new AbortController();
-  const unsubscribe = onAbort(over.signal, () => pause.abort());
-  void order.until(() => pause.signal.aborted || pass.calls > calls).then(() => pause.abort());
-  await pass.pause(pause.signal, Math.max(host.graceMs, suspender.limit(OUTSIDE_STEPS_MS)));
-  unsubscribe();
-  pause.abort();
+  const { calls, suspender, host } = pass;
+  await pauseUntil(pass, () => pass.calls > calls, Math.max(host.graceMs, suspender.limit(OUTSIDE_STEPS_MS)));
 }
 
 /** Resolves when the handler has no open call and has missed the deadline. May also resolve when the pass ends. */

@@ -112,6 +112,6 @@ function masterColumns({ colors }: Output, now: number): readonly Column<MasterS
     { head: 'ROLE', text: ({ role }) => role, paint: ({ role }) => (role === 'primary' ? colors.green : colors.dim) },
     { head: 'HOST', text: ({ host }) => host },
     { head: 'PID', text: ({ pid }) => String(pid), align: 'right' },
-    { head: 'UP', text: ({ since }) => ago(since, now), align: 'right' },
+    { head: 'JOINED', text: ({ since }) => `${ago(since, now)} ago`, align: 'right' },
   ];
 }

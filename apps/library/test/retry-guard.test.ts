@@ -76,6 +76,21 @@ describe('the check for a skipped clean-up', () => {
     expect(await run(flow, { retries: 1 })).toEqual({ end: 'succeeded', effects: ['log', 'ship'] });
   });
 
+  test('fails the task sooner after the handler has thrown', async () => {
+    const { elapsedMs } = createTimer(0);
+    const flow: Flow = async (act, { attempt }) => {
+      try {
+        if (attempt === 1) throw new Error('flaky');
+        await act('charge');
+      } catch (error) {
+        await act('release');
+        throw error;
+      }
+    };
+    expect(await run(flow, { retries: 1 })).toEqual({ end: 'clean_up_skipped', effects: ['release'] });
+    expect(Math.max(...elapsedMs)).toBe(10_000);
+  });
+
   test('fails the task at its deadline, without starting a step', async () => {
     const { fired } = createTimer(61_000);
     const ended = await run((act) => Promise.all([act('ship'), chargeAfter(fired, act)]));

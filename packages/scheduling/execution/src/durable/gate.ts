@@ -57,8 +57,9 @@ export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean, 
 export async function awaitSlowBranches(
   pass: GatedPass & { readonly hasReturned: boolean; readonly isHandingOver: boolean },
   isComplete: () => boolean,
+  quietMs = OUTSIDE_STEPS_MS,
 ): Promise<void> {
-  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, OUTSIDE_STEPS_MS);
+  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, quietMs);
   // The branches that the handler has not awaited get only the usual pause.
   if (pass.hasReturned) await awaitReplayed(pass, isComplete);
 }

@@ -9,6 +9,8 @@ import type { Replay } from './replay.ts';
 import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
 
 const NAMES_MAX = 5;
+/** After a throw, another path is the usual reason for a missing step, so its failure is not held up for long. */
+const QUIET_AFTER_THROW_MS = 10_000;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
@@ -87,7 +89,7 @@ export class RetryGuard implements Gate {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
     const isDecided = () => isUnneeded() || this.#listMissing().length === 0;
-    await awaitSlowBranches(replay, isDecided);
+    await awaitSlowBranches(replay, isDecided, guardsCalls(this.#end) ? QUIET_AFTER_THROW_MS : undefined);
     if (replay.isHandingOver && !isDecided()) {
       // A draining worker must not wait for the deadline, so the next attempt repeats the check.
       replay.stop();

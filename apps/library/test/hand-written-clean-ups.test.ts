@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler, type StepContext } from '@reeve/sdk';
-import { findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
+import { describeCaughtFailures, findCleanUpSteps, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -594,4 +594,52 @@ test('a retry first reopens the caught failure that only the clean-up has follow
   const { effects, run, retry } = createTask(flow, 'card', 'ship');
   expect((await retry(await run())).outcome).toBe('succeeded');
   expect(effects).toEqual(['invoice', 'ship']);
+});
+
+describe('a retry of a task that was cancelled after one of its branches had failed', () => {
+  const pay: Flow = async ({ step }, act) => {
+    try {
+      await step('pay', act('pay'), { retries: 0 });
+    } catch (error) {
+      await step('release', act('release'), { cancellable: false });
+      throw error;
+    }
+  };
+  const besideSleep =
+    (branch: Flow): Flow =>
+    async (context, act) => {
+      const results = await Promise.allSettled([context.sleep('z', '1h'), branch(context, act)]);
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    };
+
+  test('names the step and its clean-up, and runs the step again when the handler throws its failure', async () => {
+    const { run, retry, effects } = createTask(besideSleep(pay), 'pay');
+    const cancelled = await run({ cancelAfter: '1m' });
+    expect((await retry(cancelled)).outcome).toBe('succeeded');
+    expect(effects).toEqual(['release', 'pay']);
+    expect(cleanUpOf(cancelled)).toEqual(['release']);
+    const facts = { wasRetried: false, canRepeat: true };
+    expect(describeCaughtFailures(listAllEntries(cancelled.steps), facts)).toContain('failure of step "pay" at first');
+  });
+
+  test('fails with the new error if the step fails again', async () => {
+    const { run, retry, effects } = createTask(besideSleep(pay), 'pay', 'pay');
+    const failed = await retry(await run({ cancelAfter: '1m' }));
+    expect(failed.outcome).toBe('failed');
+    expect((await retry(failed)).outcome).toBe('succeeded');
+    expect(effects).toEqual(['release', 'release', 'pay']);
+  });
+
+  test.each<[string, Flow, string[]]>([
+    [
+      'has a fallback',
+      ({ step }, act) => step('pay', act('pay'), { retries: 0 }).catch(() => step('invoice', act('invoice'))),
+      ['invoice'],
+    ],
+    ['swallows the rethrown error', (context, act) => pay(context, act).catch(() => {}), ['release']],
+  ])('keeps the failure if the branch %s', async (_, branch, expected) => {
+    const { run, retry, effects } = createTask(besideSleep(branch), 'pay');
+    expect((await retry(await run({ cancelAfter: '1m' }))).outcome).toBe('succeeded');
+    expect(effects).toEqual(expected);
+  });
 });

@@ -288,17 +288,31 @@ export class CallHistory {
     const work = thrown && this.#listLastingWork(named, mayLast);
     const suspectSince = fatal[0] === undefined ? findLastStart(work ?? []) : this.#findFailureTime(fatal[0]);
     const childWaits = [...this.unmetWaits.values()];
+    const beforeInterruption = new Set(thrown === undefined ? [] : this.#listFailuresBeforeInterruption());
+    const caught = findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown, beforeInterruption });
     return {
-      cleanUp: toNames(named.filter(isCertain)),
+      cleanUp: toNames([...new Set([...named.filter(isCertain), ...this.#listCleanUpAfter(caught.unreported)])]),
       suspected: toNames(named.filter((call) => !isCertain(call))),
       guarded: toNames(guarded),
       cleanUpChildren: named.flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
       lastProgressAt: work && findLastStart([...work, ...this.#waits]),
       replacedLosers: work && findReplacedLosers({ calls: received.calls, childWaits, work, timeouts, suspectSince }),
-      ...findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown }),
+      ...caught,
       ownError: isCauseUnknown ? { thrownAt: findOrigin(thrown.error) } : undefined,
     };
+  }
+
+  /** `Promise.allSettled` may have held these back, and the handler may then have thrown the interruption in their place. */
+  #listFailuresBeforeInterruption(): readonly PastCall[] {
+    if (this.#interruptedAt === 0) return [];
+    return this.#listRejections(this.#findLastWorkTime()).filter(({ endedAt = 0 }) => endedAt <= this.#interruptedAt);
+  }
+
+  /** The calls with which `finally` blocks, and `catch` blocks that throw, have followed the failures of these steps. */
+  #listCleanUpAfter(steps: readonly string[]): readonly PastCall[] {
+    const failed = new Set<string | undefined>(steps);
+    return [...this.#calls].filter((call) => failed.has(call.lastFailure?.step) && this.findPlace(call) === 'clean-up');
   }
 
   /** A call about children rejects some ticks after its child's failure has arrived. */

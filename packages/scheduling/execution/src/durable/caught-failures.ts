@@ -30,6 +30,10 @@ export interface CaughtFailures {
   readonly doubtful: readonly string[];
   /** The steps that may have caused it too, but have an alternative. */
   readonly replaced: readonly string[];
+  /** The kept steps without an alternative whose failure the handler might have thrown, had it not been interrupted. */
+  readonly unreported: readonly string[];
+  /** The steps without an alternative whose failure the handler's error reports. */
+  readonly rethrown: readonly string[];
 }
 
 /** What the journal says about the calls of a pass. */
@@ -54,6 +58,8 @@ interface EndedPass extends Outcomes {
   readonly fatal: readonly PastCall[];
   /** Whether the handler has thrown an error of its own, to which any failure may have led. */
   readonly isCauseUnknown: boolean;
+  /** The failures that no ordinary work of the whole handler had followed when it was interrupted. */
+  readonly beforeInterruption: ReadonlySet<PastCall | undefined>;
 }
 
 interface Failure extends ReceivedFailure {
@@ -70,6 +76,7 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
     (failure) => possible.restsOn(failure) && (!failure.child || !pass.isCauseUnknown || possible.replaces(failure)),
   );
   const isKept = new Set(kept);
+  const isFatal = new Set<PastCall | undefined>(pass.fatal);
   const isLasting = (failure: Failure) => lasting.restsOn(failure);
   const listSteps = (select: (failure: Failure) => boolean) =>
     kept.flatMap((failure) => (!failure.child && select(failure) ? failure.entryName : []));
@@ -81,6 +88,10 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
     provisional: kept.flatMap((failure) => (isLasting(failure) ? [] : failure.entryName)),
     doubtful: pass.isCauseUnknown ? [...listSteps((failure) => !possible.replaces(failure)), ...timeouts] : [],
     replaced: pass.isCauseUnknown ? listSteps((failure) => possible.replaces(failure)) : [],
+    unreported: listSteps((failure) => pass.beforeInterruption.has(failure.rejected) && !possible.replaces(failure)),
+    rethrown: failures.flatMap((failure) =>
+      !failure.child && isFatal.has(failure.rejected) && !possible.replaces(failure) ? failure.entryName : [],
+    ),
   };
 }
 

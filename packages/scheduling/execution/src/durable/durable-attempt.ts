@@ -276,7 +276,7 @@ export class DurableAttempt {
     const isGuarded = mayBeRetried && !(end.error instanceof StepFailedError);
     const roles = findStepRoles(replay, end, { mayBeRetried: isGuarded });
     const record = async (): Promise<ReplayEnd> => {
-      if (mayBeRetried && roles.ownError !== undefined && (await reopenDoubtfulFailures(replay, roles)))
+      if (mayBeRetried && (await reopenDoubtfulFailures(replay, roles)))
         return { kind: 'suspended', conditions: { until: this.#journal.now() } };
       const replaced = describeReplacedFailures(roles);
       if (replaced !== undefined) replay.warn(replaced);

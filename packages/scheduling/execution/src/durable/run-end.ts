@@ -73,7 +73,7 @@ export function findStepRoles(
     .slice(0, KEPT_MAX);
   const interrupted = interruptedAt !== undefined && {
     suspected: [],
-    doubtful: [],
+    doubtful: roles.unreported,
     ownError: undefined,
     lastProgressAt: undefined,
     replacedLosers: undefined,
@@ -165,8 +165,8 @@ export async function writeRunEnd({ entries, journal }: Replay, value: RunEnd): 
 }
 
 /**
- * Call it when the handler has thrown an error of its own. If a manual retry has got no further than the last run, although
- * all its steps have succeeded, a caught failure must be the cause. Reopens those calls, and returns whether there were any.
+ * Call it when the handler has thrown. If a manual retry has got no further than the last run, although all its steps have
+ * succeeded, a caught failure must be the cause. Reopens those calls, and returns whether there were any.
  */
 export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, roles: StepRoles): Promise<boolean> {
   if (earlierRuns === undefined) return false;
@@ -176,9 +176,13 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   // clean-up without the warning that a retry gives.
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
   if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
-  if (ran.length > 0 && roles.ownError?.thrownAt !== earlierRuns.thrownAt) return false;
-  const replaced = new Set(roles.replaced);
-  const candidates = calls.filter(({ name, order = 0 }) => earlierRuns.doubtful.includes(order) && !replaced.has(name));
+  const { ownError } = roles;
+  if (ownError !== undefined && ran.length > 0 && ownError.thrownAt !== earlierRuns.thrownAt) return false;
+  const [replaced, rethrown] = [new Set(roles.replaced), new Set(roles.rethrown)];
+  // After an error of the handler's own, the retry's warning has promised a repetition only for that same error.
+  const mayBeCause = (name: string) =>
+    ownError === undefined ? earlierRuns.thrownAt === undefined && rethrown.has(name) : !replaced.has(name);
+  const candidates = calls.filter(({ name, order = 0 }) => earlierRuns.doubtful.includes(order) && mayBeCause(name));
   // Begin with the failures that only the clean-up has followed, because no work rests on those.
   const work = calls.filter(({ kind, state, name }) => kind === 'step' && state === 'succeeded' && !cleanUp.has(name));
   const lastWork = Math.max(0, ...work.map(({ order = 0 }) => order).filter((order) => order <= earlierRuns.lastOrder));

@@ -8,14 +8,14 @@ const NAMED_MAX = 5;
 
 /**
  * Tells what a retry does with the caught failures that may have ended the task. They may have if the handler has thrown an
- * error of its own, or if an earlier retry has not helped.
+ * error of its own, if an interruption may have hidden them, or if an earlier retry has not helped.
  */
 export function describeCaughtFailures(
   entries: readonly JournalEntry[],
   { wasRetried, canRepeat }: { readonly wasRetried: boolean; readonly canRepeat: boolean },
 ): string | undefined {
   const end = findRunEnd(entries);
-  if (end === undefined || (end.thrownAt === undefined && !wasRetried)) return undefined;
+  if (end === undefined || (end.thrownAt === undefined && end.doubtful.length === 0 && !wasRetried)) return undefined;
   const caught = new Set<number | undefined>(listCaughtFailures(entries));
   const doubtful = new Set<number | undefined>(end.doubtful);
   const failures = entries.filter(({ state, order }) => state === 'failed' && caught.has(order));
@@ -24,7 +24,10 @@ export function describeCaughtFailures(
   const sentences = [
     kept && `This retry keeps the failure of ${kept}, because the handler has continued after it.`,
     kept && canRepeat && 'If no fallback has done that work, retry the task with --repeat-caught.',
-    postponed && `If the handler throws the same error again, this retry repeats the failed ${postponed}.`,
+    postponed &&
+      (end.thrownAt === undefined
+        ? `This retry keeps the failure of ${postponed} at first, and repeats that work if the handler throws the failure.`
+        : `If the handler throws the same error again, this retry repeats the failed ${postponed}.`),
   ];
   return sentences.filter(Boolean).join(' ') || undefined;
 }

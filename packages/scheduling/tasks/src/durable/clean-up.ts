@@ -35,7 +35,7 @@ export interface RunEnd extends CleanUpSteps {
   readonly settledUntil?: SettledPeriod;
   /** Further failures that a retry keeps if their continuation may be in place, such as a step whose undo has failed. */
   readonly provisional?: readonly number[];
-  /** Those of both lists that may have made the handler throw an error of its own. */
+  /** Those of both lists that may have made the handler throw an error of its own, or that an interruption may have hidden. */
   readonly doubtful: readonly number[];
   /** Identifies the code that has created that error. */
   readonly thrownAt?: string;
@@ -94,7 +94,7 @@ export interface EarlierRuns extends CleanUpSteps, Pick<RunEnd, 'thrownAt' | 'se
   readonly children: readonly { readonly key: string; readonly order: number }[];
   /** The number of other children that preceded the oldest of their clean-ups. */
   readonly submits?: number;
-  /** The caught failures that run again if the retry ends with the same error of the handler's own. */
+  /** The caught failures that run again if the retry ends with the same error of the handler's own, or throws them. */
   readonly doubtful: readonly number[];
   /** The children whose failures the retry has kept. */
   readonly settledChildren?: readonly TaskId[];

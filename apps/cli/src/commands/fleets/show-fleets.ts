@@ -2,6 +2,7 @@ import { describeRefusal, type KeptRelease, latestRevision, rolloutProgress, typ
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { describeWatch } from '../../fleets/describe-watch.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
 import { isEmpty } from '../../fleets/follow-rollout.ts';
 import { count, formatTime } from '../../output/format.ts';
@@ -55,11 +56,12 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
 }
 
 /** Describes the check or the watch of the last rollout, unless the problem already does. */
-function describeRollout({ state: { check, failed, watch } }: StoredFleet): string | undefined {
+function describeRollout({ record, state: { check, failed, watch } }: StoredFleet): string | undefined {
   if (check?.outcome === 'running') return `Checking revision ${check.revision} on ${check.host}.`;
   const refusal = check && check.revision !== failed?.revision ? describeRefusal(check) : undefined;
   if (refusal !== undefined) return `Revision ${check?.revision} was not deployed: ${refusal}`;
-  return watch?.until === undefined ? undefined : `failuresMax applies until ${formatTime(watch.until, Date.now())}.`;
+  if (watch?.until === undefined) return undefined;
+  return `${describeWatch(latestRevision(record).spec.roll)}, until ${formatTime(watch.until, Date.now())}.`;
 }
 
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {

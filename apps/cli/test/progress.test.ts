@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
-import { expect, test } from '@jest/globals';
-import { barStream, showProgress, showTaskProgress } from '../src/output/progress.ts';
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { barStream, showProgress, showProgressLines, showTaskProgress } from '../src/output/progress.ts';
 
 /** Standard error as a terminal of 80 columns, or as a pipe. */
 function errorStream(isTTY: boolean) {
@@ -8,6 +8,10 @@ function errorStream(isTTY: boolean) {
   const terminal = { isTTY, columns: 80, cursorTo: move, clearLine: move, moveCursor: move };
   return Object.assign(new PassThrough(), terminal) as unknown as NodeJS.WriteStream & { fd: 2 };
 }
+
+afterEach(() => {
+  jest.useRealTimers();
+});
 
 test.each([
   ['a terminal', { isTTY: true, TERM: 'xterm', format: 'text', isShown: true }],
@@ -29,4 +33,16 @@ test.each([
     expect(drawn).toMatch(/50% {2}5 of 10 submitted/);
     expect(drawn).toContain('40%  page 12\\u001b[2J of 30');
   }
+});
+
+test('showProgressLines() reports the count at each interval, also without progress, until it is stopped', () => {
+  jest.useFakeTimers();
+  const lines: string[] = [];
+  const progress = showProgressLines('tasks checked', { note: (line) => lines.push(line) });
+  jest.advanceTimersToNextTimer();
+  progress.advance(8);
+  jest.advanceTimersToNextTimer();
+  progress.stop();
+  jest.advanceTimersToNextTimer();
+  expect(lines).toEqual(['Still running: 0 tasks checked', 'Still running: 8 tasks checked']);
 });

@@ -1,3 +1,4 @@
+import { setInterval } from '@reeve/base/timers';
 import type { Progress as TaskProgress } from '@reeve/sdk';
 import { Presets, SingleBar } from 'cli-progress';
 import type { Output } from './output.ts';
@@ -38,6 +39,18 @@ export function showProgress({ label, total, stream }: ProgressOptions): Progres
   const bar = new SingleBar({ format, stream, clearOnComplete: true, hideCursor: true }, Presets.shades_classic);
   bar.start(total, 0);
   return { advance: (count) => bar.increment(count), giveWay: interrupter(bar, stream), stop: () => bar.stop() };
+}
+
+const LINE_INTERVAL_MS = 10_000;
+
+/** Stands in for a bar in a pipe or log. A command that ends within the first interval prints nothing. */
+export function showProgressLines(label: string, output: Pick<Output, 'note'>): Progress {
+  let done = 0;
+  const timer = setInterval(() => output.note(`Still running: ${done} ${label}`), LINE_INTERVAL_MS).unref();
+  const advance = (count: number) => {
+    done += count;
+  };
+  return { ...silent, advance, stop: () => clearInterval(timer) };
 }
 
 /** The progress bar of one task. It appears when the task first reports progress. */

@@ -2,13 +2,15 @@ import { verifyBlobs } from '@reeve/sdk/following';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { count, formatBytes } from '../../output/format.ts';
-import { barStream, showProgress } from '../../output/progress.ts';
+import { barStream, showProgress, showProgressLines } from '../../output/progress.ts';
 
 /** `reeve history verify`. */
 export async function verifyHistory(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => {
-    const progress = showProgress({ label: 'tasks checked', total: 0, stream: barStream(output) });
+    const [label, stream] = ['tasks checked', barStream(output)];
+    const progress =
+      stream === undefined ? showProgressLines(label, output) : showProgress({ label, total: 0, stream });
     return verifyBlobs(reeve, { signal, onTask: () => progress.advance(1) }).finally(() => progress.stop());
   });
   const { blobs, bytes, failed, problems } = report;

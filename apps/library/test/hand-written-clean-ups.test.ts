@@ -643,3 +643,50 @@ describe('a retry of a task that was cancelled after one of its branches had fai
     expect(effects).toEqual(expected);
   });
 });
+
+describe('the error of a handler that throws while a parallel step is open', () => {
+  const FAILURE = 'Step "boom" failed: boom is down';
+  /** Fails once, and so stays open during its backoff. */
+  const work: Flow = ({ step }, act) => step('work', act('work'), { retries: 1, backoff: '1h' });
+  const boom: Flow = async ({ step, sleep }, act) => {
+    await sleep('delay', '1s');
+    await step('boom', act('boom'), { retries: 0 });
+  };
+  const locked =
+    (lock?: Flow): Flow =>
+    async (context, act) => {
+      try {
+        if (lock !== undefined) await lock(context, act);
+        await work(context, act);
+      } finally {
+        await context.step('unlock', act('unlock'));
+      }
+    };
+
+  test.each<[string, Flow]>([
+    ['a later step', locked(({ step }, act) => step('lock', act('lock')))],
+    ['its first step', locked()],
+  ])('reports a branch that was abandoned at %s', async (_, branch) => {
+    const flow: Flow = (context, act) => Promise.all([boom(context, act), branch(context, act)]);
+    const { error } = await createTask(flow, 'boom', 'work').run();
+    expect(error?.code).toBe('step_failed');
+    expect(error?.message).toBe(
+      `${FAILURE} (an unfinished parallel branch was abandoned at step "work", so any catch or finally block there did not run; use Promise.allSettled() to let every branch finish)`,
+    );
+  });
+
+  test('is unchanged if the step is an item of Promise.all() itself', async () => {
+    const flow: Flow = (context, act) => Promise.all([boom(context, act), work(context, act)]);
+    expect((await createTask(flow, 'boom', 'work').run()).error?.message).toBe(FAILURE);
+  });
+
+  test('is unchanged if Promise.allSettled() has let the branch finish', async () => {
+    const flow: Flow = async (context, act) => {
+      const [first] = await Promise.allSettled([boom(context, act), locked()(context, act)]);
+      if (first.status === 'rejected') throw first.reason;
+    };
+    const { run, effects } = createTask(flow, 'boom', 'work');
+    expect((await run()).error?.message).toBe(FAILURE);
+    expect(effects).toEqual(['work', 'unlock']);
+  });
+});

@@ -8,6 +8,7 @@ import {
   findPlace,
   findQueuedSite,
   findSurroundings,
+  isInParallelBranch,
   type Surroundings,
   type Trace,
 } from './code-lookup/index.ts';
@@ -99,6 +100,11 @@ export class CallHistory {
   /** Whether the handler has yet to receive the outcome of a step, or of a call about children. */
   get hasOpenWork(): boolean {
     return this.#openWork.size > 0;
+  }
+
+  /** The steps whose outcomes parallel branches are still waiting for. */
+  get openBranchSteps(): readonly string[] {
+    return toNames([...this.#openWork].filter(({ trace }) => trace !== undefined && isInParallelBranch(trace)));
   }
 
   /**

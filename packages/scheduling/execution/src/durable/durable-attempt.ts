@@ -18,7 +18,7 @@ import type { SubmittedHandler } from '../handler/child-submitter.ts';
 import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
-import { ABANDONED_NOTE, describeCleanUpCause } from './abandonment.ts';
+import { ABANDONED_NOTE, describeAbandonedBranches, describeCleanUpCause } from './abandonment.ts';
 import type { Call } from './call.ts';
 import { ChangeGate } from './change-gate.ts';
 import { CodeChanges } from './code-changes.ts';
@@ -235,7 +235,10 @@ export class DurableAttempt {
     else if (limit !== undefined) this.#verdict = toLimitError(end, limit, replay);
     if (this.#verdict !== undefined) throw this.#verdict;
     if (end.kind === 'returned') return end.value;
-    if (end.kind === 'threw') throw end.error;
+    if (end.kind === 'threw') {
+      this.#attempt.failureNote = describeAbandonedBranches(replay.history);
+      throw end.error;
+    }
     const { errorCode: _, ...error } = toTaskError(end.error);
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
   }

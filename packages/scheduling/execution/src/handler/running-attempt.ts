@@ -93,6 +93,8 @@ export class RunningAttempt {
   onFailure: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
   /** Set before any code of a durable handler runs. */
   durableScope: DurableScope | undefined;
+  /** Follows the message of a thrown error in the task's record. Middleware and `onError` get that error unchanged. */
+  failureNote = '';
   /** Undefined until `openStreams` is called. */
   streams: AttemptStreams | undefined;
   readonly #send: (message: HandlerMessage) => void;
@@ -294,7 +296,10 @@ export class RunningAttempt {
   /** Fails the attempt with a value that the handler or its middleware threw. */
   endWithThrown(thrown: unknown): void {
     if (!this.ended) this.#thrown = { value: thrown };
-    this.complete(thrown instanceof AttemptError ? thrown.failure : toHandlerFailure(thrown));
+    if (thrown instanceof AttemptError) return this.complete(thrown.failure);
+    const failure = toHandlerFailure(thrown);
+    const note = failure.retry === 'later' ? '' : this.failureNote;
+    this.complete({ ...failure, error: { ...failure.error, message: failure.error.message + note } });
   }
 
   /** Ends the attempt with the handler's own result, once its streams and the record of its payload are stored. */

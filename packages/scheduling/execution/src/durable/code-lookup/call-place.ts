@@ -119,6 +119,23 @@ export function findSurroundings(trace: Trace): Surroundings {
   };
 }
 
+/**
+ * Whether a parallel branch with further code has made the call. Before its first `await`, a branch has the stack of an
+ * ordinary function, so it counts only if a `catch` or `finally` block follows in that function.
+ */
+export function isInParallelBranch(trace: Trace): boolean {
+  if ('place' in trace) return false;
+  const { frames, isSequential } = toStack(trace);
+  return frames.length > 0 && (!isSequential || frames.slice(0, -1).some(precedesBlock));
+}
+
+function precedesBlock(frame: Frame): boolean {
+  const { functions = [], blocks = [] } = findOutline(frame) ?? {};
+  const at = frame.getPosition();
+  const own = functions.findLast((range) => contains(range, at));
+  return !frame.isAsync() && own !== undefined && blocks.some(({ start }) => start > at && contains(own, start));
+}
+
 export function findRoute(trace: Trace): Route {
   if ('place' in trace) return trace.route ?? { ...UNKNOWN_ROUTE, isUnwinding: trace.place === 'clean-up' };
   const route = routes.get(trace) ?? toRoute(toStack(trace));

@@ -6,6 +6,7 @@ export {
   findQueuedSite,
   findRoute,
   findSurroundings,
+  isInParallelBranch,
   preloadScripts,
   type Surroundings,
   type Trace,

@@ -45,6 +45,8 @@ interface Question {
   readonly turn: Turn;
   readonly retired: boolean;
   readonly past: PastCall;
+  /** Whether the call follows directly from the last outcome, without a timer or I/O in between. */
+  readonly isDirect: boolean;
 }
 
 /** The last outcome that the handler has received from a call made by code without this `changed()` call. */
@@ -81,8 +83,9 @@ export class CodeChanges {
     this.#options.identity.noteCall(name);
     replay.gate?.confirm?.(name);
     replay.pendingChanges?.confirm(name);
+    const isDirect = replay.order.isReacting;
     const turn = replay.order.claim(UNNUMBERED, call.index);
-    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired, past });
+    const answering = this.#answers.get(name) ?? this.#findOrRecord(name, { turn, retired, past, isDirect });
     this.#answers.set(name, answering);
     // Fail the pass instead of rejecting. A replay would not get this error again, so the handler must not branch on
     // it.
@@ -94,7 +97,8 @@ export class CodeChanges {
   }
 
   /** Returns undefined if the pass has ended first. */
-  async #findOrRecord(name: string, { turn, retired, past }: Question): Promise<boolean | undefined> {
+  async #findOrRecord(name: string, question: Question): Promise<boolean | undefined> {
+    const { turn, retired, past } = question;
     const { replay, identity } = this.#options;
     const { entries, journal, suspender, over, history } = replay;
     const entry = { name: toChangeEntryName(name), kind: 'step', state: 'succeeded', ...identity.stamp } as const;
@@ -118,7 +122,7 @@ export class CodeChanges {
     const hasPassed = () =>
       recorded?.kind === 'reopened'
         ? this.#hasRecordAfter({ index: -1, at: recorded.since }, past)
-        : this.#mayHavePassed(name, past);
+        : this.#mayHavePassed(name, question);
     return suspender.work(async () => {
       // A retired call always takes the new branch. Tasks begun by a later release, which has dropped the call, have no
       // answer recorded, and would be mistaken for tasks on the old branch.
@@ -145,7 +149,7 @@ export class CodeChanges {
    * recorded outcomes alone, unless the code that received them had the call too, and was cut off before it recorded
    * the answer.
    */
-  async #mayHavePassed(name: string, past: PastCall): Promise<boolean> {
+  async #mayHavePassed(name: string, { past, isDirect }: Question): Promise<boolean> {
     const { replay, loaded, identity, loadedAt, findChildren, readActivity } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
     if (loaded.isNew === true || (loaded.hasSchema === true && isBlankJournal(loaded.entries))) return false;
@@ -162,7 +166,8 @@ export class CodeChanges {
         order > retracedAt && (order >= lastDelivered || this.#isOfOlderCode(before.get(call), name)),
     );
     const hasNewOutcome = newOrder === lastDelivered || latest.some(isNew);
-    const position = this.#findPosition(received, name);
+    // After a timer or I/O, the received outcomes may belong to other branches, so any unreached record may lie ahead.
+    const position = isDirect ? this.#findPosition(received, name) : START;
     if (this.#hasRecordAfter(position, past)) return true;
     const { lastSubmitAt, lastAttemptEndedAt = loadedAt } = await readActivity([
       ...keys,

@@ -56,6 +56,8 @@ interface Place {
   readonly rank: number;
   /** The old number of a loose outcome that has no position yet. It follows the other outcomes at `order`. */
   readonly loose?: number;
+  /** The value of `isReacting` when the place was claimed. */
+  readonly isReaction: boolean;
   /** Set when the outcome is ready for delivery. */
   deliver?: () => void;
   /** Set while its owner waits for the earlier outcomes. */
@@ -100,6 +102,7 @@ export class OutcomeOrder {
   #ready = 0;
   #requests = 0;
   #pause: AbortController | undefined;
+  #isReacting = false;
   #isScheduled = false;
   #isClosed = false;
 
@@ -128,6 +131,14 @@ export class OutcomeOrder {
    */
   get retracedAt(): number {
     return this.#retracedAt;
+  }
+
+  /**
+   * Whether the running code follows directly from the last outcome in the order. After a timer or I/O it may instead be
+   * a branch that the other outcomes have overtaken.
+   */
+  get isReacting(): boolean {
+    return this.#isReacting;
   }
 
   /** The number of outcomes that have a place and wait for their turn. */
@@ -194,10 +205,11 @@ export class OutcomeOrder {
    */
   #toPlace(order: number, rank: number): Place {
     const { loose } = this.#options;
-    if (loose?.numbers.has(order) !== true) return { order, rank };
+    const isReaction = this.#isReacting;
+    if (loose?.numbers.has(order) !== true) return { order, rank, isReaction };
     const position = loose.findPosition(order);
-    if (position !== undefined) return { order: position, rank };
-    return { order: Math.max(order, this.#lastOfRun, this.lastDelivered), rank, loose: order };
+    if (position !== undefined) return { order: position, rank, isReaction };
+    return { order: Math.max(order, this.#lastOfRun, this.lastDelivered), rank, isReaction, loose: order };
   }
 
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
@@ -251,6 +263,7 @@ export class OutcomeOrder {
     this.#isScheduled = true;
     this.#options.afterMicrotasks(() => {
       this.#isScheduled = false;
+      this.#isReacting = false;
       if (!this.#isClosed) this.#advance();
     });
   }
@@ -334,6 +347,7 @@ export class OutcomeOrder {
 
   #handOut(place: Place, position: number): void {
     this.#ready -= 1;
+    this.#isReacting = position > this.#position || place.isReaction;
     this.#position = position;
     place.deliver?.();
   }

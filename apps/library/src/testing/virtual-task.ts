@@ -4,7 +4,7 @@ import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeCon
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
-import { OutsideWork, runUntracked } from './outside-work.ts';
+import { isTracked, OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
 
@@ -99,6 +99,7 @@ export class VirtualTask implements ReplayHooks {
   readonly pace: Pace = {
     afterMicrotasks: (callback) => this.#time.afterTurn(callback),
     pause: (ms, signal) => this.#time.pause(ms, signal),
+    isHandlerCode: isTracked,
     runHandler: (run) => {
       this.#outside?.close();
       this.#running = 0;

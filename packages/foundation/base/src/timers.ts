@@ -8,17 +8,31 @@ import { onAbort } from './signals.ts';
 /** The longest delay that a Node.js timer supports. */
 const LAP_MS_MAX = 2 ** 31 - 1;
 
+/** Global, because an application may load its own copy of the SDK. */
+const REEVE_TIMER = Symbol.for('reeve.timer');
+
+/** Whether `setTimeout` of this module has set the timer. The durable engine tells its own timers from a handler's by that. */
+export function isReeveTimer(timer: NodeJS.Timeout): boolean {
+  return REEVE_TIMER in timer;
+}
+
+function mark(timer: NodeJS.Timeout): NodeJS.Timeout {
+  // A browser's timer is a number.
+  if (typeof timer === 'object') (timer as { [REEVE_TIMER]?: true })[REEVE_TIMER] = true;
+  return timer;
+}
+
 /** Like the global function, for any delay. An infinite delay never fires. Cancel it with `clearTimeout`. */
 export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
   const { laps, lapMs } = splitDelay(ms);
-  if (laps === 1) return globalThis.setTimeout(callback, lapMs);
+  if (laps === 1) return mark(globalThis.setTimeout(callback, lapMs));
   let left = laps;
   const timer = globalThis.setTimeout(() => {
     left -= 1;
     if (left === 0) callback();
     else timer.refresh();
   }, lapMs);
-  return timer;
+  return mark(timer);
 }
 
 /** Like the global function, for any interval. Cancel it with `clearInterval`. */

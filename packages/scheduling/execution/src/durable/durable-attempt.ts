@@ -28,6 +28,7 @@ import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
+import type { HandlerTimers } from './handler-timers.ts';
 import { beatOnceCancelled } from './heartbeat.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
@@ -318,7 +319,7 @@ export class DurableAttempt {
       createGate: (pass) => ChangeGate.wrap(pass, this.#identity, options.createGate?.(pass)),
       identity: this.#identity,
       host,
-      pace: this.#hooks?.pace ?? createPace(this.#journal),
+      pace: this.#hooks?.pace ?? createPace(this.#journal, this.#hooks),
       attemptSignal: attempt.signal,
       timeoutAt: this.#timeoutAt,
       onCall: this.#hooks?.onCall,
@@ -350,7 +351,10 @@ export class DurableAttempt {
       passes.set(attempt, replay);
       attempt.setPass(replay);
       this.#hooks?.onPass?.(replay, steps);
-      const end = await replay.run(() => enterHandler(handler));
+      const end = await replay.run(() => {
+        if (members !== undefined && replay.pace.isHandlerCode && !replay.over.aborted) replay.timers.watch(findTimers);
+        return enterHandler(handler);
+      });
       attempt.setPass(undefined);
       const error = end.kind === 'returned' ? members && findReturnError(members) : undefined;
       return error === undefined ? end : ({ kind: 'threw', error } as const);
@@ -371,10 +375,20 @@ export class DurableAttempt {
   }
 }
 
-function findRaceListener(): RaceListener | undefined {
+/** The pass whose handler is calling, outside its steps. */
+function findCallingPass(): Replay | undefined {
   const attempt = findCurrentAttempt();
   const replay = attempt && passes.get(attempt);
-  return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay.waits.losers;
+  return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay;
+}
+
+function findRaceListener(): RaceListener | undefined {
+  return findCallingPass()?.waits.losers;
+}
+
+function findTimers(): HandlerTimers | undefined {
+  const replay = findCallingPass();
+  return replay?.pace.isHandlerCode?.() === true ? replay.timers : undefined;
 }
 
 interface Services {
@@ -433,8 +447,10 @@ function addFailAsChanged(step: object, replay: Replay): void {
   });
 }
 
-function createPace(journal: Journal): Pace {
+function createPace(journal: Journal, hooks: ReplayHooks | undefined): Pace {
   return {
+    // A handler with a `source` runs in another process, and so do its timers.
+    isHandlerCode: hooks?.source === undefined ? () => true : undefined,
     // Node.js runs a tick that a microtask has queued only after all other microtasks.
     afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
     pause: (ms, signal) => journal.wait({ until: journal.now() + ms }, signal),

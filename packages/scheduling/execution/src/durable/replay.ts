@@ -15,6 +15,7 @@ import { CallHistory } from './call-history.ts';
 import type { CodeIdentity } from './code-identity.ts';
 import { ABORTED, DurableWaits } from './durable-waits.ts';
 import type { Gate } from './gate.ts';
+import { HandlerTimers } from './handler-timers.ts';
 import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -46,6 +47,8 @@ export interface Pace {
   afterMicrotasks(callback: () => void): void;
   /** Gives code outside steps up to `ms` to make progress. Resolves early if `signal` is aborted. */
   pause(ms: number, signal: AbortSignal): Promise<void>;
+  /** Whether a timer that the attempt sets now, outside steps, may be the handler's. Without it, no timer is watched. */
+  readonly isHandlerCode?: (() => boolean) | undefined;
   /** Wrap the handler and the function of each step, so that a virtual clock can tell when they are busy. */
   runHandler?(run: () => unknown): unknown;
   runStep?(step: Pick<StepExecution, 'name' | 'ended'>, run: () => unknown): unknown;
@@ -87,6 +90,9 @@ const CUT_OFF_GRACE_SHARE = 0.5;
 
 const STUCK_STEP_MS = 30_000;
 
+const LONG_TIMER_WARNING =
+  'The task is suspended while a timer that its handler has set outside steps is pending. That timer does not wake the task, and starts again in the next replay. Use context.sleep() for the delay, or clear the timer if nothing awaits it.';
+
 /**
  * One pass through a durable handler, from the top until it returns or is suspended. It holds the rules that all calls of
  * the context share.
@@ -98,6 +104,7 @@ export class Replay {
   readonly pace: Pace;
   readonly onCall: ReplayOptions['onCall'];
   readonly warn: ReplayOptions['warn'];
+  readonly timers: HandlerTimers;
   readonly suspender: Suspender;
   readonly orderLog: OrderLog;
   readonly order: OutcomeOrder;
@@ -156,18 +163,12 @@ export class Replay {
     this.pace = pace;
     this.onCall = options.onCall;
     this.warn = options.warn;
-    const onSuspend = (conditions: WakeConditions) => {
-      if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
-      this.openBlock.close();
-      // When a draining worker suspends a pass whose gate is closed, resume at once: the call that the gate holds is
-      // missing from `conditions`, so nothing would wake the task for it.
-      if (this.#isHandingOver && this.gate?.isOpen === false) this.stop();
-      else this.#finish({ kind: 'suspended', conditions });
-    };
+    this.timers = new HandlerTimers({ journal, timeoutAt });
     this.suspender = new Suspender({
       journal,
       timeoutAt,
-      onSuspend,
+      onSuspend: (conditions) => this.#suspend(conditions),
+      timers: this.timers,
       runsUserCode: true,
       onIdle,
       permits: this.admission,
@@ -309,6 +310,16 @@ export class Replay {
     return this.#isDeferred ? (this.#deferral?.end ?? end) : end;
   }
 
+  #suspend(conditions: WakeConditions): void {
+    if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
+    this.openBlock.close();
+    // When a draining worker suspends a pass with a closed gate or a pending timer, resume at once: the call behind
+    // either is missing from `conditions`, so nothing would wake the task for it.
+    if (this.#isHandingOver && (this.gate?.isOpen === false || this.timers.isPending)) return this.stop();
+    if (this.timers.hasAny) this.warn(LONG_TIMER_WARNING);
+    this.#finish({ kind: 'suspended', conditions });
+  }
+
   #cancel(): void {
     this.#isCancelled = true;
     this.#overOrCancelled.abort();
@@ -346,6 +357,7 @@ export class Replay {
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.#betweenCallsSince = undefined;
+    this.timers.noteActivity();
     const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
     if (required === 0) return runThen(runWithinLimits, this.#closeCall);
@@ -367,6 +379,7 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
+    this.timers.noteActivity();
     this.waits.losers.schedule();
     this.order.notify();
   };
@@ -445,10 +458,20 @@ export class Replay {
     this.host.onStepLimits({ timeoutInMs: Number.isFinite(dueMs) ? dueMs - performance.now() : undefined, isExempt });
   }
 
-  /** Gives the handler's code outside steps a moment, and at least `minMs`. */
-  pause(signal: AbortSignal, minMs = 0): Promise<void> {
+  /** Gives the handler's code outside steps a moment, and at least `minMs`. Its timers extend that moment. */
+  async pause(signal: AbortSignal, minMs = 0): Promise<void> {
     const searchMs = this.#options.undoSearch?.isOpen() === true ? this.#searchUntil - this.journal.now() : 0;
-    return this.pace.pause(Math.max(minMs, searchMs, this.suspender.idleMs), signal);
+    const { pace, timers, suspender, journal } = this;
+    await pace.pause(Math.max(minMs, searchMs, suspender.idleMs), signal);
+    for (let awaitedAt = Number.NEGATIVE_INFINITY; !signal.aborted && !this.#isCancelled; ) {
+      const { isPending, firedAt } = timers;
+      // A draining worker must not wait, and the caller must not conclude that the handler is stuck.
+      if (this.#isHandingOver) return isPending ? this.stop() : undefined;
+      const leftMs = suspender.idleMs - (isPending ? 0 : Math.max(0, journal.now() - firedAt));
+      if (leftMs <= 0 || (!isPending && firedAt === awaitedAt)) return;
+      if (!isPending) awaitedAt = firedAt;
+      await pace.pause(leftMs, signal);
+    }
   }
 
   /** Claims a name for the rest of the pass. @throws MisuseError */
@@ -606,6 +629,7 @@ export class Replay {
     this.#over.abort();
     this.#overOrCancelled.abort();
     this.order.close();
+    this.timers.close();
   }
 }
 

@@ -1,0 +1,144 @@
+/* The timers here are real, and longer than the engine's pause, because they are the subject. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import type { JournalEntry } from '@reeve/tasks';
+import { RetryGuard } from '../../../packages/scheduling/execution/src/durable/retry-guard.ts';
+import { type RunDurableOptions, runHandler } from '../src/testing.ts';
+
+type Act = (name: string) => Promise<unknown>;
+type Flow = (act: Act, context: DurableHandlerContext) => Promise<unknown>;
+
+const LONGER_THAN_PAUSE_MS = 2_300;
+
+async function run(flow: Flow, options: RunDurableOptions = {}) {
+  const effects: string[] = [];
+  let passes = 0;
+  const handler = durableHandler({
+    run: (_: null, context) => {
+      passes += 1;
+      return flow((name) => context.step(name, () => void effects.push(name)), context);
+    },
+  });
+  const result = await runHandler(handler, null, options);
+  return {
+    ...result,
+    effects,
+    passes,
+    warnings: result.log.match(/context\.sleep\(\)/g)?.length ?? 0,
+  };
+}
+
+function toStep(name: string, order: number): JournalEntry {
+  return { name, kind: 'step', state: 'succeeded', order, startedAt: order, finishedAt: order };
+}
+
+afterEach(() => {
+  jest.restoreAllMocks();
+});
+
+describe('a timer outside steps', () => {
+  test('delays the suspension until its branch has continued', async () => {
+    const ended = await run((act, { waitForSignal }) =>
+      Promise.all([waitForSignal('paid'), wait(LONGER_THAN_PAUSE_MS).then(() => act('ask'))]),
+    );
+    expect(ended).toMatchObject({ effects: ['ask'], waitingFor: { signals: ['paid'] }, warnings: 0 });
+  });
+
+  test('keeps the recorded order of outcomes in a replay', async () => {
+    const flow: Flow = (act) =>
+      Promise.race([wait(LONGER_THAN_PAUSE_MS).then(() => act('a').then(() => 'a')), act('b').then(() => 'b')]);
+    expect(await run(flow, { steps: [toStep('a', 1), toStep('b', 2)] })).toMatchObject({ result: 'a', effects: [] });
+  });
+
+  test.each([
+    ['the limit', 61_000, {}],
+    ["half of the task's timeout", 20_000, { timeoutMs: 30_000 }],
+  ])('causes a warning if it is due after %s', async (_, delayMs, options) => {
+    let timer: NodeJS.Timeout | undefined;
+    const ended = await run((_act, { waitForSignal }) => {
+      timer = setTimeout(() => {}, delayMs);
+      return waitForSignal('paid');
+    }, options);
+    clearTimeout(timer);
+    expect(ended).toMatchObject({ waitingFor: { signals: ['paid'] }, warnings: 1 });
+  });
+
+  test("does not keep a polling loop on the worker until the task's timeout", async () => {
+    let isOver = false;
+    const poll = async () => {
+      while (!isOver) await wait(50);
+    };
+    const ended = await run((_, { waitForSignal }) => Promise.all([waitForSignal('paid'), poll()]), {
+      timeoutMs: 3_000,
+    });
+    isOver = true;
+    expect(ended).toMatchObject({ waitingFor: { signals: ['paid'] }, passes: 1 });
+  });
+
+  test('is ignored if it is cleared, unreferenced, repeating or set in a step', async () => {
+    const timers: NodeJS.Timeout[] = [];
+    const fire = jest.fn();
+    const ended = await run(async (_, { step, waitForSignal }) => {
+      clearTimeout(setTimeout(fire, 30_000));
+      timers.push(setTimeout(fire, 30_000).unref(), setInterval(fire, 30_000));
+      await step('arm', () => void timers.push(setTimeout(fire, 30_000)), { timeout: '40s' });
+      await waitForSignal('paid');
+    });
+    for (const timer of timers) clearTimeout(timer);
+    expect(ended).toMatchObject({ waitingFor: { signals: ['paid'] }, warnings: 0 });
+    expect(fire).not.toHaveBeenCalled();
+  });
+
+  test('makes the task resume at once if its worker drains', async () => {
+    const create = jest.spyOn(RetryGuard, 'create');
+    let timer: NodeJS.Timeout | undefined;
+    const ended = await run(async (act, { waitForSignal }) => {
+      const paid = waitForSignal('paid');
+      await act('quote');
+      if (timer === undefined) {
+        timer = setTimeout(() => {}, 30_000);
+        create.mock.calls[0]?.[0].handOver();
+        await deferred().promise;
+      }
+      await Promise.all([paid, act('ask')]);
+    });
+    clearTimeout(timer);
+    expect(ended).toMatchObject({ effects: ['quote', 'ask'], passes: 2 });
+  });
+});
+
+describe('changed() in a branch that other outcomes have overtaken', () => {
+  test.each([
+    ['directly after I/O', []],
+    ['after I/O and a recorded step', ['reserve']],
+  ])('is false %s if the old branch is recorded', async (_, before) => {
+    const flow: Flow = (act, { changed, sleep }) => {
+      const io = deferred<void>();
+      const charge = async () => {
+        await io.promise;
+        for (const name of before) await act(name);
+        await act((await changed('tax')) ? 'charge-tax' : 'charge');
+      };
+      const other = async () => {
+        await act('x');
+        await sleep('y', 0);
+        setTimeout(io.resolve, 1);
+      };
+      return Promise.all([charge(), other()]);
+    };
+    const steps = [...before, 'charge', 'x'].map((name, index) => toStep(name, index + 1));
+    expect(await run(flow, { steps })).toMatchObject({ outcome: 'succeeded', effects: [] });
+  });
+
+  test('is true after I/O if the replay has reached every record', async () => {
+    const flow: Flow = async (act, { changed, sleep }) => {
+      await act('x');
+      await sleep('y', 0);
+      await wait(1);
+      await act((await changed('tax')) ? 'charge-tax' : 'charge');
+    };
+    expect(await run(flow, { steps: [toStep('x', 1)] })).toMatchObject({ effects: ['charge-tax'] });
+  });
+});

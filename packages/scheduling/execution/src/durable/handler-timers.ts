@@ -1,0 +1,124 @@
+/* Shows the engine the plain timers that a handler has set outside its steps. See ADR 94. */
+import { createHook } from 'node:async_hooks';
+import { isReeveTimer } from '@reeve/base/timers';
+import { OUTSIDE_STEPS_MS } from './gate.ts';
+import type { Journal } from './journal.ts';
+
+/** Node.js has no public way to read a timer. A `destroy` hook would show its end, but slows down every promise. */
+interface NodeTimer extends NodeJS.Timeout {
+  /** The delay, or -1 if the timer was cleared before it fired. */
+  readonly _idleTimeout: number;
+  readonly _repeat: number | null;
+  readonly _destroyed: boolean;
+}
+
+/** When a timer is due. The journal's clock may be virtual, and then stands still while the timer runs. */
+interface Due {
+  readonly realMs: number;
+  readonly at: number;
+}
+
+export interface HandlerTimersOptions {
+  readonly journal: Pick<Journal, 'now'>;
+  readonly timeoutAt: number | undefined;
+}
+
+/** Returns undefined unless the caller is a durable handler's code outside steps. */
+type FindOwner = () => HandlerTimers | undefined;
+
+const PRUNE_SIZE_MIN = 64;
+
+const watched = new Set<HandlerTimers>();
+let findOwner: FindOwner | undefined;
+
+const hook = createHook({
+  init(_id, type, _trigger, resource) {
+    if (type === 'Timeout') findOwner?.()?.add(resource as NodeTimer);
+  },
+});
+
+/**
+ * The one-shot timers of one pass. A timer counts if it keeps the process alive, and is due within `OUTSIDE_STEPS_MS` of the
+ * handler's last call or outcome. That bound ends the wait for a polling loop or a forgotten timer.
+ */
+export class HandlerTimers {
+  readonly #options: HandlerTimersOptions;
+  readonly #timers = new Map<NodeTimer, Due>();
+  #activeMs = performance.now();
+  #firedAt = Number.NEGATIVE_INFINITY;
+  #pruneSize = PRUNE_SIZE_MIN;
+
+  constructor(options: HandlerTimersOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a timer that counts has yet to fire. */
+  get isPending(): boolean {
+    const limitMs = this.#limitMs;
+    return this.#listPending().some(({ realMs }) => realMs <= limitMs);
+  }
+
+  /** Whether any timer has yet to fire, however late. */
+  get hasAny(): boolean {
+    return this.#listPending().length > 0;
+  }
+
+  /** When the last timer that counts has fired, on the journal's clock. */
+  get firedAt(): number {
+    this.#prune();
+    return this.#firedAt;
+  }
+
+  /** Collects timers until `close`. The hook is enabled only while a pass is open. */
+  watch(find: FindOwner): void {
+    findOwner = find;
+    if (watched.add(this).size === 1) hook.enable();
+  }
+
+  close(): void {
+    if (watched.delete(this) && watched.size === 0) hook.disable();
+    this.forget();
+  }
+
+  /** Stops waiting for the timers that have been set so far. */
+  forget(): void {
+    this.#timers.clear();
+    this.#firedAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Reports a call or an outcome. */
+  noteActivity(): void {
+    this.#activeMs = performance.now();
+  }
+
+  add(timer: NodeTimer): void {
+    if (timer._repeat !== null || !watched.has(this)) return;
+    if (this.#timers.size >= this.#pruneSize) this.#prune();
+    const delayMs = timer._idleTimeout;
+    this.#timers.set(timer, { realMs: performance.now() + delayMs, at: this.#options.journal.now() + delayMs });
+  }
+
+  /** Leaves half of the time that the attempt had at the last activity. */
+  get #limitMs(): number {
+    const { journal, timeoutAt = Number.POSITIVE_INFINITY } = this.#options;
+    const leftMs = timeoutAt - journal.now() + (performance.now() - this.#activeMs);
+    return this.#activeMs + Math.min(OUTSIDE_STEPS_MS, leftMs / 2);
+  }
+
+  #listPending(): readonly Due[] {
+    this.#prune();
+    return [...this.#timers].flatMap(([timer, due]) => (timer.hasRef() ? due : []));
+  }
+
+  #prune(): void {
+    const limitMs = this.#limitMs;
+    for (const [timer, { realMs, at }] of this.#timers) {
+      const isOwn = !isReeveTimer(timer);
+      if (isOwn && !timer._destroyed) continue;
+      this.#timers.delete(timer);
+      const counts = isOwn && timer._idleTimeout >= 0 && timer.hasRef() && realMs <= limitMs;
+      if (counts) this.#firedAt = Math.max(this.#firedAt, at);
+    }
+    this.#pruneSize = Math.max(PRUNE_SIZE_MIN, 2 * this.#timers.size);
+  }
+}

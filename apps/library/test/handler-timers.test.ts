@@ -4,6 +4,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks';
+import { OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
 import { RetryGuard } from '../../../packages/scheduling/execution/src/durable/retry-guard.ts';
 import { type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -106,6 +107,51 @@ describe('a timer outside steps', () => {
     });
     clearTimeout(timer);
     expect(ended).toMatchObject({ effects: ['quote', 'ask'], passes: 2 });
+  });
+});
+
+describe('a branch with a timer in front of its recorded calls', () => {
+  /** The journal of an attempt that has crashed in the step `log` of a `finally` block. */
+  const crashed: readonly JournalEntry[] = [
+    toStep('charge', 1),
+    { name: OPEN_BLOCK_ENTRY, kind: 'step', state: 'failed', value: { steps: ['log'], submits: 0 }, startedAt: 0 },
+  ];
+  const chargeAfter = async (delay: Promise<unknown>, act: Act) => {
+    await delay;
+    try {
+      await act('charge');
+    } finally {
+      await act('log');
+    }
+  };
+
+  test('reaches its clean-up after a crash', async () => {
+    const flow: Flow = (act) => Promise.all([act('ship'), chargeAfter(wait(LONGER_THAN_PAUSE_MS), act)]);
+    const { outcome, effects } = await run(flow, { steps: crashed });
+    expect({ outcome, effects: effects.sort() }).toEqual({ outcome: 'succeeded', effects: ['log', 'ship'] });
+  });
+
+  test('leaves that to the next attempt if its worker drains', async () => {
+    const create = jest.spyOn(RetryGuard, 'create');
+    const left = new AbortController();
+    const drain = async () => {
+      if (create.mock.calls.length > 1) return;
+      setImmediate(() => create.mock.calls[0]?.[0].handOver());
+      await wait(30_000, undefined, { signal: left.signal }).catch(() => deferred().promise);
+    };
+    const ended = await run((act) => Promise.all([act('ship'), chargeAfter(drain(), act)]), { steps: crashed });
+    left.abort();
+    expect(ended).toMatchObject({ outcome: 'succeeded', passes: 2 });
+  });
+
+  test('reaches its changed() call', async () => {
+    let passes = 0;
+    const flow: Flow = (_, { changed, sleep }) => {
+      passes += 1;
+      const delay = passes === 2 ? wait(LONGER_THAN_PAUSE_MS) : Promise.resolve();
+      return Promise.all([sleep('nap', '1d'), delay.then(() => changed('pricing'))]);
+    };
+    expect(await run(flow)).toMatchObject({ outcome: 'succeeded', passes: 2 });
   });
 });
 

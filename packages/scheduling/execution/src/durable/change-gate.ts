@@ -2,14 +2,8 @@ import { deferred } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
 import { readChange } from '@reeve/tasks/journal';
 import type { CodeIdentity } from './code-identity.ts';
-import { awaitReplayed, awaitSlowBranches, type Gate } from './gate.ts';
+import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
-
-interface MissingCall {
-  readonly change: string;
-  readonly submits: number;
-  readonly isOwn: boolean;
-}
 
 /**
  * Holds back new steps, waits and children until the pass has made each `changed()` call at which the task took the new
@@ -20,8 +14,6 @@ export class ChangeGate implements Gate {
   readonly #inner: Gate | undefined;
   /** The calls that the pass has yet to make, in their recorded order, with the number of submits before each. */
   readonly #missing: Map<string, number>;
-  /** The changes that this very code has recorded. */
-  readonly #own: ReadonlySet<string>;
   readonly #confirmed = deferred<void>();
   #isEntered = false;
 
@@ -36,16 +28,15 @@ export class ChangeGate implements Gate {
       const answer = readChange(entry);
       const isMissing =
         answer?.kind === 'new' && !answer.isRetried && !(answer.isInBlock && identity.hadCall(entry, answer.change));
-      return isMissing ? [{ ...answer, isOwn: identity.hadCall(entry, answer.change) }] : [];
+      return isMissing ? [[answer.change, answer.submits] as const] : [];
     };
     const missing = replay.entries.all.flatMap(toMissing);
-    return missing.length === 0 ? inner : new ChangeGate(replay, missing, inner);
+    return missing.length === 0 ? inner : new ChangeGate(replay, new Map(missing), inner);
   }
 
-  private constructor(replay: Replay, missing: readonly MissingCall[], inner: Gate | undefined) {
+  private constructor(replay: Replay, missing: Map<string, number>, inner: Gate | undefined) {
     this.#replay = replay;
-    this.#missing = new Map(missing.map(({ change, submits }) => [change, submits]));
-    this.#own = new Set(missing.flatMap(({ change, isOwn }) => (isOwn ? change : [])));
+    this.#missing = missing;
     this.#inner = inner;
   }
 
@@ -85,9 +76,7 @@ export class ChangeGate implements Gate {
   }
 
   async #stopIfStuck(): Promise<void> {
-    // No other code would get further than the code that has recorded the calls, so that code gets more time.
-    const isOwn = [...this.#missing.keys()].every((change) => this.#own.has(change));
-    await (isOwn ? awaitSlowBranches : awaitReplayed)(this.#replay, () => this.#missing.size === 0);
+    await awaitReplayed(this.#replay, () => this.#missing.size === 0);
     if (this.#missing.size > 0) this.#replay.stop();
   }
 }

@@ -37,38 +37,24 @@ export interface GatedPass {
 
 /**
  * Resolves when the handler has received the recorded outcomes that it has reached, and either `isComplete` holds or no
- * branch has made another call for a while, and for at least `minMs`. The task's timeout may shorten both.
+ * branch has made another call for a while.
  */
-export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean, minMs = 0): Promise<void> {
+export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean): Promise<void> {
   const { order, suspender } = pass;
   for (let quietAt = -1; ; ) {
     await order.until(() => order.isCaughtUp);
     const { calls } = pass;
     if (isComplete() || calls === quietAt) return;
     const hasProgressed = () => pass.calls > calls || isComplete();
-    if (!(await suspender.work(() => pauseUntil(pass, hasProgressed, suspender.limit(minMs))))) quietAt = calls;
+    if (!(await suspender.work(() => pauseUntil(pass, hasProgressed)))) quietAt = calls;
   }
-}
-
-/**
- * Like `awaitReplayed`, but gives timers and I/O outside steps enough time that the caller may conclude that the handler
- * has taken another path. Resolves at once if the worker drains, which shows nothing about the path.
- */
-export async function awaitSlowBranches(
-  pass: GatedPass & { readonly hasReturned: boolean; readonly isHandingOver: boolean },
-  isComplete: () => boolean,
-  quietMs = OUTSIDE_STEPS_MS,
-): Promise<void> {
-  await awaitReplayed(pass, () => isComplete() || pass.hasReturned || pass.isHandingOver, quietMs);
-  // The branches that the handler has not awaited get only the usual pause.
-  if (pass.hasReturned) await awaitReplayed(pass, isComplete);
 }
 
 /** Pauses for at least `minMs`. Resolves early, and to true, if `holds` becomes true or the pass ends. */
 export async function pauseUntil(
   pass: Pick<GatedPass, 'order' | 'over' | 'pause'>,
   holds: () => boolean,
-  minMs: number,
+  minMs = 0,
 ): Promise<boolean> {
   if (pass.over.aborted) return true;
   const pause = new AbortController();

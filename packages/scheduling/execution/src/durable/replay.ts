@@ -239,13 +239,9 @@ export class Replay {
     return this.#isCancelled;
   }
 
-  get hasReturned(): boolean {
-    return this.#handlerEnd?.kind === 'returned';
-  }
-
   /** Whether the handler has returned, and has no open call that the task has to finish. */
   get isComplete(): boolean {
-    return this.hasReturned && this.#unfinishedCalls === 0;
+    return this.#handlerEnd?.kind === 'returned' && this.#unfinishedCalls === 0;
   }
 
   get #unfinishedCalls(): number {
@@ -570,7 +566,6 @@ export class Replay {
     this.#isHandingOver = true;
     this.admission.handOver();
     this.suspender.hurry();
-    this.order.notify();
   }
 
   /**
@@ -600,7 +595,6 @@ export class Replay {
     if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true)
       return this.#finishAfterSearch(end);
     this.#requiresWaits = !this.#hasRaced;
-    order.notify();
     if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
     // waits.

@@ -2,15 +2,13 @@ import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { findRunEnd, isHandlerStep, type RunEnd, toChildLabel } from '@reeve/tasks/journal';
-import { awaitSlowBranches, type Gate } from './gate.ts';
+import { awaitReplayed, type Gate } from './gate.ts';
 import { misuse } from './misuse-error.ts';
 import type { BlockRecord } from './open-block.ts';
 import type { Replay } from './replay.ts';
 import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
 
 const NAMES_MAX = 5;
-/** After a throw, another path is the usual reason for a missing step, so its failure is not held up for long. */
-const QUIET_AFTER_THROW_MS = 10_000;
 
 /**
  * Keeps an automatic retry from building on work that a `catch` or `finally` block has undone. The replay of a handler that
@@ -88,13 +86,7 @@ export class RetryGuard implements Gate {
   async #check(): Promise<void> {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
-    const isDecided = () => isUnneeded() || this.#listMissing().length === 0;
-    await awaitSlowBranches(replay, isDecided, guardsCalls(this.#end) ? QUIET_AFTER_THROW_MS : undefined);
-    if (replay.isHandingOver && !isDecided()) {
-      // A draining worker must not wait for the deadline, so the next attempt repeats the check.
-      replay.stop();
-      return new Promise(() => {});
-    }
+    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0);
     const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
       // The replay has reached every guarded step. Clear the record, so that later replays of changed code may leave

@@ -16,23 +16,18 @@ export function isReeveTimer(timer: NodeJS.Timeout): boolean {
   return REEVE_TIMER in timer;
 }
 
-function mark(timer: NodeJS.Timeout): NodeJS.Timeout {
-  // A browser's timer is a number.
-  if (typeof timer === 'object') (timer as { [REEVE_TIMER]?: true })[REEVE_TIMER] = true;
-  return timer;
-}
-
 /** Like the global function, for any delay. An infinite delay never fires. Cancel it with `clearTimeout`. */
 export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
   const { laps, lapMs } = splitDelay(ms);
-  if (laps === 1) return mark(globalThis.setTimeout(callback, lapMs));
   let left = laps;
   const timer = globalThis.setTimeout(() => {
     left -= 1;
-    if (left === 0) callback();
-    else timer.refresh();
+    if (left > 0) timer.refresh();
+    else callback();
   }, lapMs);
-  return mark(timer);
+  // A browser's timer is a number.
+  Object(timer)[REEVE_TIMER] = true;
+  return timer;
 }
 
 /** Like the global function, for any interval. Cancel it with `clearInterval`. */

@@ -38,10 +38,11 @@ export interface StreamFailure {
   readonly message: string;
 }
 
-export const STREAM_LIMIT: StreamFailure = {
+/** The call lets the browser bundle drop this. A bundler keeps any template that has a variable. */
+export const STREAM_LIMIT: StreamFailure = /* @__PURE__ */ (() => ({
   code: 'stream_limit',
   message: `The task's streams exceed the limit of ${STREAM_BYTES_MAX} bytes. Write less, or return context.restart() from a durable handler.`,
-};
+}))();
 
 export const STREAM_TAKEN: StreamFailure = {
   code: 'attempt_over',

@@ -47,10 +47,13 @@ describe('a timer outside steps', () => {
     expect(ended).toMatchObject({ effects: ['ask'], waitingFor: { signals: ['paid'] }, warnings: 0 });
   });
 
-  test('keeps the recorded order of outcomes in a replay', async () => {
-    const flow: Flow = (act) =>
-      Promise.race([wait(LONGER_THAN_PAUSE_MS).then(() => act('a').then(() => 'a')), act('b').then(() => 'b')]);
-    expect(await run(flow, { steps: [toStep('a', 1), toStep('b', 2)] })).toMatchObject({ result: 'a', effects: [] });
+  test('does not time out a recorded step behind one that the code no longer calls', async () => {
+    const flow: Flow = async (act) => {
+      const done = new AbortController();
+      const timeout = wait(4_000, 'timed out', { signal: done.signal }).catch(() => {});
+      return Promise.race([act('b').then(() => 'b'), timeout]).finally(() => done.abort());
+    };
+    expect(await run(flow, { steps: [toStep('gone', 1), toStep('b', 2)] })).toMatchObject({ result: 'b', effects: [] });
   });
 
   test.each([

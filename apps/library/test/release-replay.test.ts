@@ -264,12 +264,6 @@ describe('TaskChecker', () => {
     expect(await check(before, stuck)).toMatchObject({ kind: 'hangs' });
   });
 
-  test('waits for a timer in a parallel branch that is longer than the usual pause', async () => {
-    const after: Run = (context) =>
-      Promise.all([delay(2_300).then(() => program('a')(context)), program('b ~wait')(context)]);
-    expect(await check(program('a b ~wait'), after, { timeoutMs: 60_000 })).toMatchObject({ kind: 'unchanged' });
-  });
-
   test('ends a replay as a suspension: middleware finishes, and no catch block or abort listener runs', async () => {
     const seen: string[] = [];
     const middleware: Middleware = (_, next) => next().then(() => void seen.push('released'));

@@ -76,7 +76,7 @@ export class ChangeGate implements Gate {
   }
 
   async #stopIfStuck(): Promise<void> {
-    await awaitReplayed(this.#replay, () => this.#missing.size === 0);
+    await awaitReplayed(this.#replay, () => this.#missing.size === 0, { awaitsTimers: true });
     if (this.#missing.size > 0) this.#replay.stop();
   }
 }

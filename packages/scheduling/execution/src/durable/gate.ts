@@ -32,35 +32,41 @@ export interface GatedPass {
   readonly suspender: Suspender;
   readonly over: LazySignal;
   readonly calls: number;
-  pause(signal: AbortSignal, minMs: number): Promise<void>;
+  pause(signal: AbortSignal): Promise<void>;
+  pauseForTimers(signal: AbortSignal): Promise<void>;
 }
 
 /**
  * Resolves when the handler has received the recorded outcomes that it has reached, and either `isComplete` holds or no
  * branch has made another call for a while.
  */
-export async function awaitReplayed(pass: GatedPass, isComplete: () => boolean): Promise<void> {
+export async function awaitReplayed(
+  pass: GatedPass,
+  isComplete: () => boolean,
+  { awaitsTimers = false } = {},
+): Promise<void> {
   const { order, suspender } = pass;
+  const pause = (signal: AbortSignal) => (awaitsTimers ? pass.pauseForTimers(signal) : pass.pause(signal));
   for (let quietAt = -1; ; ) {
     await order.until(() => order.isCaughtUp);
     const { calls } = pass;
     if (isComplete() || calls === quietAt) return;
     const hasProgressed = () => pass.calls > calls || isComplete();
-    if (!(await suspender.work(() => pauseUntil(pass, hasProgressed)))) quietAt = calls;
+    if (!(await suspender.work(() => pauseUntil(pass, hasProgressed, pause)))) quietAt = calls;
   }
 }
 
-/** Pauses for at least `minMs`. Resolves early, and to true, if `holds` becomes true or the pass ends. */
+/** Runs a pause. Resolves early, and to true, if `holds` becomes true or the pass ends. */
 export async function pauseUntil(
-  pass: Pick<GatedPass, 'order' | 'over' | 'pause'>,
+  pass: Pick<GatedPass, 'order' | 'over'>,
   holds: () => boolean,
-  minMs = 0,
+  run: (signal: AbortSignal) => Promise<void>,
 ): Promise<boolean> {
   if (pass.over.aborted) return true;
   const pause = new AbortController();
   const unsubscribe = onAbort(pass.over.signal, () => pause.abort());
   void pass.order.until(() => pause.signal.aborted || holds()).then(() => pause.abort());
-  await pass.pause(pause.signal, minMs);
+  await run(pause.signal);
   const isEarly = pause.signal.aborted;
   unsubscribe();
   pause.abort();

@@ -77,11 +77,6 @@ export class HandlerTimers {
 
   close(): void {
     if (watched.delete(this) && watched.size === 0) hook.disable();
-    this.forget();
-  }
-
-  /** Stops waiting for the timers that have been set so far. */
-  forget(): void {
     this.#timers.clear();
     this.#firedAt = Number.NEGATIVE_INFINITY;
   }

@@ -19,7 +19,9 @@ interface WatchedPass {
 /** Resolves when the handler makes a call, the pass ends, or the deadline passes. */
 export async function awaitNextCall(pass: WatchedPass): Promise<void> {
   const { calls, suspender, host } = pass;
-  await pauseUntil(pass, () => pass.calls > calls, Math.max(host.graceMs, suspender.limit(OUTSIDE_STEPS_MS)));
+  const minMs = Math.max(host.graceMs, suspender.limit(OUTSIDE_STEPS_MS));
+  const pause = (signal: AbortSignal) => pass.pause(signal, minMs);
+  await pauseUntil(pass, () => pass.calls > calls, pause);
 }
 
 /** Resolves when the handler has no open call and has missed the deadline. May also resolve when the pass ends. */

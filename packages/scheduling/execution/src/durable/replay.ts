@@ -454,11 +454,16 @@ export class Replay {
     this.host.onStepLimits({ timeoutInMs: Number.isFinite(dueMs) ? dueMs - performance.now() : undefined, isExempt });
   }
 
-  /** Gives the handler's code outside steps a moment, and at least `minMs`. Its timers extend that moment. */
-  async pause(signal: AbortSignal, minMs = 0): Promise<void> {
+  /** Gives the handler's code outside steps a moment, and at least `minMs`. */
+  pause(signal: AbortSignal, minMs = 0): Promise<void> {
     const searchMs = this.#options.undoSearch?.isOpen() === true ? this.#searchUntil - this.journal.now() : 0;
+    return this.pace.pause(Math.max(minMs, searchMs, this.suspender.idleMs), signal);
+  }
+
+  /** Like `pause`, but the handler's timers extend it. Such a timer may be the timeout of a call that the caller holds back. */
+  async pauseForTimers(signal: AbortSignal): Promise<void> {
     const { pace, timers, suspender, journal } = this;
-    await pace.pause(Math.max(minMs, searchMs, suspender.idleMs), signal);
+    await this.pause(signal);
     for (let awaitedAt = Number.NEGATIVE_INFINITY; !signal.aborted && !this.#isCancelled; ) {
       const { isPending, firedAt } = timers;
       // A draining worker must not wait, and the caller must not conclude that the handler is stuck.

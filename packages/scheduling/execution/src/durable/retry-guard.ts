@@ -86,7 +86,9 @@ export class RetryGuard implements Gate {
   async #check(): Promise<void> {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
-    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0);
+    // After a throw, the timeout of a held step could lead into the clean-up, which would then let that step start.
+    const awaitsTimers = !guardsCalls(this.#end);
+    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0, { awaitsTimers });
     const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
       // The replay has reached every guarded step. Clear the record, so that later replays of changed code may leave

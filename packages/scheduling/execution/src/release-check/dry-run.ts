@@ -109,11 +109,6 @@ export class DryRun {
     return this.#result !== undefined || isBlind || isReplayed;
   }
 
-  /** Whether a worker would wait for a timer that the handler has set outside steps. */
-  get awaitsTimer(): boolean {
-    return this.#pass?.timers.isPending === true;
-  }
-
   /** Resolves when only code outside steps or `endPauses` can get the replay any further. */
   async settle(): Promise<void> {
     for (await nextTurn(); this.#pending.size > 0; await nextTurn()) await Promise.all(this.#pending);
@@ -127,7 +122,6 @@ export class DryRun {
 
   /** Makes the engine give up on the calls that it is waiting for. Returns false if it is waiting for none. */
   endPauses(): boolean {
-    this.#pass?.timers.forget();
     const pauses = [...this.#pauses];
     for (const end of pauses) end();
     return pauses.length > 0;
@@ -214,7 +208,6 @@ export class DryRun {
   #createPace(): Pace {
     return {
       afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
-      isHandlerCode: () => true,
       pause: (_, signal) =>
         new Promise((resolve) => {
           if (signal.aborted || this.#isStopped) return resolve();

@@ -92,7 +92,7 @@ export class TaskChecker {
       const observed = run.observe();
       if (run.isComplete) return observed;
       const { calls } = observed.position;
-      const isBusy = observed.end === 'busy' || run.awaitsTimer;
+      const isBusy = observed.end === 'busy';
       const key = `${handler} ${isBusy} ${toGroupKey(judgeReplay(observed))}`;
       if (calls !== waitedAt && (await this.#patience.wait(run.awaitProgress(), { key, isBusy }))) continue;
       waitedAt = calls;

@@ -690,3 +690,58 @@ describe('the error of a handler that throws while a parallel step is open', () 
     expect(effects).toEqual(['work', 'unlock']);
   });
 });
+
+describe('a retry of a cancelled task whose handler has thrown the failure of a step', () => {
+  const cancellation = { children: { kid: () => new Promise(() => {}) }, cancelAfter: '1m' } as const;
+  const children = { kid: () => null };
+  const awaitChild: Flow = async ({ submit }) => (await submit('kid', null, { childKey: 'kid' })).result();
+  const payBeside =
+    (wait: Flow): Flow =>
+    async (context, act) => {
+      await context.step('reserve', act('reserve'), { undo: act('release') });
+      const pay = () => context.step('pay', act('pay'), { retries: 0 });
+      const other = async () => {
+        await context.step('pack', act('pack'), { undo: act('unpack') });
+        await wait(context, act);
+      };
+      const results = await Promise.allSettled([pay(), other()]);
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    };
+
+  test.each<[string, Flow]>([
+    ['a child', awaitChild],
+    [
+      'a child with an undo',
+      async ({ submit }) => (await submit('kid', null, { childKey: 'kid', undo: () => {} })).result(),
+    ],
+    [
+      'a child behind a condition',
+      async (context, act) => {
+        if (await context.step('is local', () => false)) await context.sleep('z', '1h');
+        else await awaitChild(context, act);
+      },
+    ],
+  ])('runs the step again although another branch has submitted %s', async (_, wait) => {
+    const { run, retry, effects } = createTask(payBeside(wait), 'pay');
+    const cancelled = await run(cancellation);
+    expect(cancelled.outcome).toBe('cancelled');
+    expect((await retry(cancelled, { children })).outcome).toBe('succeeded');
+    expect(effects.filter((name) => name === 'pay')).toEqual(['pay']);
+    const facts = { wasRetried: false, canRepeat: true };
+    expect(describeCaughtFailures(listAllEntries(cancelled.steps), facts)).toContain('failure of step "pay" at first');
+  });
+
+  test('keeps the failure if the handler threw it only because its fallback was cancelled', async () => {
+    const { run, retry, effects } = createTask(async (context, act) => {
+      try {
+        await context.step('pay', act('pay'), { retries: 0 });
+      } catch (error) {
+        await awaitChild(context, act).catch(() => Promise.reject(error));
+      }
+    }, 'pay');
+    const cancelled = await run(cancellation);
+    expect(cancelled.outcome).toBe('cancelled');
+    expect((await retry(cancelled, { children })).outcome).toBe('succeeded');
+    expect(effects).toEqual([]);
+  });
+});

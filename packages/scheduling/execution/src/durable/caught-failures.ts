@@ -32,7 +32,7 @@ export interface CaughtFailures {
   readonly replaced: readonly string[];
   /** The kept steps without an alternative whose failure the handler might have thrown, had it not been interrupted. */
   readonly unreported: readonly string[];
-  /** The steps without an alternative whose failure the handler's error reports. */
+  /** The steps whose failure the handler's error reports. */
   readonly rethrown: readonly string[];
 }
 
@@ -89,9 +89,7 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
     doubtful: pass.isCauseUnknown ? [...listSteps((failure) => !possible.replaces(failure)), ...timeouts] : [],
     replaced: pass.isCauseUnknown ? listSteps((failure) => possible.replaces(failure)) : [],
     unreported: listSteps((failure) => pass.beforeInterruption.has(failure.rejected) && !possible.replaces(failure)),
-    rethrown: failures.flatMap((failure) =>
-      !failure.child && isFatal.has(failure.rejected) && !possible.replaces(failure) ? failure.entryName : [],
-    ),
+    rethrown: failures.flatMap((failure) => (!failure.child && isFatal.has(failure.rejected) ? failure.entryName : [])),
   };
 }
 

@@ -73,7 +73,8 @@ export function findStepRoles(
     .slice(0, KEPT_MAX);
   const interrupted = interruptedAt !== undefined && {
     suspected: [],
-    doubtful: roles.unreported,
+    // A retry keeps even a thrown failure if work has followed it, because that may be a fallback which was interrupted.
+    doubtful: [...new Set([...roles.unreported, ...roles.rethrown])],
     ownError: undefined,
     lastProgressAt: undefined,
     replacedLosers: undefined,

@@ -15,12 +15,13 @@ export function describeCaughtFailures(
   { wasRetried, canRepeat }: { readonly wasRetried: boolean; readonly canRepeat: boolean },
 ): string | undefined {
   const end = findRunEnd(entries);
-  if (end === undefined || (end.thrownAt === undefined && end.doubtful.length === 0 && !wasRetried)) return undefined;
+  if (end === undefined) return undefined;
   const caught = new Set<number | undefined>(listCaughtFailures(entries));
   const doubtful = new Set<number | undefined>(end.doubtful);
   const failures = entries.filter(({ state, order }) => state === 'failed' && caught.has(order));
   const kept = toList(failures.filter(({ order }) => !doubtful.has(order)));
   const postponed = toList(failures.filter(({ order }) => doubtful.has(order)));
+  if (end.thrownAt === undefined && postponed === '' && !wasRetried) return undefined;
   const sentences = [
     kept && `This retry keeps the failure of ${kept}, because the handler has continued after it.`,
     kept && canRepeat && 'If no fallback has done that work, retry the task with --repeat-caught.',

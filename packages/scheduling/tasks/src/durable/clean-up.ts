@@ -35,7 +35,10 @@ export interface RunEnd extends CleanUpSteps {
   readonly settledUntil?: SettledPeriod;
   /** Further failures that a retry keeps if their continuation may be in place, such as a step whose undo has failed. */
   readonly provisional?: readonly number[];
-  /** Those of both lists that may have made the handler throw an error of its own, or that an interruption may have hidden. */
+  /**
+   * Those of both lists that may have made the handler throw an error of its own, or that an interruption may have hidden.
+   * Also the failed steps that an interrupted handler has thrown.
+   */
   readonly doubtful: readonly number[];
   /** Identifies the code that has created that error. */
   readonly thrownAt?: string;

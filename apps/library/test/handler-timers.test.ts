@@ -4,7 +4,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks';
-import { OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
+import { OPEN_BLOCK_ENTRY, ORDER_PREFIX } from '@reeve/tasks/journal';
 import { RetryGuard } from '../../../packages/scheduling/execution/src/durable/retry-guard.ts';
 import { type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -110,6 +110,48 @@ describe('a timer outside steps', () => {
     });
     clearTimeout(timer);
     expect(ended).toMatchObject({ effects: ['quote', 'ask'], passes: 2 });
+  });
+});
+
+describe('a race that a timer has won', () => {
+  /** The timer takes longer than a pause, and the rival's outcome is there at once in the replay. */
+  const race =
+    (rival: Flow): Flow =>
+    async (act, context) => {
+      const timed = wait(LONGER_THAN_PAUSE_MS).then(async () => {
+        await act('quote');
+        return 'timer';
+      });
+      const winner = await Promise.race([timed, rival(act, context).then(() => 'rival')]);
+      await act(`book-${winner}`);
+      await context.sleep('nap', '1d');
+    };
+
+  test('has the same winner in a replay', async () => {
+    const slow: Flow = (_, { step }) => step('slow', () => wait(LONGER_THAN_PAUSE_MS + 300));
+    const ended = await run(race(slow));
+    expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['quote', 'book-timer'], passes: 2 });
+  });
+
+  test('does not time out a call whose outcome the replay holds back meanwhile', async () => {
+    const flow: Flow = async (act) => {
+      const done = new AbortController();
+      const timeout = wait(1_000, 'timed out', { signal: done.signal }).catch(() => {});
+      const limited = Promise.race([act('b').then(() => 'b'), timeout]).finally(() => done.abort());
+      const [result] = await Promise.all([limited, wait(LONGER_THAN_PAUSE_MS).then(() => act('a'))]);
+      return result;
+    };
+    const timers: JournalEntry = {
+      name: `${ORDER_PREFIX}of the timers`,
+      kind: 'step',
+      state: 'succeeded',
+      value: [[LONGER_THAN_PAUSE_MS, 1]],
+      startedAt: 0,
+    };
+    expect(await run(flow, { steps: [timers, toStep('a', 1), toStep('b', 2)] })).toMatchObject({
+      result: 'b',
+      effects: [],
+    });
   });
 });
 

@@ -4,6 +4,7 @@ import { readChange } from '@reeve/tasks/journal';
 import type { CodeIdentity } from './code-identity.ts';
 import { awaitReplayed, type Gate } from './gate.ts';
 import type { Replay } from './replay.ts';
+import { pauseForAllTimers } from './timer-pauses.ts';
 
 /**
  * Holds back new steps, waits and children until the pass has made each `changed()` call at which the task took the new
@@ -76,7 +77,8 @@ export class ChangeGate implements Gate {
   }
 
   async #stopIfStuck(): Promise<void> {
-    await awaitReplayed(this.#replay, () => this.#missing.size === 0, { awaitsTimers: true });
+    const pause = (signal: AbortSignal) => pauseForAllTimers(this.#replay, signal);
+    await awaitReplayed(this.#replay, () => this.#missing.size === 0, pause);
     if (this.#missing.size > 0) this.#replay.stop();
   }
 }

@@ -1,10 +1,7 @@
 import { onAbort } from '@reeve/base/signals';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
-import type { Suspender } from './suspender.ts';
-
-/** How long the handler may take from one call to the next, where it may be awaiting a timer or I/O. */
-export const OUTSIDE_STEPS_MS = 60_000;
+import { pauseForRepeatedTimers, type TimedPass } from './timer-pauses.ts';
 
 /** Holds back what a pass does beyond its journal: a step that has to run, an open wait, or a new child. */
 export interface Gate {
@@ -27,13 +24,10 @@ export interface Gate {
 }
 
 /** The members of `Replay` that a gate uses. */
-export interface GatedPass {
+export interface GatedPass extends TimedPass {
   readonly order: OutcomeOrder;
-  readonly suspender: Suspender;
   readonly over: LazySignal;
   readonly calls: number;
-  pause(signal: AbortSignal): Promise<void>;
-  pauseForTimers(signal: AbortSignal): Promise<void>;
 }
 
 /**
@@ -43,10 +37,9 @@ export interface GatedPass {
 export async function awaitReplayed(
   pass: GatedPass,
   isComplete: () => boolean,
-  { awaitsTimers = false } = {},
+  pause = (signal: AbortSignal): Promise<void> => pauseForRepeatedTimers(pass, signal),
 ): Promise<void> {
   const { order, suspender } = pass;
-  const pause = (signal: AbortSignal) => (awaitsTimers ? pass.pauseForTimers(signal) : pass.pause(signal));
   for (let quietAt = -1; ; ) {
     await order.until(() => order.isCaughtUp);
     const { calls } = pass;

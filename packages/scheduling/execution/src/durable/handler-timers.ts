@@ -1,7 +1,7 @@
 /* Shows the engine the plain timers that a handler has set outside its steps. See ADR 94. */
 import { createHook } from 'node:async_hooks';
 import { isReeveTimer } from '@reeve/base/timers';
-import { OUTSIDE_STEPS_MS } from './gate.ts';
+import type { FiredTimers } from './fired-timers.ts';
 import type { Journal } from './journal.ts';
 
 /** Node.js has no public way to read a timer. A `destroy` hook would show its end, but slows down every promise. */
@@ -14,6 +14,7 @@ interface NodeTimer extends NodeJS.Timeout {
 
 /** When a timer is due. The journal's clock may be virtual, and then stands still while the timer runs. */
 interface Due {
+  readonly delayMs: number;
   readonly realMs: number;
   readonly at: number;
 }
@@ -21,12 +22,18 @@ interface Due {
 export interface HandlerTimersOptions {
   readonly journal: Pick<Journal, 'now'>;
   readonly timeoutAt: number | undefined;
+  readonly fired: Pick<FiredTimers, 'add' | 'isExpected'>;
 }
 
 /** Returns undefined unless the caller is a durable handler's code outside steps. */
 type FindOwner = () => HandlerTimers | undefined;
 
+/** How long the handler may take from one call to the next, where it may be awaiting a timer or I/O. */
+export const OUTSIDE_STEPS_MS = 60_000;
+
 const PRUNE_SIZE_MIN = 64;
+/** How many timers a call or outcome checks on average, to find those that have fired. */
+const SCANS_PER_CALL = 64;
 
 const watched = new Set<HandlerTimers>();
 let findOwner: FindOwner | undefined;
@@ -47,6 +54,7 @@ export class HandlerTimers {
   #activeMs = performance.now();
   #firedAt = Number.NEGATIVE_INFINITY;
   #pruneSize = PRUNE_SIZE_MIN;
+  #scanBudget = 0;
 
   constructor(options: HandlerTimersOptions) {
     this.#options = options;
@@ -61,6 +69,14 @@ export class HandlerTimers {
   /** Whether any timer has yet to fire, however late. */
   get hasAny(): boolean {
     return this.#listPending().length > 0;
+  }
+
+  /** Whether a timer that counts has yet to fire, and has fired in an earlier pass. */
+  get isRepeatPending(): boolean {
+    const limitMs = this.#limitMs;
+    return this.#listPending().some(
+      ({ realMs, delayMs }) => realMs <= limitMs && this.#options.fired.isExpected(delayMs),
+    );
   }
 
   /** When the last timer that counts has fired, on the journal's clock. */
@@ -83,14 +99,31 @@ export class HandlerTimers {
 
   /** Reports a call or an outcome. */
   noteActivity(): void {
+    // With many timers, a scan for each call would take quadratic time.
+    this.#scanBudget += SCANS_PER_CALL;
+    if (this.#scanBudget >= this.#timers.size) this.#prune();
     this.#activeMs = performance.now();
   }
 
   add(timer: NodeTimer): void {
     if (timer._repeat !== null || !watched.has(this)) return;
     if (this.#timers.size >= this.#pruneSize) this.#prune();
-    const delayMs = timer._idleTimeout;
-    this.#timers.set(timer, { realMs: performance.now() + delayMs, at: this.#options.journal.now() + delayMs });
+    this.#track(timer, timer._idleTimeout);
+  }
+
+  /** Starts the timers again that no earlier pass has seen fire. They may be the timeouts of calls that the replay holds back. */
+  postponeOthers(): void {
+    this.#prune();
+    for (const [timer, { delayMs }] of this.#timers)
+      if (!this.#options.fired.isExpected(delayMs)) this.#track(timer.refresh(), delayMs);
+  }
+
+  #track(timer: NodeTimer, delayMs: number): void {
+    this.#timers.set(timer, {
+      delayMs,
+      realMs: performance.now() + delayMs,
+      at: this.#options.journal.now() + delayMs,
+    });
   }
 
   /** Leaves half of the time that the attempt had at the last activity. */
@@ -106,13 +139,17 @@ export class HandlerTimers {
   }
 
   #prune(): void {
+    this.#scanBudget = 0;
+    if (this.#timers.size === 0) return;
     const limitMs = this.#limitMs;
-    for (const [timer, { realMs, at }] of this.#timers) {
+    for (const [timer, { delayMs, realMs, at }] of this.#timers) {
       const isOwn = !isReeveTimer(timer);
       if (isOwn && !timer._destroyed) continue;
       this.#timers.delete(timer);
       const counts = isOwn && timer._idleTimeout >= 0 && timer.hasRef() && realMs <= limitMs;
-      if (counts) this.#firedAt = Math.max(this.#firedAt, at);
+      if (!counts) continue;
+      this.#firedAt = Math.max(this.#firedAt, at);
+      this.#options.fired.add(delayMs);
     }
     this.#pruneSize = Math.max(PRUNE_SIZE_MIN, 2 * this.#timers.size);
   }

@@ -1,7 +1,8 @@
 /* The deadline for timers and I/O outside steps, in a task that is cleaning up. The engine cannot tell them from a hang. */
 
 import type { LazySignal } from '../attempt/lazy-abort.ts';
-import { OUTSIDE_STEPS_MS, pauseUntil } from './gate.ts';
+import { pauseUntil } from './gate.ts';
+import { OUTSIDE_STEPS_MS } from './handler-timers.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
 import type { Suspender } from './suspender.ts';
 

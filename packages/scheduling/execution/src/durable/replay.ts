@@ -14,6 +14,7 @@ import type { Call } from './call.ts';
 import { CallHistory } from './call-history.ts';
 import type { CodeIdentity } from './code-identity.ts';
 import { ABORTED, DurableWaits } from './durable-waits.ts';
+import { FiredTimers } from './fired-timers.ts';
 import type { Gate } from './gate.ts';
 import { HandlerTimers } from './handler-timers.ts';
 import { Interruption } from './interruption.ts';
@@ -33,6 +34,7 @@ import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
 import { StepAdmission } from './step-admission.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
+import { pauseForRepeatedTimers } from './timer-pauses.ts';
 import type { Interest } from './wait-promise.ts';
 
 /** How one pass through a durable handler ended. `failed`: with an error that the handler did not get to catch. */
@@ -123,6 +125,7 @@ export class Replay {
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
   readonly protectedSteps = new Set<string>();
   readonly #options: ReplayOptions;
+  readonly #firedTimers: FiredTimers;
   readonly #names = new Set<string>();
   readonly #rejections = new Rejections();
   readonly #end = deferred<ReplayEnd>();
@@ -163,7 +166,8 @@ export class Replay {
     this.pace = pace;
     this.onCall = options.onCall;
     this.warn = options.warn;
-    this.timers = new HandlerTimers({ journal, timeoutAt });
+    this.#firedTimers = new FiredTimers(entries);
+    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers });
     this.suspender = new Suspender({
       journal,
       timeoutAt,
@@ -185,7 +189,7 @@ export class Replay {
       inBackground: (write) => this.#inBackground(write),
       onSkip: (numbers) => this.#recordSkipped(numbers),
       afterMicrotasks: pace.afterMicrotasks,
-      pause: (signal) => this.suspender.work(() => this.pause(signal)),
+      pause: (signal) => this.suspender.work(() => pauseForRepeatedTimers(this, signal)),
     });
     this.waits = new DurableWaits(this);
     this.gate = options.createGate?.(this);
@@ -339,6 +343,13 @@ export class Replay {
     else void this.gate.confirmed?.then(record);
   }
 
+  /** The timers that have led to a call are recorded before its outcome. */
+  #noteActivity(): void {
+    this.timers.noteActivity();
+    if (this.#firedTimers.isUnrecorded && !this.over.aborted)
+      this.#inBackground(() => this.#firedTimers.record(this.journal.now()));
+  }
+
   #inBackground(write: () => Promise<void>): void {
     this.suspender.work(write).catch((error: unknown) => this.fail(error));
   }
@@ -353,7 +364,7 @@ export class Replay {
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.#betweenCallsSince = undefined;
-    this.timers.noteActivity();
+    this.#noteActivity();
     const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
     if (required === 0) return runThen(runWithinLimits, this.#closeCall);
@@ -375,7 +386,7 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
-    this.timers.noteActivity();
+    this.#noteActivity();
     this.waits.losers.schedule();
     this.order.notify();
   };
@@ -458,21 +469,6 @@ export class Replay {
   pause(signal: AbortSignal, minMs = 0): Promise<void> {
     const searchMs = this.#options.undoSearch?.isOpen() === true ? this.#searchUntil - this.journal.now() : 0;
     return this.pace.pause(Math.max(minMs, searchMs, this.suspender.idleMs), signal);
-  }
-
-  /** Like `pause`, but the handler's timers extend it. Such a timer may be the timeout of a call that the caller holds back. */
-  async pauseForTimers(signal: AbortSignal): Promise<void> {
-    const { pace, timers, suspender, journal } = this;
-    await this.pause(signal);
-    for (let awaitedAt = Number.NEGATIVE_INFINITY; !signal.aborted && !this.#isCancelled; ) {
-      const { isPending, firedAt } = timers;
-      // A draining worker must not wait, and the caller must not conclude that the handler is stuck.
-      if (this.#isHandingOver) return isPending ? this.stop() : undefined;
-      const leftMs = suspender.idleMs - (isPending ? 0 : Math.max(0, journal.now() - firedAt));
-      if (leftMs <= 0 || (!isPending && firedAt === awaitedAt)) return;
-      if (!isPending) awaitedAt = firedAt;
-      await pace.pause(leftMs, signal);
-    }
   }
 
   /** Claims a name for the rest of the pass. @throws MisuseError */

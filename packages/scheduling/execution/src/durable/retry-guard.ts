@@ -7,6 +7,7 @@ import { misuse } from './misuse-error.ts';
 import type { BlockRecord } from './open-block.ts';
 import type { Replay } from './replay.ts';
 import { EMPTY_RUN_END, writeRunEnd } from './run-end.ts';
+import { pauseForAllTimers } from './timer-pauses.ts';
 
 const NAMES_MAX = 5;
 
@@ -87,8 +88,9 @@ export class RetryGuard implements Gate {
     const replay = this.#replay;
     const isUnneeded = () => replay.isCancelled && !this.#hasProtectedCall;
     // After a throw, the timeout of a held step could lead into the clean-up, which would then let that step start.
-    const awaitsTimers = !guardsCalls(this.#end);
-    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0, { awaitsTimers });
+    const pause = (signal: AbortSignal) =>
+      guardsCalls(this.#end) ? replay.pause(signal) : pauseForAllTimers(replay, signal);
+    await awaitReplayed(replay, () => isUnneeded() || this.#listMissing().length === 0, pause);
     const leftBehind = this.#listMissing();
     if (leftBehind.length === 0) {
       // The replay has reached every guarded step. Clear the record, so that later replays of changed code may leave

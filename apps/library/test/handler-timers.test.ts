@@ -4,7 +4,8 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks';
-import { OPEN_BLOCK_ENTRY, ORDER_PREFIX } from '@reeve/tasks/journal';
+import { OPEN_BLOCK_ENTRY } from '@reeve/tasks/journal';
+import { FiredTimers } from '../../../packages/scheduling/execution/src/durable/fired-timers.ts';
 import { RetryGuard } from '../../../packages/scheduling/execution/src/durable/retry-guard.ts';
 import { type RunDurableOptions, runHandler } from '../src/testing.ts';
 
@@ -133,25 +134,41 @@ describe('a race that a timer has won', () => {
     expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['quote', 'book-timer'], passes: 2 });
   });
 
-  test('does not time out a call whose outcome the replay holds back meanwhile', async () => {
-    const flow: Flow = async (act) => {
-      const done = new AbortController();
-      const timeout = wait(1_000, 'timed out', { signal: done.signal }).catch(() => {});
-      const limited = Promise.race([act('b').then(() => 'b'), timeout]).finally(() => done.abort());
-      const [result] = await Promise.all([limited, wait(LONGER_THAN_PAUSE_MS).then(() => act('a'))]);
-      return result;
-    };
-    const timers: JournalEntry = {
-      name: `${ORDER_PREFIX}of the timers`,
-      kind: 'step',
-      state: 'succeeded',
-      value: [[LONGER_THAN_PAUSE_MS, 1]],
-      startedAt: 0,
-    };
-    expect(await run(flow, { steps: [timers, toStep('a', 1), toStep('b', 2)] })).toMatchObject({
-      result: 'b',
-      effects: [],
+  test('does not time out a call that the replay holds back, even if another timer has the same delay', async () => {
+    const ended = await run(async (act, { step, sleep }) => {
+      const [due, started, done] = [deferred<void>(), deferred<void>(), new AbortController()];
+      const timed = async () => {
+        await wait(1_200);
+        await wait(1_200);
+        due.resolve();
+        await step('quote', () => started.promise);
+        await act('offer');
+      };
+      const limited = async () => {
+        await step('start', () => due.promise);
+        started.resolve();
+        const timeout = wait(1_200, 'timeout', { signal: done.signal }).catch(() => {});
+        const quoted = step('check', () => quote).then(() => 'checked');
+        return Promise.race([quoted, timeout]).finally(() => done.abort());
+      };
+      const quote = timed();
+      await act(`book-${await limited()}`);
+      await sleep('nap', '1d');
     });
+    expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['offer', 'book-checked'], passes: 2 });
+  });
+
+  test.each([
+    ['fire between consecutive steps', false],
+    ['lead to no call', true],
+  ])('records no timers that %s', async (_, isForgotten) => {
+    const record = jest.spyOn(FiredTimers.prototype, 'record');
+    await run(async (act, { step }) => {
+      const timer = wait(1);
+      await (isForgotten ? step('a', () => timer) : timer);
+      await act('b');
+    });
+    expect(record).not.toHaveBeenCalled();
   });
 });
 

@@ -1,54 +1,61 @@
-import { ORDER_PREFIX } from '@reeve/tasks/journal';
+import { JOURNAL_ENTRIES_MAX, ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { JournalEntries } from './journal-entries.ts';
 
 const NAME = `${ORDER_PREFIX}of the timers`;
-/** Random delays never repeat, and would let the entry grow. The oldest are dropped. */
-const DELAYS_MAX = 100;
 
-type Counts = readonly (readonly [delayMs: number, count: number])[];
+/** What identifies a timer across passes. */
+export interface TimerKind {
+  /** The number of the outcome that led to the timer, directly or through other timers. */
+  readonly origin: number;
+  readonly delayMs: number;
+}
+
+type Counts = Readonly<Record<string, number>>;
 
 /**
- * Counts the plain timers of a handler that have fired, by their delay. From the recorded counts, a replay can tell a
- * timer that leads to a recorded call from a timeout that never fired. See ADR 94.
+ * Counts the plain timers of a handler that have fired. From the recorded counts, a replay can tell a timer that leads to
+ * a recorded call from a timeout that never fired. See ADR 94.
  */
 export class FiredTimers {
   readonly #entries: JournalEntries;
-  /** The highest count that any pass has reached. */
-  readonly #highest: Map<number, number>;
-  readonly #inThisPass = new Map<number, number>();
-  #isUnrecorded = false;
+  readonly #recorded: Map<string, number>;
+  readonly #inThisPass = new Map<string, number>();
+  #hasChanged = false;
 
   constructor(entries: JournalEntries) {
     this.#entries = entries;
-    this.#highest = new Map(entries.find(NAME)?.value as Counts | undefined);
+    this.#recorded = new Map(Object.entries((entries.find(NAME)?.value ?? {}) as Counts));
   }
 
-  /** Whether this pass has got further than the record. */
-  get isUnrecorded(): boolean {
-    return this.#isUnrecorded;
+  /** Whether `record` has anything new to write. */
+  get hasChanged(): boolean {
+    return this.#hasChanged;
   }
 
-  /** Whether more timers with this delay have fired in an earlier pass than in this one. */
-  isExpected(delayMs: number): boolean {
-    return (this.#highest.get(delayMs) ?? 0) > (this.#inThisPass.get(delayMs) ?? 0);
+  /** Whether more timers of this kind have fired in an earlier pass than in this one. */
+  isExpected(kind: TimerKind): boolean {
+    const key = toKey(kind);
+    return (this.#recorded.get(key) ?? 0) > (this.#inThisPass.get(key) ?? 0);
   }
 
-  add(delayMs: number): void {
-    const isNew = !this.isExpected(delayMs);
-    const count = (this.#inThisPass.get(delayMs) ?? 0) + 1;
-    this.#inThisPass.set(delayMs, count);
-    if (!isNew) return;
-    this.#isUnrecorded = true;
-    this.#highest.set(delayMs, count);
-    if (this.#highest.size <= DELAYS_MAX) return;
-    const [oldest = delayMs] = this.#highest.keys();
-    this.#highest.delete(oldest);
-    this.#inThisPass.delete(oldest);
+  /** @param isNeeded whether a replay may have to wait for the timer */
+  add(kind: TimerKind, { isNeeded }: { readonly isNeeded: boolean }): void {
+    const key = toKey(kind);
+    const count = (this.#inThisPass.get(key) ?? 0) + 1;
+    this.#inThisPass.set(key, count);
+    const recorded = this.#recorded.get(key);
+    if (!isNeeded || (recorded === undefined ? this.#recorded.size >= JOURNAL_ENTRIES_MAX : recorded >= count)) return;
+    this.#recorded.set(key, count);
+    this.#hasChanged = true;
   }
 
   async record(now: number): Promise<void> {
-    this.#isUnrecorded = false;
-    const value: Counts = [...this.#highest];
+    this.#hasChanged = false;
+    const value: Counts = Object.fromEntries(this.#recorded);
     await this.#entries.record({ name: NAME, kind: 'step', state: 'succeeded', value, startedAt: now });
   }
+}
+
+function toKey({ origin, delayMs }: TimerKind): string {
+  return `${origin} ${delayMs}`;
 }

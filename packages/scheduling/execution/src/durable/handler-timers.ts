@@ -1,7 +1,7 @@
 /* Shows the engine the plain timers that a handler has set outside its steps. See ADR 94. */
-import { createHook } from 'node:async_hooks';
+import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { isReeveTimer } from '@reeve/base/timers';
-import type { FiredTimers } from './fired-timers.ts';
+import type { FiredTimers, TimerKind } from './fired-timers.ts';
 import type { Journal } from './journal.ts';
 
 /** Node.js has no public way to read a timer. A `destroy` hook would show its end, but slows down every promise. */
@@ -13,8 +13,7 @@ interface NodeTimer extends NodeJS.Timeout {
 }
 
 /** When a timer is due. The journal's clock may be virtual, and then stands still while the timer runs. */
-interface Due {
-  readonly delayMs: number;
+interface Due extends TimerKind {
   readonly realMs: number;
   readonly at: number;
 }
@@ -23,6 +22,7 @@ export interface HandlerTimersOptions {
   readonly journal: Pick<Journal, 'now'>;
   readonly timeoutAt: number | undefined;
   readonly fired: Pick<FiredTimers, 'add' | 'isExpected'>;
+  readonly hasOpenCalls: () => boolean;
 }
 
 /** Returns undefined unless the caller is a durable handler's code outside steps. */
@@ -31,9 +31,8 @@ type FindOwner = () => HandlerTimers | undefined;
 /** How long the handler may take from one call to the next, where it may be awaiting a timer or I/O. */
 export const OUTSIDE_STEPS_MS = 60_000;
 
-const PRUNE_SIZE_MIN = 64;
-/** How many timers a call or outcome checks on average, to find those that have fired. */
-const SCANS_PER_CALL = 64;
+/** How many timers a call, an outcome or a new timer checks on average, to find those that have fired. */
+const SCANS_PER_EVENT = 64;
 
 const watched = new Set<HandlerTimers>();
 let findOwner: FindOwner | undefined;
@@ -53,7 +52,8 @@ export class HandlerTimers {
   readonly #timers = new Map<NodeTimer, Due>();
   #activeMs = performance.now();
   #firedAt = Number.NEGATIVE_INFINITY;
-  #pruneSize = PRUNE_SIZE_MIN;
+  /** The origin of a timer that is set now. */
+  #origin = 0;
   #scanBudget = 0;
 
   constructor(options: HandlerTimersOptions) {
@@ -74,9 +74,7 @@ export class HandlerTimers {
   /** Whether a timer that counts has yet to fire, and has fired in an earlier pass. */
   get isRepeatPending(): boolean {
     const limitMs = this.#limitMs;
-    return this.#listPending().some(
-      ({ realMs, delayMs }) => realMs <= limitMs && this.#options.fired.isExpected(delayMs),
-    );
+    return this.#listPending().some((due) => due.realMs <= limitMs && this.#options.fired.isExpected(due));
   }
 
   /** When the last timer that counts has fired, on the journal's clock. */
@@ -97,33 +95,35 @@ export class HandlerTimers {
     this.#firedAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** Reports a call or an outcome. */
-  noteActivity(): void {
-    // With many timers, a scan for each call would take quadratic time.
-    this.#scanBudget += SCANS_PER_CALL;
-    if (this.#scanBudget >= this.#timers.size) this.#prune();
+  /** Call it before the call is open. */
+  noteCall(): void {
+    this.#scan({ hasContinued: true });
     this.#activeMs = performance.now();
+  }
+
+  /** @param order the number of the last outcome that the handler has received */
+  noteOutcome(order: number): void {
+    this.#scan({ hasContinued: false });
+    this.#activeMs = performance.now();
+    this.#origin = order;
   }
 
   add(timer: NodeTimer): void {
     if (timer._repeat !== null || !watched.has(this)) return;
-    if (this.#timers.size >= this.#pruneSize) this.#prune();
-    this.#track(timer, timer._idleTimeout);
+    this.#scan({ hasContinued: true });
+    this.#track(timer, { origin: this.#origin, delayMs: timer._idleTimeout });
   }
 
-  /** Starts the timers again that no earlier pass has seen fire. They may be the timeouts of calls that the replay holds back. */
+  /** Restarts the timers that no earlier pass has seen fire. They may be the timeouts of calls that the replay holds back. */
   postponeOthers(): void {
     this.#prune();
-    for (const [timer, { delayMs }] of this.#timers)
-      if (!this.#options.fired.isExpected(delayMs)) this.#track(timer.refresh(), delayMs);
+    for (const [timer, due] of this.#timers)
+      if (!this.#options.fired.isExpected(due)) this.#track(timer.refresh(), due);
   }
 
-  #track(timer: NodeTimer, delayMs: number): void {
-    this.#timers.set(timer, {
-      delayMs,
-      realMs: performance.now() + delayMs,
-      at: this.#options.journal.now() + delayMs,
-    });
+  #track(timer: NodeTimer, { origin, delayMs }: TimerKind): void {
+    const at = this.#options.journal.now() + delayMs;
+    this.#timers.set(timer, { origin, delayMs, realMs: performance.now() + delayMs, at });
   }
 
   /** Leaves half of the time that the attempt had at the last activity. */
@@ -138,19 +138,29 @@ export class HandlerTimers {
     return [...this.#timers].flatMap(([timer, due]) => (timer.hasRef() ? due : []));
   }
 
-  #prune(): void {
+  /** With many timers, a scan for each event would take quadratic time. */
+  #scan(event: { readonly hasContinued: boolean }): void {
+    this.#scanBudget += SCANS_PER_EVENT;
+    if (this.#scanBudget >= this.#timers.size) this.#prune(event);
+  }
+
+  /** @param hasContinued whether a timer that has just fired has led to a call or another timer */
+  #prune({ hasContinued } = { hasContinued: false }): void {
     this.#scanBudget = 0;
     if (this.#timers.size === 0) return;
+    const { fired, hasOpenCalls } = this.#options;
+    // Without a parallel branch, no outcome can overtake the timer in a replay.
+    const isNeeded = hasContinued && (hasOpenCalls() || this.#timers.size > 1);
     const limitMs = this.#limitMs;
-    for (const [timer, { delayMs, realMs, at }] of this.#timers) {
+    const running = executionAsyncResource();
+    for (const [timer, due] of this.#timers) {
       const isOwn = !isReeveTimer(timer);
-      if (isOwn && !timer._destroyed) continue;
+      if (isOwn && !timer._destroyed && timer !== running) continue;
       this.#timers.delete(timer);
-      const counts = isOwn && timer._idleTimeout >= 0 && timer.hasRef() && realMs <= limitMs;
-      if (!counts) continue;
-      this.#firedAt = Math.max(this.#firedAt, at);
-      this.#options.fired.add(delayMs);
+      if (!(isOwn && timer._idleTimeout >= 0 && timer.hasRef() && due.realMs <= limitMs)) continue;
+      this.#firedAt = Math.max(this.#firedAt, due.at);
+      this.#origin = due.origin;
+      fired.add(due, { isNeeded });
     }
-    this.#pruneSize = Math.max(PRUNE_SIZE_MIN, 2 * this.#timers.size);
   }
 }

@@ -167,7 +167,8 @@ export class Replay {
     this.onCall = options.onCall;
     this.warn = options.warn;
     this.#firedTimers = new FiredTimers(entries);
-    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers });
+    const hasOpenCalls = () => this.#openCalls > 0;
+    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers, hasOpenCalls });
     this.suspender = new Suspender({
       journal,
       timeoutAt,
@@ -344,9 +345,9 @@ export class Replay {
   }
 
   /** The timers that have led to a call are recorded before its outcome. */
-  #noteActivity(): void {
-    this.timers.noteActivity();
-    if (this.#firedTimers.isUnrecorded && !this.over.aborted)
+  #recordTimers(): void {
+    this.timers.noteCall();
+    if (this.#firedTimers.hasChanged && !this.over.aborted)
       this.#inBackground(() => this.#firedTimers.record(this.journal.now()));
   }
 
@@ -360,11 +361,11 @@ export class Replay {
    */
   track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>, interest?: Interest): Promise<T> {
     const required = kind === 'work' || this.#requiresWaits ? 1 : 0;
+    this.#recordTimers();
     this.#calls += 1;
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.#betweenCallsSince = undefined;
-    this.#noteActivity();
     const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
     if (required === 0) return runThen(runWithinLimits, this.#closeCall);
@@ -386,7 +387,7 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
-    this.#noteActivity();
+    this.timers.noteOutcome(this.order.lastDelivered);
     this.waits.losers.schedule();
     this.order.notify();
   };

@@ -254,6 +254,16 @@ describe('TaskChecker', () => {
     expect(await check(run, run, { payload: refusing })).toMatchObject({ kind: 'unchanged' });
   });
 
+  test('waits for a plain timer that has won a race on the worker', async () => {
+    const race: Run = async ({ step, sleep }) => {
+      const packed = delay(200).then(() => step('pack', () => 'timer'));
+      const rival = step('rival', () => packed.then(() => delay(1, 'rival')));
+      await step(`book-${await Promise.race([packed, rival])}`, () => {});
+      await sleep('wait', '1d');
+    };
+    expect(await check(race, race)).toMatchObject({ kind: 'unchanged' });
+  });
+
   test('waits for code outside steps, and reports code that never continues', async () => {
     const after = (outside: () => Promise<unknown>) => (context: DurableContext) =>
       outside().then(() => program('a ~wait')(context));

@@ -15,7 +15,8 @@ export interface TimedPass {
   stop(): void;
 }
 
-const POSTPONE_EVERY_MS = 100;
+/** How often a replay restarts the other timers, while it waits for one that has fired before. */
+export const POSTPONE_EVERY_MS = 100;
 
 /**
  * Gives the handler time to reach a recorded call, which may be behind timers that have fired in an earlier pass. Other

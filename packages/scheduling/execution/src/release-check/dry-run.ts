@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
+import { sleep } from '@reeve/base/timers';
 import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
 import { findFinalFailure, listStepsToUndo, toChildEntryName, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
@@ -13,6 +14,7 @@ import type { Journal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { Pace, Replay } from '../durable/replay.ts';
 import { listSkipped } from '../durable/skipped-outcomes.ts';
+import { POSTPONE_EVERY_MS } from '../durable/timer-pauses.ts';
 import { runAsAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
@@ -120,6 +122,15 @@ export class DryRun {
     return this.#progress.promise;
   }
 
+  /** Gives a moment to the handler's timers that have fired on a worker. Returns false if none is pending. */
+  async awaitRepeatedTimers(): Promise<boolean> {
+    const timers = this.#pass?.timers;
+    if (timers?.isRepeatPending !== true) return false;
+    timers.postponeOthers();
+    await sleep(POSTPONE_EVERY_MS);
+    return true;
+  }
+
   /** Makes the engine give up on the calls that it is waiting for. Returns false if it is waiting for none. */
   endPauses(): boolean {
     const pauses = [...this.#pauses];
@@ -207,6 +218,7 @@ export class DryRun {
 
   #createPace(): Pace {
     return {
+      isHandlerCode: () => true,
       afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
       pause: (_, signal) =>
         new Promise((resolve) => {

@@ -67,7 +67,7 @@ describe('explainWaiting()', () => {
       'awaiting_signal',
       suspended({ signals: ['yes', 'no'], until: NOW + 3 * 86_400_000 - 5_000 }),
       [idle],
-      'awaiting signal yes or no: timeout in 3 d',
+      'awaiting signal yes or no: next timer in 3 d',
     ],
     ['not_due', retried, [idle], 'attempt 2 starts in 1 s'],
     [

@@ -284,19 +284,17 @@ function describeSuspension(
 ): WaitingReason {
   if (missingChange !== undefined) return describeMissingChange(missingChange);
   const wait = until === undefined ? undefined : formatWait(until - now);
-  const timeout = wait === undefined ? '' : `: timeout in ${wait}`;
+  // It may be a wait's timeout, a parallel sleep or a step's backoff.
+  const timer = wait === undefined ? '' : `: next timer in ${wait}`;
   if (signals.length > 0) {
     const names = signals.length > 5 ? [...signals.slice(0, 5), `${signals.length - 5} more`] : signals;
-    return { code: 'awaiting_signal', message: `awaiting signal ${names.join(' or ')}${timeout}` };
+    return { code: 'awaiting_signal', message: `awaiting signal ${names.join(' or ')}${timer}` };
   }
   const [first, ...others] = new Set([...anyOf, ...allOf]);
   if (first === undefined)
     return { code: 'sleeping', message: wait === undefined ? 'sleeping' : `sleep ends in ${wait}` };
   const children = others.length === 0 ? `child task ${first}` : `${others.length + 1} child tasks`;
-  return {
-    code: 'awaiting_children',
-    message: `awaiting ${children}${wait === undefined ? '' : `: next timer in ${wait}`}`,
-  };
+  return { code: 'awaiting_children', message: `awaiting ${children}${timer}` };
 }
 
 function pauseMessage(what: string, { since, by, reason }: QueuePause): string {

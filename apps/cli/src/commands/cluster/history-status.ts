@@ -63,7 +63,7 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
         [
           ['Status', archiving ?? 'Archiving'],
           ['Blob store', blobProblems.flatMap(({ message, advice }) => [message, advice]).join('\n') || undefined],
-          ['Waiting tasks', describeWaiting(awaitingBlob)],
+          ['Awaiting a blob', describeWaiting(awaitingBlob)],
           ['Processes', servers.map(describeServer).join('\n') || 'none'],
           ['Standby', standby && `${standby.message}\n${standby.advice}`],
           ...('runs' in figures ? describeFigures(figures, now) : []),

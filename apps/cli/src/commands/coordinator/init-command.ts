@@ -60,7 +60,7 @@ async function init({ output }: Context, name: string, raw: RawInit): Promise<Ex
   const { hosts, update } = raw;
   const directory = resolve(name);
   const files = await (update ? updateFiles(output, directory, raw) : createFiles(output, directory, raw));
-  await output.show({ directory, hosts, files }, () => (update ? describeUpdate(name, files) : nextSteps(name)));
+  await output.show({ directory, hosts, files }, () => (update ? describeUpdate(name, files, raw) : nextSteps(name)));
   if (hosts.length % 2 === 0) {
     output.note(
       `${hosts.length} coordinators tolerate no more failures than ${hosts.length - 1}. Use an odd number of hosts.`,
@@ -104,8 +104,10 @@ async function updateFiles(output: Output, directory: string, raw: RawInit): Pro
   return writeUpdate(directory, { before, after });
 }
 
-function describeUpdate(name: string, files: readonly string[]): string {
+function describeUpdate(name: string, files: readonly string[], { restore }: { readonly restore?: boolean }): string {
   if (files.length === 0) return `Nothing to change in ${name}.`;
+  if (restore)
+    return `Updated ${name}. Copy the files to the new hosts, and restore the same backup on each before you start them.`;
   return `Updated ${name}. If the hosts have changed, run "reeve cluster add", "remove" or "replace". With separate units, run "reeve coordinator members" before you copy the files to the current members.`;
 }
 

@@ -134,7 +134,7 @@ describe('a race that a timer has won', () => {
     expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['quote', 'book-timer'], passes: 2 });
   });
 
-  test('does not time out a call that the replay holds back, even if another timer has the same delay', async () => {
+  test('does not time out a call that the replay holds back, even if earlier and later timers have the same delay', async () => {
     const ended = await run(async (act, { step, sleep }) => {
       const [due, started, done] = [deferred<void>(), deferred<void>(), new AbortController()];
       const timed = async () => {
@@ -149,13 +149,15 @@ describe('a race that a timer has won', () => {
         started.resolve();
         const timeout = wait(1_200, 'timeout', { signal: done.signal }).catch(() => {});
         const quoted = step('check', () => quote).then(() => 'checked');
-        return Promise.race([quoted, timeout]).finally(() => done.abort());
+        const reminded = wait(1_200).then(() => act('remind'));
+        const [winner] = await Promise.all([Promise.race([quoted, timeout]).finally(() => done.abort()), reminded]);
+        return winner;
       };
       const quote = timed();
       await act(`book-${await limited()}`);
       await sleep('nap', '1d');
     });
-    expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['offer', 'book-checked'], passes: 2 });
+    expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['offer', 'remind', 'book-checked'], passes: 2 });
   });
 
   test.each([

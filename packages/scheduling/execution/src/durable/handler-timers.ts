@@ -3,6 +3,7 @@ import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { isReeveTimer } from '@reeve/base/timers';
 import type { FiredTimers, TimerKind } from './fired-timers.ts';
 import type { Journal } from './journal.ts';
+import type { OutcomeOrder } from './outcome-order.ts';
 
 /** Node.js has no public way to read a timer. A `destroy` hook would show its end, but slows down every promise. */
 interface NodeTimer extends NodeJS.Timeout {
@@ -21,7 +22,8 @@ interface Due extends TimerKind {
 export interface HandlerTimersOptions {
   readonly journal: Pick<Journal, 'now'>;
   readonly timeoutAt: number | undefined;
-  readonly fired: Pick<FiredTimers, 'add' | 'isExpected'>;
+  readonly fired: Pick<FiredTimers, 'add' | 'selectExpected'>;
+  readonly order: Pick<OutcomeOrder, 'lastDelivered' | 'firstHeld'>;
   readonly hasOpenCalls: () => boolean;
 }
 
@@ -71,10 +73,10 @@ export class HandlerTimers {
     return this.#listPending().length > 0;
   }
 
-  /** Whether a timer that counts has yet to fire, and has fired in an earlier pass. */
+  /** Whether a timer that counts has yet to fire, and has fired in an earlier pass before the outcomes that this one holds back. */
   get isRepeatPending(): boolean {
     const limitMs = this.#limitMs;
-    return this.#listPending().some((due) => due.realMs <= limitMs && this.#options.fired.isExpected(due));
+    return this.#listExpected().some(({ realMs }) => realMs <= limitMs);
   }
 
   /** When the last timer that counts has fired, on the journal's clock. */
@@ -101,11 +103,10 @@ export class HandlerTimers {
     this.#activeMs = performance.now();
   }
 
-  /** @param order the number of the last outcome that the handler has received */
-  noteOutcome(order: number): void {
+  noteOutcome(): void {
     this.#scan({ hasContinued: false });
     this.#activeMs = performance.now();
-    this.#origin = order;
+    this.#origin = this.#options.order.lastDelivered;
   }
 
   add(timer: NodeTimer): void {
@@ -114,11 +115,15 @@ export class HandlerTimers {
     this.#track(timer, { origin: this.#origin, delayMs: timer._idleTimeout });
   }
 
-  /** Restarts the timers that no earlier pass has seen fire. They may be the timeouts of calls that the replay holds back. */
+  /** Restarts the timers that the replay does not wait for. They may be the timeouts of calls that it holds back. */
   postponeOthers(): void {
-    this.#prune();
-    for (const [timer, due] of this.#timers)
-      if (!this.#options.fired.isExpected(due)) this.#track(timer.refresh(), due);
+    const expected = new Set(this.#listExpected());
+    for (const [timer, due] of this.#timers) if (!expected.has(due)) this.#track(timer.refresh(), due);
+  }
+
+  #listExpected(): readonly Due[] {
+    const { fired, order } = this.#options;
+    return fired.selectExpected(this.#listPending(), order.firstHeld);
   }
 
   #track(timer: NodeTimer, { origin, delayMs }: TimerKind): void {
@@ -148,7 +153,7 @@ export class HandlerTimers {
   #prune({ hasContinued } = { hasContinued: false }): void {
     this.#scanBudget = 0;
     if (this.#timers.size === 0) return;
-    const { fired, hasOpenCalls } = this.#options;
+    const { fired, order, hasOpenCalls } = this.#options;
     // Without a parallel branch, no outcome can overtake the timer in a replay.
     const isNeeded = hasContinued && (hasOpenCalls() || this.#timers.size > 1);
     const limitMs = this.#limitMs;
@@ -160,7 +165,7 @@ export class HandlerTimers {
       if (!(isOwn && timer._idleTimeout >= 0 && timer.hasRef() && due.realMs <= limitMs)) continue;
       this.#firedAt = Math.max(this.#firedAt, due.at);
       this.#origin = due.origin;
-      fired.add(due, { isNeeded });
+      fired.add(due, isNeeded ? order.lastDelivered : undefined);
     }
   }
 }

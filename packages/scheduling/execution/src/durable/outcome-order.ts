@@ -141,6 +141,11 @@ export class OutcomeOrder {
     return this.#isReacting;
   }
 
+  /** The lowest number of an outcome that has a place, and that the handler has not received. Infinite without one. */
+  get firstHeld(): number {
+    return this.#places.peek()?.order ?? Number.POSITIVE_INFINITY;
+  }
+
   /** The number of outcomes that have a place and wait for their turn. */
   get ready(): number {
     return this.#ready;
@@ -175,8 +180,12 @@ export class OutcomeOrder {
 
   /** Whether outcomes wait for this recorded one alone, and no request may reveal an earlier one. */
   isHeldUpBy(order: number): boolean {
-    const next = this.#places.peek()?.order ?? Number.POSITIVE_INFINITY;
-    return this.#findUnreached() === order && next > order && this.#requests === 0 && this.#ready + this.arrived > 0;
+    return (
+      this.#findUnreached() === order &&
+      this.firstHeld > order &&
+      this.#requests === 0 &&
+      this.#ready + this.arrived > 0
+    );
   }
 
   /** Whether the outcome belongs to an earlier run, and it is known that no earlier pass of this run has received it. */

@@ -166,19 +166,6 @@ export class Replay {
     this.pace = pace;
     this.onCall = options.onCall;
     this.warn = options.warn;
-    this.#firedTimers = new FiredTimers(entries);
-    const hasOpenCalls = () => this.#openCalls > 0;
-    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers, hasOpenCalls });
-    this.suspender = new Suspender({
-      journal,
-      timeoutAt,
-      onSuspend: (conditions) => this.#suspend(conditions),
-      timers: this.timers,
-      runsUserCode: true,
-      onIdle,
-      permits: this.admission,
-    });
-    this.#searchUntil = options.undoSearch ? journal.now() + this.suspender.limit(options.undoSearch.waitMs) : 0;
     this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
     this.earlierRuns = findEarlierRuns(entries.all);
@@ -192,6 +179,19 @@ export class Replay {
       afterMicrotasks: pace.afterMicrotasks,
       pause: (signal) => this.suspender.work(() => pauseForRepeatedTimers(this, signal)),
     });
+    this.#firedTimers = new FiredTimers(entries);
+    const hasOpenCalls = () => this.#openCalls > 0;
+    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers, order: this.order, hasOpenCalls });
+    this.suspender = new Suspender({
+      journal,
+      timeoutAt,
+      onSuspend: (conditions) => this.#suspend(conditions),
+      timers: this.timers,
+      runsUserCode: true,
+      onIdle,
+      permits: this.admission,
+    });
+    this.#searchUntil = options.undoSearch ? journal.now() + this.suspender.limit(options.undoSearch.waitMs) : 0;
     this.waits = new DurableWaits(this);
     this.gate = options.createGate?.(this);
     this.pendingChanges = PendingChanges.create(this, options.identity);
@@ -387,7 +387,7 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
-    this.timers.noteOutcome(this.order.lastDelivered);
+    this.timers.noteOutcome();
     this.waits.losers.schedule();
     this.order.notify();
   };

@@ -19,7 +19,7 @@ export interface TimedPass {
 export const POSTPONE_EVERY_MS = 100;
 
 /**
- * Gives the handler time to reach a recorded call, which may be behind timers that have fired in an earlier pass. Other
+ * Gives the handler time to reach a recorded call, which may be behind timers that have fired before the held outcomes. Other
  * timers do not fire meanwhile, so a call whose outcome is held back does not time out.
  */
 export async function pauseForRepeatedTimers(pass: TimedPass, signal: AbortSignal): Promise<void> {

@@ -114,6 +114,29 @@ describe('a timer outside steps', () => {
   });
 });
 
+test('a timeout on a step that a draining worker holds back leaves no trace', async () => {
+  const create = jest.spyOn(RetryGuard, 'create');
+  const record = jest.spyOn(FiredTimers.prototype, 'record');
+  const timedOut = deferred<void>();
+  const ended = await run(async (act, { step }) => {
+    const isDraining = create.mock.calls.length === 1;
+    const pay = async () => {
+      await act('quote');
+      if (isDraining) create.mock.calls[0]?.[0].handOver();
+      const timeout = isDraining ? wait(1).then(() => Promise.reject(new Error('timed out'))) : deferred().promise;
+      try {
+        await Promise.race([act('charge'), timeout]);
+      } catch {
+        setImmediate(timedOut.resolve);
+        await act('fallback');
+      }
+    };
+    await Promise.all([step('label', () => timedOut.promise), pay()]);
+  });
+  expect(ended).toMatchObject({ outcome: 'succeeded', effects: ['quote', 'charge'], passes: 2 });
+  expect(record).not.toHaveBeenCalled();
+});
+
 describe('a race that a timer has won', () => {
   /** The timer takes longer than a pause, and the rival's outcome is there at once in the replay. */
   const race =

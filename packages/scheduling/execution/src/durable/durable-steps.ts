@@ -114,8 +114,9 @@ export class DurableSteps {
       await replay.gate.enter(step);
     const admit = replay.pendingChanges?.findAdmission(name, call, request.past);
     if (admit !== undefined && !(await admit(step ?? call))) return replay.interruption.hold(call);
-    const blockWrite =
-      step !== undefined && !replay.overOrCancelled.aborted && replay.openBlock.onStep(name, request.past);
+    // A draining worker starts no step. The block may even be that of a timeout on a step that it is holding back.
+    const mayBegin = step !== undefined && !replay.overOrCancelled.aborted && !replay.isHandingOver;
+    const blockWrite = mayBegin && replay.openBlock.onStep(name, request.past);
     if (blockWrite) await blockWrite;
     const continuationWrite =
       step && recordContinuation(replay, { entryName: name, past: request.past, hasUndo: step.isUndoable });

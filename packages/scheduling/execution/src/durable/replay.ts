@@ -344,10 +344,10 @@ export class Replay {
     else void this.gate.confirmed?.then(record);
   }
 
-  /** The timers that have led to a call are recorded before its outcome. */
+  /** Records the timers that have led to a call, before its outcome. In a drain, they may be the timeouts of held steps. */
   #recordTimers(): void {
     this.timers.noteCall();
-    if (this.#firedTimers.hasChanged && !this.over.aborted)
+    if (this.#firedTimers.hasChanged && !this.over.aborted && !this.#isHandingOver)
       this.#inBackground(() => this.#firedTimers.record(this.journal.now()));
   }
 

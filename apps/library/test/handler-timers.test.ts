@@ -137,6 +137,71 @@ test('a timeout on a step that a draining worker holds back leaves no trace', as
   expect(record).not.toHaveBeenCalled();
 });
 
+describe('a cancellation beside an open wait', () => {
+  type Branches = (act: Act, context: DurableHandlerContext, cancel: () => void) => readonly Promise<unknown>[];
+
+  /** Runs parallel branches, and then the step `release`. */
+  function runCancelled(branches: Branches) {
+    const cancellation = new AbortController();
+    const cancel = () => void setImmediate(() => cancellation.abort());
+    const flow: Flow = async (act, context) => {
+      await Promise.allSettled(branches(act, context, cancel));
+      await act('release');
+    };
+    return run(flow, { signal: cancellation.signal });
+  }
+
+  test('interrupts the step behind a backoff', async () => {
+    const ended = await runCancelled((act, { waitForSignal }, cancel) => [
+      waitForSignal('paid'),
+      act('quote').then(async () => {
+        cancel();
+        await wait(LONGER_THAN_PAUSE_MS);
+        await act('charge');
+      }),
+    ]);
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'release'] });
+  });
+
+  test('interrupts that step although a parallel branch has made a later call', async () => {
+    const ended = await runCancelled((act, { waitForSignal }, cancel) => [
+      act('quote').then(() => wait(1_000).then(() => act('charge'))),
+      act('label').then(() => {
+        cancel();
+        return waitForSignal('paid');
+      }),
+    ]);
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'label', 'release'] });
+  });
+
+  test('does not wait for the timeout of a call', async () => {
+    const timeOut = jest.fn();
+    const ended = await runCancelled((act, { waitForSignal }, cancel) => [
+      act('quote').then(() => {
+        cancel();
+        const timer = setTimeout(timeOut, 30_000);
+        return waitForSignal('paid').finally(() => clearTimeout(timer));
+      }),
+    ]);
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'release'] });
+    expect(timeOut).not.toHaveBeenCalled();
+  });
+
+  test('ends a polling loop through the abort signal', async () => {
+    let rounds = 0;
+    const ended = await runCancelled((act, { waitForSignal, signal }, cancel) => [
+      waitForSignal('paid'),
+      act('quote').then(async () => {
+        cancel();
+        for (; !signal.aborted; rounds += 1) await wait(500);
+      }),
+    ]);
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'release'] });
+    // Waiting for every round up to the limit for timers would take 120.
+    expect(rounds).toBeLessThan(60);
+  });
+});
+
 describe('a race that a timer has won', () => {
   /** The timer takes longer than a pause, and the rival's outcome is there at once in the replay. */
   const race =

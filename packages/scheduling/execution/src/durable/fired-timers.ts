@@ -11,7 +11,7 @@ export interface TimerKind {
   readonly delayMs: number;
 }
 
-/** The first `count` timers of a kind had fired while `position` was the last outcome that the handler had received. */
+/** The first `count` timers of a kind had fired when the handler's last outcome had the number `position`. */
 type Firing = readonly [count: number, position: number];
 
 type Firings = Readonly<Record<string, readonly Firing[]>>;

@@ -13,8 +13,15 @@ interface NodeTimer extends NodeJS.Timeout {
   readonly _destroyed: boolean;
 }
 
+/** The handler's code that runs directly after one outcome or timer. */
+interface Turn {
+  /** Whether it follows an outcome and has made no call. Its timers are then delays, and not the timeouts of calls. */
+  isDelaying: boolean;
+}
+
 /** When a timer is due. The journal's clock may be virtual, and then stands still while the timer runs. */
 interface Due extends TimerKind {
+  readonly turn: Turn;
   readonly realMs: number;
   readonly at: number;
 }
@@ -54,8 +61,9 @@ export class HandlerTimers {
   readonly #timers = new Map<NodeTimer, Due>();
   #activeMs = performance.now();
   #firedAt = Number.NEGATIVE_INFINITY;
-  /** The origin of a timer that is set now. */
+  /** The `origin` of a timer that is set now. */
   #origin = 0;
+  #turn: Turn = { isDelaying: false };
   #scanBudget = 0;
 
   constructor(options: HandlerTimersOptions) {
@@ -73,7 +81,13 @@ export class HandlerTimers {
     return this.#listPending().length > 0;
   }
 
-  /** Whether a timer that counts has yet to fire, and has fired in an earlier pass before the outcomes that this one holds back. */
+  /** Whether a branch has received an outcome and awaits a timer that counts, such as a backoff, before its next call. */
+  get isDelayPending(): boolean {
+    const limitMs = this.#limitMs;
+    return this.#listPending().some(({ realMs, turn }) => turn.isDelaying && realMs <= limitMs);
+  }
+
+  /** Whether a timer that counts is pending, and the journal says that it fires before the next recorded outcome. */
   get isRepeatPending(): boolean {
     const limitMs = this.#limitMs;
     return this.#listExpected().some(({ realMs }) => realMs <= limitMs);
@@ -100,6 +114,7 @@ export class HandlerTimers {
   /** Call it before the call is open. */
   noteCall(): void {
     this.#scan({ hasContinued: true });
+    this.#turn.isDelaying = false;
     this.#activeMs = performance.now();
   }
 
@@ -107,15 +122,16 @@ export class HandlerTimers {
     this.#scan({ hasContinued: false });
     this.#activeMs = performance.now();
     this.#origin = this.#options.order.lastDelivered;
+    this.#turn = { isDelaying: true };
   }
 
   add(timer: NodeTimer): void {
     if (timer._repeat !== null || !watched.has(this)) return;
     this.#scan({ hasContinued: true });
-    this.#track(timer, { origin: this.#origin, delayMs: timer._idleTimeout });
+    this.#track(timer, { origin: this.#origin, delayMs: timer._idleTimeout, turn: this.#turn });
   }
 
-  /** Restarts the timers that the replay does not wait for. They may be the timeouts of calls that it holds back. */
+  /** Restarts the timers that the replay does not wait for. They may be the timeouts of calls whose recorded outcomes come later. */
   postponeOthers(): void {
     const expected = new Set(this.#listExpected());
     for (const [timer, due] of this.#timers) if (!expected.has(due)) this.#track(timer.refresh(), due);
@@ -126,9 +142,9 @@ export class HandlerTimers {
     return fired.selectExpected(this.#listPending(), order.firstHeld);
   }
 
-  #track(timer: NodeTimer, { origin, delayMs }: TimerKind): void {
+  #track(timer: NodeTimer, { origin, delayMs, turn }: TimerKind & Pick<Due, 'turn'>): void {
     const at = this.#options.journal.now() + delayMs;
-    this.#timers.set(timer, { origin, delayMs, realMs: performance.now() + delayMs, at });
+    this.#timers.set(timer, { origin, delayMs, turn, realMs: performance.now() + delayMs, at });
   }
 
   /** Leaves half of the time that the attempt had at the last activity. */
@@ -165,6 +181,7 @@ export class HandlerTimers {
       if (!(isOwn && timer._idleTimeout >= 0 && timer.hasRef() && due.realMs <= limitMs)) continue;
       this.#firedAt = Math.max(this.#firedAt, due.at);
       this.#origin = due.origin;
+      this.#turn = { isDelaying: false };
       fired.add(due, isNeeded ? order.lastDelivered : undefined);
     }
   }

@@ -14,15 +14,14 @@ import type { JournalEntries } from './journal-entries.ts';
 import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
 import { awaitNextCall } from './outside-steps.ts';
 import type { StepExecution } from './step-execution.ts';
-import type { Suspender } from './suspender.ts';
+import { pauseForDelays, type TimedPass } from './timer-pauses.ts';
 
 /** The members of `Replay` that an interruption uses. */
-export interface InterruptedPass {
+export interface InterruptedPass extends TimedPass {
   readonly journal: Journal;
   readonly entries: JournalEntries;
   readonly history: CallHistory;
   readonly order: OutcomeOrder;
-  readonly suspender: Suspender;
   readonly host: AttemptHost;
   readonly runningSteps: ReadonlySet<StepExecution>;
   readonly over: LazySignal;
@@ -33,8 +32,7 @@ export interface InterruptedPass {
   readonly isBehindJournal: boolean;
   readonly missingChange: string | undefined;
   readonly betweenCallsSince: number | undefined;
-  readonly pace: { pause(ms: number, signal: AbortSignal): Promise<void> };
-  pause(signal: AbortSignal, minMs: number): Promise<void>;
+  pause(signal: AbortSignal, minMs?: number): Promise<void>;
   reportLimits(): void;
   abortHandler(error: TaskError): void;
   abandonHandler(): void;
@@ -165,21 +163,23 @@ export class Interruption {
   }
 
   /**
-   * Whether the handler may be about to make another call: all held calls may be losers of a race, while the winning
-   * branch awaits something outside steps.
+   * Whether the handler may be about to make another call, because a branch awaits something outside steps. After the
+   * interruption, that call would count as a clean-up, and would run.
    */
   get #mayCallAgain(): boolean {
-    const { entries, calls, betweenCallsSince } = this.#replay;
+    const { entries, calls, betweenCallsSince, timers } = this.#replay;
     const recorded = entries.find(INTERRUPTION);
-    return betweenCallsSince !== undefined && (recorded === undefined || calls < Number(recorded.value ?? 0));
+    const isBetweenCalls = betweenCallsSince !== undefined || timers.isDelayPending;
+    return isBetweenCalls && (recorded === undefined || calls < Number(recorded.value ?? 0));
   }
 
   /** Resolves to false if the handler makes no call in time, so that the branch has probably ended. */
   async #awaitProgress(): Promise<boolean> {
     const replay = this.#replay;
-    const { betweenCallsSince: since = 0, calls, suspender, host, journal, order, pace, over } = replay;
+    const { betweenCallsSince: since = 0, calls, suspender, host, journal, order, pace, over, timers } = replay;
+    if (timers.isDelayPending) return pauseForDelays(replay, over.signal).then(() => true);
     const limitMs = Math.min(suspender.idleMs, host.graceMs);
-    const hasProgressed = () => replay.calls > calls || replay.betweenCallsSince !== since;
+    const hasProgressed = () => replay.calls > calls || replay.betweenCallsSince !== since || timers.isDelayPending;
     const pause = new AbortController();
     const unsubscribe = onAbort(over.signal, () => pause.abort());
     let isOverdue = false;

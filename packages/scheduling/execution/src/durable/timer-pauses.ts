@@ -1,4 +1,4 @@
-/* The pauses of a replay that a handler's plain timers extend. See ADR 94. */
+/* The pauses of a pass that a handler's plain timers extend. See ADR 94. */
 import type { HandlerTimers } from './handler-timers.ts';
 import type { Journal } from './journal.ts';
 import type { Suspender } from './suspender.ts';
@@ -15,12 +15,12 @@ export interface TimedPass {
   stop(): void;
 }
 
-/** How often a replay restarts the other timers, while it waits for one that has fired before. */
-export const POSTPONE_EVERY_MS = 100;
+/** How often a pass checks the timers that it waits for. A replay restarts the others at the same interval. */
+export const CHECK_EVERY_MS = 100;
 
 /**
- * Gives the handler time to reach a recorded call, which may be behind timers that have fired before the held outcomes. Other
- * timers do not fire meanwhile, so a call whose outcome is held back does not time out.
+ * Gives the handler time to reach the call whose recorded outcome is next. That call may be behind a timer that has fired
+ * in an earlier pass. Other timers do not fire meanwhile, so a call with a later outcome does not time out.
  */
 export async function pauseForRepeatedTimers(pass: TimedPass, signal: AbortSignal): Promise<void> {
   const { pace, timers } = pass;
@@ -29,13 +29,21 @@ export async function pauseForRepeatedTimers(pass: TimedPass, signal: AbortSigna
       // A draining worker must not wait, and must not deliver the later outcomes first.
       if (pass.isHandingOver) return pass.stop();
       timers.postponeOthers();
-      await pace.pause(POSTPONE_EVERY_MS, signal);
+      await pace.pause(CHECK_EVERY_MS, signal);
     }
     if (!signal.aborted) await pass.pause(signal);
   } while (!signal.aborted && timers.isRepeatPending);
 }
 
-/** Waits for every timer, even one that may be the timeout of a held call. It is for a pass that would otherwise end. */
+/** Lets each branch that awaits a delay reach its next call. A draining worker leaves that to the next pass. */
+export async function pauseForDelays(pass: TimedPass, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted && pass.timers.isDelayPending) {
+    if (pass.isHandingOver) return pass.stop();
+    await pass.pace.pause(CHECK_EVERY_MS, signal);
+  }
+}
+
+/** Waits for every timer, even one that may be the timeout of an open call. It is for a pass that would otherwise end. */
 export async function pauseForAllTimers(pass: TimedPass, signal: AbortSignal): Promise<void> {
   const { pace, timers, suspender, journal } = pass;
   await pass.pause(signal);

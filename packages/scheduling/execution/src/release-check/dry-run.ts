@@ -14,7 +14,7 @@ import type { Journal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { Pace, Replay } from '../durable/replay.ts';
 import { listSkipped } from '../durable/skipped-outcomes.ts';
-import { POSTPONE_EVERY_MS } from '../durable/timer-pauses.ts';
+import { CHECK_EVERY_MS } from '../durable/timer-pauses.ts';
 import { runAsAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
@@ -127,7 +127,7 @@ export class DryRun {
     const timers = this.#pass?.timers;
     if (timers?.isRepeatPending !== true) return false;
     timers.postponeOthers();
-    await sleep(POSTPONE_EVERY_MS);
+    await sleep(CHECK_EVERY_MS);
     return true;
   }
 

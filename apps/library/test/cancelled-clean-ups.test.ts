@@ -161,6 +161,68 @@ describe('the error of a cancelled task names the failure that began its clean-u
   });
 });
 
+describe('the error of a task that is cancelled during a wait', () => {
+  const retry: Flow = async (context) => {
+    for (const attempt of [1, 2]) {
+      try {
+        return await context.step(`ticket ${attempt}`, attempt === 1 ? jam : nothing, { retries: 0 });
+      } catch {}
+    }
+  };
+  const fallBack: Flow = async (context) => {
+    try {
+      await failStep(context);
+    } catch {
+      await context.step('mail', nothing);
+    }
+  };
+  const ignore: Flow = (context) => failStep(context).catch(nothing);
+  const pack: Flow = ({ step }) => step('pack', nothing);
+  const waits: [string, Flow][] = [
+    ['a signal wait', ({ waitForSignal }) => waitForSignal('go')],
+    ['a sleep', ({ sleep }) => sleep('nap', '1d')],
+    ['a sleep until a time', ({ sleepUntil }) => sleepUntil('nap', Date.now() + 86_400_000)],
+  ];
+  const cancel = async (flow: Flow) => (await run(flow, { cancelAfter: '1h' })).error?.message;
+
+  describe.each(waits)('such as %s', (_, wait) => {
+    test.each<[string, Flow]>([
+      ['retried in a parallel branch', (context) => Promise.allSettled([retry(context), pack(context)])],
+      ['replaced with a fallback', fallBack],
+      ['ignored', ignore],
+    ])('omits a failure that the handler has %s', async (_, recover) => {
+      const message = await cancel(async (context) => {
+        try {
+          await recover(context);
+          await wait(context);
+        } finally {
+          await unlock(context);
+        }
+      });
+      expect(message).toBe('The task was cancelled');
+    });
+
+    const cleanUp: Flow = async (context) => {
+      try {
+        await failStep(context);
+      } finally {
+        await wait(context);
+      }
+    };
+    const work: Flow = async (context) => {
+      await context.sleep('delay', '1m');
+      await pack(context);
+    };
+
+    test.each<[string, Flow]>([
+      ['alone', cleanUp],
+      ['beside a branch that has continued', (context) => Promise.all([cleanUp(context), work(context)])],
+    ])('names the failure whose block waits %s', async (_, flow) => {
+      expect(await cancel(flow)).toContain('the printer is jammed');
+    });
+  });
+});
+
 describe('the error says that a clean-up did not complete', () => {
   const options = { cancelAfter: undefined, retries: 0 };
 

@@ -71,6 +71,8 @@ export class CallHistory {
   readonly #failures: PastCall[] = [];
   readonly #waits: PastCall[] = [];
   readonly #childWaits: TracedCall[] = [];
+  /** The sleeps and signal waits that follow a failure. Only `cleanUpCause` needs their places. */
+  readonly #waitTraces = new Map<PastCall, Trace>();
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
   readonly #places = new Map<PastCall, CallPlace>();
@@ -121,7 +123,33 @@ export class CallHistory {
   get cleanUpCause(): unknown {
     const end = this.#interruptedAt || this.#time;
     const failures = this.#listRejections(this.#findLastWorkTime()).filter(({ endedAt = 0 }) => endedAt <= end);
-    return (failures.findLast((call) => !this.isInBlock(call)) ?? failures[0])?.errors?.[0];
+    const unresolved = this.#filterUnresolved(failures, end);
+    return (unresolved.findLast((call) => !this.isInBlock(call)) ?? unresolved[0])?.errors?.[0];
+  }
+
+  /**
+   * Leaves out the failures that a call outside blocks has followed, such as a retry or a later wait. That call may belong
+   * to another branch, so a failure stays if a block has made a call in between that is still open at `end`.
+   *
+   * @param failures oldest first
+   */
+  #filterUnresolved(failures: readonly PastCall[], end: number): readonly PastCall[] {
+    const since = failures[0]?.endedAt ?? Number.POSITIVE_INFINITY;
+    const waits = [...this.#waitTraces].map(([call, trace]) => ({ ...call, trace }));
+    // A wait for a child has no end of its own here, so it never counts as open.
+    const childWaits = this.#childWaits.map((wait) => ({ ...wait, endedAt: wait.startedAt }));
+    const later = [...[...this.#calls].filter(isWork), ...waits, ...childWaits]
+      .filter(({ startedAt }) => startedAt >= since && startedAt <= end)
+      .sort((a, b) => a.startedAt - b.startedAt)
+      .map(({ trace, startedAt, endedAt = Number.POSITIVE_INFINITY }) => ({
+        startedAt,
+        isOrdinary: trace === undefined || !isBlock(findPlace(trace)),
+        isOpen: endedAt > end,
+      }));
+    return failures.filter(({ endedAt = 0 }) => {
+      const next = later.find(({ startedAt, isOrdinary, isOpen }) => startedAt >= endedAt && (isOrdinary || isOpen));
+      return next?.isOrdinary !== true;
+    });
   }
 
   #listRejections(since: number): readonly PastCall[] {
@@ -147,8 +175,7 @@ export class CallHistory {
   }
 
   isInBlock(call: PastCall): boolean {
-    const place = this.findPlace(call);
-    return place === 'clean-up' || place === 'catch';
+    return isBlock(this.findPlace(call));
   }
 
   /** Whether the call stands in code that handles a failure, or follows the interruption. */
@@ -229,6 +256,7 @@ export class CallHistory {
       trace,
     };
     if (isWork(call)) this.#calls.add(call);
+    if ((isSleep || wait !== undefined) && call.lastFailure !== undefined) this.#waitTraces.set(call, captureTrace());
     if (wait !== undefined) this.#waits.push(call);
     else if (!isSleep && !isChange) this.#openWork.add(call);
     return call;
@@ -402,6 +430,10 @@ export class CallHistory {
 
 function findLastStart(calls: readonly PastCall[]): number {
   return calls.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
+}
+
+function isBlock(place: CallPlace): boolean {
+  return place === 'clean-up' || place === 'catch';
 }
 
 function isWork({ step, child }: PastCall): boolean {

@@ -3,6 +3,7 @@ import type { JournalEntry } from '@reeve/tasks';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
 import { isInterrupted, type WaitRequest } from './durable-waits.ts';
+import type { PastCall } from './past-call.ts';
 import type { Replay } from './replay.ts';
 import { Interest, WaitPromise } from './wait-promise.ts';
 
@@ -11,6 +12,11 @@ interface WaitCall {
   /** For the error about an invalid name. */
   readonly example: string;
   readonly interest?: Interest | undefined;
+}
+
+interface SleepCall extends WaitCall {
+  readonly call: PastCall;
+  readonly trace?: Error;
 }
 
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
@@ -41,9 +47,8 @@ export function createWaitMembers(replay: Replay): WaitMembers {
     return replay.track('wait', run, interest);
   };
   /** A sleep without `trace` has a fixed end, which no retry can move. */
-  const sleep = ({ name, example, trace }: WaitCall & { readonly trace?: Error }, toRequest: () => WaitRequest) => {
+  const sleep = ({ name, example, call, trace }: SleepCall, toRequest: () => WaitRequest) => {
     const interest = new Interest();
-    const call = history.begin({ isSleep: true });
     const { timeoutSleeps, losers } = replay.waits;
     const run = async () => {
       if (trace !== undefined) timeoutSleeps.begin(name, { call, interest, trace });
@@ -67,11 +72,15 @@ export function createWaitMembers(replay: Replay): WaitMembers {
     return signal && { name: signal.name, payload: signal.payload };
   };
   return {
-    sleep: (name, duration) =>
-      sleep({ name, example: "sleep('trial', '14d')", trace: new Error() }, () => toSleepRequest(name, duration)),
+    sleep: (name, duration) => {
+      const call = history.begin({ isSleep: true });
+      const toRequest = () => toSleepRequest(name, duration);
+      return sleep({ name, example: "sleep('trial', '14d')", call, trace: new Error() }, toRequest);
+    },
     sleepUntil: (name, time) => {
+      const call = history.begin({ isSleep: true });
       const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
-      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)" }, toRequest);
+      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)", call }, toRequest);
     },
     waitForSignal: (name, options: SignalWaitOptions = {}) => {
       const interest = new Interest();

@@ -109,12 +109,15 @@ export class ProxyHandler {
         const run = this.#toFunction(id);
         return atSite(call.site, () => context.step(name, run, options));
       }
+      // A worker reports no site for a wait, and the stack of this process says nothing about its handler.
       case 'sleep':
-        return 'until' in call
-          ? context.sleepUntil(name, call.until as number)
-          : context.sleep(name, call.duration as number);
+        return atSite(undefined, () =>
+          'until' in call
+            ? context.sleepUntil(name, call.until as number)
+            : context.sleep(name, call.duration as number),
+        );
       case 'signal':
-        return context.waitForSignal(name, { ...call.options });
+        return atSite(undefined, () => context.waitForSignal(name, { ...call.options }));
       case 'changed':
         return atSite(call.site, () => context.changed(name, { ...call.options }));
       case 'submit':

@@ -29,6 +29,20 @@ test('reeve init writes one directory per machine, with secrets readable only by
   expect(open).toEqual([]);
 }, 60_000);
 
+test('reeve init --update advises a restore with --restore, and otherwise a change of members', async () => {
+  const directory = join(temporaryDirectory(), 'cluster');
+  const update = async (...args: readonly string[]) => {
+    const updated = new TestProcess(reeve('init', directory, '--update', ...args), {});
+    expect(await updated.exited).toMatchObject({ code: 0 });
+    return updated.stdout;
+  };
+  await init(directory, 'a,b,c');
+  expect(await update('--hosts', 'a,b,d')).toContain('run "reeve cluster add"');
+  expect(await update('--restore', '--hosts', 'x,y,z')).toBe(
+    `Updated ${directory}. Copy the files to the new hosts, and restore the same backup on each before you start them.\n`,
+  );
+}, 60_000);
+
 test.each([
   ['a non-empty directory', 'a,b,c', { code: 5, stderr: /empty/ }],
   ['a duplicate machine', 'a,b,a', { code: 2, stderr: /twice/ }],

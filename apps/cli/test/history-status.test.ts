@@ -1,0 +1,26 @@
+import { expect, jest, test } from '@jest/globals';
+import { MembershipReader } from '@reeve/sdk/following';
+import { HistoryStore } from '@reeve/task-store';
+import type { Context } from '../src/context.ts';
+import { resolveSettings } from '../src/settings.ts';
+import { captureOutput } from './capture-output.ts';
+
+jest.unstable_mockModule('../src/context.ts', () => ({
+  withClient: (_: Context, work: (client: object) => unknown) => work({}),
+}));
+const { showHistoryStatus } = await import('../src/commands/cluster/history-status.ts');
+
+async function showStatus(awaitingBlob: readonly string[]): Promise<string> {
+  const state = { servers: [], token: undefined, problem: undefined, gaps: [] };
+  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue(state);
+  jest.spyOn(MembershipReader.prototype, 'workers').mockResolvedValue([{ record: { awaitingBlob } }] as never);
+  const { output, written } = captureOutput();
+  const { signal } = new AbortController();
+  await showHistoryStatus({ settings: resolveSettings({}, {}), output, stop: signal, signal });
+  return written.stdout;
+}
+
+test('history status lists the tasks that await a blob under that label, if there are any', async () => {
+  expect(await showStatus(['first', 'second'])).toMatch(/^Awaiting a blob +first\n +second$/m);
+  expect(await showStatus([])).not.toContain('Awaiting a blob');
+});

@@ -1,18 +1,26 @@
-import { type BarStream, type Progress, showProgress } from '../output/progress.ts';
+import type { Output } from '../output/output.ts';
+import { type BarStream, type Progress, showProgress, showProgressLines } from '../output/progress.ts';
 
 /** Shows one progress bar for each stage of a backup or restore. */
 export class StageProgress {
   readonly #stream: BarStream;
+  readonly #output: Pick<Output, 'note'> | undefined;
   #bar: Progress | undefined;
 
-  constructor(stream?: BarStream) {
+  /** @param output gets lines in place of the bars if there is no stream */
+  constructor(stream?: BarStream, output?: Pick<Output, 'note'>) {
     this.#stream = stream;
+    this.#output = output;
   }
 
   /** @param total 0 if it is unknown */
   begin(label: string, total = 0): void {
     this.stop();
-    this.#bar = showProgress({ label, total, stream: this.#stream });
+    const [stream, output] = [this.#stream, this.#output];
+    this.#bar =
+      stream === undefined && output !== undefined
+        ? showProgressLines(label, output)
+        : showProgress({ label, total, stream });
   }
 
   advance(count: number): void {

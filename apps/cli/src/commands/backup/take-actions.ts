@@ -36,7 +36,7 @@ export async function backUp(context: Context, raw: RawBackup): Promise<ExitCode
 async function backUpOnce(context: Context, repository: Repository, { history, keep }: RawBackup): Promise<ExitCode> {
   const { output, signal } = context;
   const { takeBackup } = await import('../../backup/create/take-backup.ts');
-  const progress = new StageProgress(barStream(output));
+  const progress = new StageProgress(barStream(output), output);
   const { manifest, copiedBytes } = await takeBackup(context, { repository, history, progress })
     .finally(() => progress.stop())
     .catch(async (error: unknown) => {

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { AccessRules } from '@reeve/access';
 import { Client } from '@reeve/client';
+import { FleetPaths } from '@reeve/fleets';
 import { type MasterOptions, runMaster } from '@reeve/master';
 import { JournalStore, PrimaryStore, recordWorkerStop, TaskChangesStore, UniqueStore } from '@reeve/task-store';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
@@ -20,6 +21,18 @@ beforeAll(async () => {
 function stage(): Promise<Stage> {
   nth += 1;
   return Stage.open(coordinator, `/fleet-${nth}`);
+}
+
+function createSession(client: Client, root: string): MasterSession {
+  return new MasterSession({
+    client,
+    access: new AccessRules(),
+    settings: completeOptions({ connect: coordinator.address, root }),
+    onRole: () => {},
+    namespace: 'default',
+    equals: () => 'spread',
+    runExclusive: (work) => work(),
+  });
 }
 
 describe('primary', () => {
@@ -56,15 +69,7 @@ describe('primary', () => {
 
   test('starts no term if it is stopped while it takes over', async () => {
     const { client, layout } = await stage();
-    const session = new MasterSession({
-      client,
-      access: new AccessRules(),
-      settings: completeOptions({ connect: coordinator.address, root: layout.root }),
-      onRole: () => {},
-      namespace: 'default',
-      equals: () => 'spread',
-      runExclusive: (work) => work(),
-    });
+    const session = createSession(client, layout.root);
     const { takeOver } = PrimaryStore;
     const spy = jest.spyOn(PrimaryStore, 'takeOver').mockImplementation(async (...args) => {
       await session.stop();
@@ -75,6 +80,25 @@ describe('primary', () => {
     spy.mockRestore();
     expect(session.report().term).toBeUndefined();
     await session.leave();
+  });
+
+  test('sends the independent reads of a takeover without waiting for a reply', async () => {
+    const { client, layout } = await stage();
+    const session = createSession(client, layout.root);
+    const wanted = [layout.batches, new FleetPaths(layout.root).folder('hosts'), layout.counts, layout.restored];
+    const inFlight = new Set<string>();
+    let inFlightMax = 0;
+    const multiRead = client.multiRead.bind(client);
+    jest.spyOn(client, 'multiRead').mockImplementation((parts, options) => {
+      const path = parts[0]?.path ?? '';
+      if (wanted.includes(path)) inFlight.add(path);
+      inFlightMax = Math.max(inFlightMax, inFlight.size);
+      return multiRead(parts, options).finally(() => inFlight.delete(path));
+    });
+    await session.start();
+    await eventually(async () => session.report().role === 'primary', { what: 'the term has begun' });
+    await session.leave();
+    expect(inFlightMax).toBe(wanted.length);
   });
 
   test('embeds the spec in the assignment', async () => {

@@ -353,15 +353,16 @@ export class MasterSession {
     };
     const store = await PrimaryStore.takeOver(this.#client, takeOver);
     const takenOverAt = this.#settings.clock.now();
-    const batches = await readBatches(this.#client, this.#layout);
-    const [drained, failures] = await Promise.all([
-      readDrainedHosts(this.#client, this.#layout.root),
-      readHandlerFailures(this.#client, this.#layout),
-    ]);
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;
-    const restore = await RestoreGuard.open({ ...parts, cluster: this.#cluster, logger, onCount: this.#onCount });
+    // Sent together, because each round trip waits behind the bulk reads of the other namespaces.
+    const [batches, drained, failures, restore] = await Promise.all([
+      readBatches(this.#client, this.#layout),
+      readDrainedHosts(this.#client, this.#layout.root),
+      readHandlerFailures(this.#client, this.#layout),
+      RestoreGuard.open({ ...parts, cluster: this.#cluster, logger, onCount: this.#onCount }),
+    ]);
     const retention = await this.#chooseRetention();
     await this.#preloader?.scanned;
     // If the connection was lost meanwhile, the next reconciliation starts the term.

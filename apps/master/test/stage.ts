@@ -176,7 +176,7 @@ export const record: WorkerRecord = {
   startedAt: 0,
 };
 
-async function openClient(servers: string): Promise<Client> {
+export async function openClient(servers: string): Promise<Client> {
   const client = await connect({ servers, sessionTimeoutMs: SESSION_MS });
   atTestEnd(() => client.close());
   return client;

@@ -57,7 +57,7 @@ import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
 import { chooseFamilyBytes, chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
-import { checkCapacity } from '../scheduling/server-capacity.ts';
+import { inspectServer } from '../scheduling/server-capacity.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
@@ -433,10 +433,10 @@ export class MasterSession {
   }
 
   async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits> & { readonly retainFamilyBytes: number }> {
-    const { server } = this.#watcher;
+    const suggested = this.#watcher.server;
     const { maxBacklogs } = this.#limits;
-    const query = { client: this.#client, layout: this.#layout, server, maxBacklogs, logger: this.#settings.logger };
-    const capacityBytes = await checkCapacity(query);
+    const query = { client: this.#client, layout: this.#layout, suggested, maxBacklogs, logger: this.#settings.logger };
+    const { server, capacityBytes } = await inspectServer(query);
     const retainFamilyBytes = chooseFamilyBytes(server, capacityBytes);
     return { ...chooseRetentionLimits(this.#settings, server, capacityBytes), retainFamilyBytes };
   }

@@ -72,8 +72,8 @@ export class ClusterWatcher {
   }
 
   /**
-   * Only Reeve's coordinator sends a znode's content with its event. The result is reliable once this master has taken
-   * over, because that write causes such an event.
+   * Only Reeve's coordinator sends a znode's content with its event. The write of a takeover causes such an event,
+   * unless the connection is busy, so the result can wrongly be `zookeeper`.
    */
   get server(): ServerKind {
     return this.#server;

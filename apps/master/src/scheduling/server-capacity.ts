@@ -4,21 +4,32 @@ import { readBounds, readCapacityBytes } from '@reeve/task-store';
 import { type Backlogs, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import type { ServerKind } from './retention-limits.ts';
 
-export interface CapacityQuery {
+export interface ServerQuery {
   readonly client: Coordination;
   readonly layout: Layout;
-  readonly server: ServerKind;
+  /** What the watch events suggest. It decides only if the capacity is hidden, as it is behind a chroot. */
+  readonly suggested: ServerKind;
   readonly maxBacklogs: Backlogs;
   readonly logger: Logger;
 }
 
+export interface ServerFacts {
+  readonly server: ServerKind;
+  readonly capacityBytes: number | undefined;
+}
+
 /**
- * Returns the coordinators' capacity in bytes, if it is known. ZooKeeper does not know its own and accepts writes until
- * it runs out of memory, so a namespace that nothing else bounds gets a warning.
+ * Only Reeve's coordinators state their capacity. ZooKeeper accepts writes until it runs out of memory, so a namespace
+ * that nothing else bounds gets a warning.
  */
-export async function checkCapacity(query: CapacityQuery): Promise<number | undefined> {
-  const { client, layout, server, maxBacklogs, logger } = query;
-  if (server === 'reeve') return readCapacityBytes(client);
+export async function inspectServer(query: ServerQuery): Promise<ServerFacts> {
+  const capacityBytes = await readCapacityBytes(query.client);
+  const server = capacityBytes === undefined ? query.suggested : 'reeve';
+  if (server === 'zookeeper') await warnIfUnbounded(query);
+  return { server, capacityBytes };
+}
+
+async function warnIfUnbounded({ client, layout, maxBacklogs, logger }: ServerQuery): Promise<void> {
   const { tasks, bytes } = await readBounds(client, layout.root);
   const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
   // The default namespace cannot have a quota.
@@ -29,5 +40,4 @@ export async function checkCapacity(query: CapacityQuery): Promise<number | unde
       'the namespace has no quota, so a backlog can exhaust the memory of ZooKeeper',
     );
   }
-  return undefined;
 }

@@ -1,4 +1,5 @@
 /* The timers here are real, and longer than the engine's pause, because they are the subject. */
+import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
@@ -200,6 +201,28 @@ describe('a cancellation beside an open wait', () => {
     // Waiting for every round up to the limit for timers would take 120.
     expect(rounds).toBeLessThan(60);
   });
+});
+
+test.each([
+  ['alone', false],
+  ['beside an open wait', true],
+])('a cancelled step is undone behind a timer that listens to the abort signal, %s', async (_, isParallel) => {
+  const cancellation = new AbortController();
+  const refund = jest.fn();
+  const flow: Flow = async (act, { step, signal, waitForSignal }) => {
+    const charge = ({ signal: stopped }: { signal: AbortSignal }) => {
+      setImmediate(() => cancellation.abort());
+      return once(stopped, 'abort').then(() => stopped.throwIfAborted());
+    };
+    const pay = async () => {
+      await act('reserve');
+      await wait(LONGER_THAN_PAUSE_MS, undefined, { signal });
+      await step('charge', charge, { undo: () => void refund() });
+    };
+    await Promise.all([pay(), isParallel && waitForSignal('paid')]);
+  };
+  expect(await run(flow, { signal: cancellation.signal })).toMatchObject({ outcome: 'cancelled' });
+  expect(refund).toHaveBeenCalledTimes(1);
 });
 
 describe('a race that a timer has won', () => {

@@ -9,12 +9,13 @@ import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import type { CallHistory } from './call-history.ts';
 import { ABORTED, toInterrupted } from './durable-waits.ts';
+import { pauseUntil } from './gate.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
 import { awaitNextCall } from './outside-steps.ts';
 import type { StepExecution } from './step-execution.ts';
-import { pauseForDelays, type TimedPass } from './timer-pauses.ts';
+import { pauseForDelays, pauseForRepeatedTimers, type TimedPass } from './timer-pauses.ts';
 
 /** The members of `Replay` that an interruption uses. */
 export interface InterruptedPass extends TimedPass {
@@ -56,6 +57,7 @@ export class Interruption {
   readonly #order = deferred<number>();
   #held = 0;
   #isBegun = false;
+  #aborting: Promise<void> | undefined;
 
   constructor(replay: InterruptedPass) {
     this.#replay = replay;
@@ -134,14 +136,32 @@ export class Interruption {
     return hasCalledSince || history.mayBeCleaningUp;
   }
 
-  async #abortSignal(): Promise<void> {
-    const { entries, order } = this.#replay;
-    const recorded = entries.find(ABORT)?.order;
+  #abortSignal(): Promise<void> {
+    const { order: recorded, value: calls = 0 } = this.#replay.entries.find(ABORT) ?? {};
+    const takeTurn = () =>
+      recorded === undefined ? this.#takeTurn(ABORT) : this.#replayAbort(recorded, Number(calls));
+    this.#aborting ??= takeTurn().then(() => this.#replay.abortHandler(this.#reason));
+    return this.#aborting;
+  }
+
+  /**
+   * Resolves when the handler has made the `calls` that preceded the recorded abort. A timer or request in front of one of
+   * them may listen to the signal, and the replay would then miss that call and its undo.
+   */
+  async #replayAbort(recorded: number, calls: number): Promise<void> {
+    const replay = this.#replay;
+    const { order, suspender } = replay;
     // An unrecorded number before it belongs to an inferred outcome, which comes first, or to a write that was lost.
-    if (recorded !== undefined)
-      await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked || order.isHeldUpBy(recorded));
-    await this.#takeTurn(ABORT);
-    this.#replay.abortHandler(this.#reason);
+    await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked || order.isHeldUpBy(recorded));
+    const turn = order.claim(recorded);
+    if (replay.calls < calls) await turn.reach();
+    const pause = (signal: AbortSignal) => pauseForRepeatedTimers(replay, signal);
+    for (let made = -1; made < replay.calls && replay.calls < calls; ) {
+      made = replay.calls;
+      if (replay.openCalls === 0) await awaitNextCall(replay);
+      else await suspender.work(() => pauseUntil(replay, () => replay.calls > made, pause));
+    }
+    await turn.wait();
   }
 
   async #interrupt(): Promise<void> {

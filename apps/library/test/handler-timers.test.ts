@@ -225,6 +225,38 @@ test.each([
   expect(refund).toHaveBeenCalledTimes(1);
 });
 
+describe('a cancellation that aborts a timer through the signal', () => {
+  function runCancelled(onAbort: 'throw' | 'continue', parallel?: Flow) {
+    const cancellation = new AbortController();
+    const flow: Flow = async (act, context) => {
+      const pay = async () => {
+        await act('reserve');
+        setImmediate(() => cancellation.abort());
+        const timer = wait(30_000, undefined, { signal: context.signal });
+        await (onAbort === 'throw' ? timer : timer.catch(() => {}));
+        await act('charge');
+      };
+      try {
+        await Promise.all([pay(), parallel?.(act, context)]);
+      } finally {
+        await act('release');
+        await act('notify');
+      }
+    };
+    return run(flow, { signal: cancellation.signal });
+  }
+  const slowStep: Flow = (_, { step }) => step('slow', ({ signal }) => wait(30_000, undefined, { signal }));
+
+  test.each([
+    ['alone', 'throw', undefined],
+    ['beside a running step', 'throw', slowStep],
+    ['and no other step, if the branch continues', 'continue', slowStep],
+  ] as const)('runs the whole finally block %s', async (_, onAbort, parallel) => {
+    const ended = await runCancelled(onAbort, parallel);
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['reserve', 'release', 'notify'] });
+  });
+});
+
 describe('a race that a timer has won', () => {
   /** The timer takes longer than a pause, and the rival's outcome is there at once in the replay. */
   const race =

@@ -399,24 +399,22 @@ interface Services {
 }
 
 function createMembers(replay: Replay, { steps, changes, openChildren }: Services): DurableMembers {
-  const { history } = replay;
+  const { history, interruption } = replay;
   const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
     step: (name, run, options) => {
       const past = history.begin({ step: name, work: run });
-      return replay.expose(
-        replay.track('work', (call) => steps.run(call, { name, run, options, past })),
-        past,
-      );
+      const step = (call: Call) => steps.run(call, { name, run, options, past });
+      return replay.expose(replay.track('work', interruption.sparingCleanUp(past, step)), past);
     },
     submit: (handler: SubmittedHandler, payload, options: { readonly childKey: string } | undefined) => {
       const work = typeof handler === 'string' ? handler : handler?.name;
       const past = history.begin({ child: String(options?.childKey), work });
       const submit = (call: Call) => {
-        if (!call.isCancellable && history.continuesBatch(past)) return replay.interruption.hold(call);
+        if (!call.isCancellable && history.continuesBatch(past)) return interruption.hold(call);
         const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given, past });
         return (options && replay.repeatedCleanUps?.submit(past, options, send)) ?? send(options);
       };
-      return replay.expose(replay.track('work', submit), past);
+      return replay.expose(replay.track('work', interruption.sparingCleanUp(past, submit)), past);
     },
     all: (items) => {
       const past = history.begin();

@@ -14,6 +14,7 @@ import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
 import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
 import { awaitNextCall } from './outside-steps.ts';
+import type { PastCall } from './past-call.ts';
 import type { StepExecution } from './step-execution.ts';
 import { pauseForDelays, pauseForRepeatedTimers, type TimedPass } from './timer-pauses.ts';
 
@@ -58,6 +59,8 @@ export class Interruption {
   #held = 0;
   #isBegun = false;
   #aborting: Promise<void> | undefined;
+  /** The number of the abort of `context.signal` in the order of outcomes, if that preceded the interruption. */
+  #abortOrder: number | undefined;
 
   constructor(replay: InterruptedPass) {
     this.#replay = replay;
@@ -112,11 +115,27 @@ export class Interruption {
       // While a change is missing, a new call may be its old branch. An entry would let a retry run it.
       if (entry?.state === 'pending' && (missingChange === undefined || entries.find(entry.name) !== undefined))
         await suspender.work(() => entries.record(toInterrupted(entry, journal.now())));
-      this.#held += 1;
-      order.notify();
-    }
-    await order.claim(call.isCancellable ? await this.#order.promise : UNNUMBERED, call.index).wait();
+      await this.#awaitDelivery(call);
+    } else await order.claim(UNNUMBERED, call.index).wait();
     throw new ReeveError({ code: ABORTED.code }, this.limit?.message ?? ABORTED.message);
+  }
+
+  /**
+   * Wraps a step or submit that the handler is calling now. If the abort of `context.signal` has just thrown its branch into a
+   * `catch` or `finally` block, that branch has had its interruption. The call then waits for the others, and runs as a clean-up.
+   */
+  sparingCleanUp<T>(past: PastCall, run: (call: Call) => Promise<T>): (call: Call) => Promise<T> {
+    const { order, history } = this.#replay;
+    const followsAbort = order.lastDelivered === this.#abortOrder && order.isReacting && !this.#delivered.aborted;
+    if (!(followsAbort && history.isInBlock(past))) return run;
+    return (call) => this.#awaitDelivery(call).then(() => run({ ...call, isCancellable: false }));
+  }
+
+  async #awaitDelivery({ index }: Call): Promise<void> {
+    const { order } = this.#replay;
+    this.#held += 1;
+    order.notify();
+    await order.claim(await this.#order.promise, index).wait();
   }
 
   get #reason(): TaskError {
@@ -140,7 +159,10 @@ export class Interruption {
     const { order: recorded, value: calls = 0 } = this.#replay.entries.find(ABORT) ?? {};
     const takeTurn = () =>
       recorded === undefined ? this.#takeTurn(ABORT) : this.#replayAbort(recorded, Number(calls));
-    this.#aborting ??= takeTurn().then(() => this.#replay.abortHandler(this.#reason));
+    this.#aborting ??= takeTurn().then(() => {
+      this.#abortOrder = this.#replay.order.lastDelivered;
+      this.#replay.abortHandler(this.#reason);
+    });
     return this.#aborting;
   }
 

@@ -175,6 +175,26 @@ describe('a cancellation beside an open wait', () => {
     expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'label', 'release'] });
   });
 
+  test.each([
+    ['listens to the abort signal', 30_000, true],
+    ['ignores the abort signal', 500, false],
+  ])('runs the finally block behind a timer that %s', async (_, delayMs, isListening) => {
+    const ended = await runCancelled((act, { waitForSignal, signal }, cancel) => {
+      const hold = async () => {
+        try {
+          await act('lock');
+          cancel();
+          await wait(delayMs, undefined, { signal: isListening ? signal : undefined });
+        } finally {
+          await act('unlock');
+        }
+        await act('ship');
+      };
+      return [waitForSignal('paid'), hold(), act('quote').then(() => wait(1_000).then(() => act('charge')))];
+    });
+    expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['lock', 'quote', 'unlock', 'release'] });
+  });
+
   test('does not wait for the timeout of a call', async () => {
     const timeOut = jest.fn();
     const ended = await runCancelled((act, { waitForSignal }, cancel) => [
@@ -222,6 +242,43 @@ test.each([
     await Promise.all([pay(), isParallel && waitForSignal('paid')]);
   };
   expect(await run(flow, { signal: cancellation.signal })).toMatchObject({ outcome: 'cancelled' });
+  expect(refund).toHaveBeenCalledTimes(1);
+});
+
+test('a cancelled handler is not abandoned in a delay', async () => {
+  const cancellation = new AbortController();
+  const flow: Flow = async (act) => {
+    try {
+      await act('quote');
+      setImmediate(() => cancellation.abort());
+      await wait(2 * LONGER_THAN_PAUSE_MS);
+      await act('charge');
+    } finally {
+      await act('release');
+    }
+  };
+  const ended = await run(flow, { signal: cancellation.signal });
+  expect(ended).toMatchObject({ outcome: 'cancelled', effects: ['quote', 'release'] });
+});
+
+test('a cancellation in a replay undoes the unfinished step behind a timer that listens to the abort signal', async () => {
+  const cancellation = new AbortController();
+  const refund = jest.fn();
+  const flow: Flow = async (act, { step, signal }) => {
+    const label = ({ signal: stopped }: { signal: AbortSignal }) => {
+      setImmediate(() => cancellation.abort());
+      return wait(30_000, undefined, { signal: stopped });
+    };
+    const pay = async () => {
+      await act('reserve');
+      await wait(500, undefined, { signal });
+      await step('charge', () => {}, { undo: () => void refund() });
+    };
+    await Promise.allSettled([pay(), step('label', label)]);
+  };
+  const charge = { name: 'charge', kind: 'step', state: 'pending', undoable: true, startedAt: 2 } as const;
+  const ended = await run(flow, { steps: [toStep('reserve', 1), charge], signal: cancellation.signal });
+  expect(ended.outcome).toBe('cancelled');
   expect(refund).toHaveBeenCalledTimes(1);
 });
 

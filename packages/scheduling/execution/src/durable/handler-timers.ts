@@ -125,6 +125,11 @@ export class HandlerTimers {
     this.#turn = { isDelaying: true };
   }
 
+  /** The calls that react to an abort of `context.signal` say nothing about the timers before it. */
+  noteAbort(): void {
+    this.#turn = { isDelaying: false };
+  }
+
   add(timer: NodeTimer): void {
     if (timer._repeat !== null || !watched.has(this)) return;
     this.#scan({ hasContinued: true });

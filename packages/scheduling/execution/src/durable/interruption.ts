@@ -16,7 +16,7 @@ import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
 import { awaitNextCall } from './outside-steps.ts';
 import type { PastCall } from './past-call.ts';
 import type { StepExecution } from './step-execution.ts';
-import { pauseForDelays, pauseForRepeatedTimers, type TimedPass } from './timer-pauses.ts';
+import { pauseForRepeatedTimers, pauseWhile, type TimedPass } from './timer-pauses.ts';
 
 /** The members of `Replay` that an interruption uses. */
 export interface InterruptedPass extends TimedPass {
@@ -121,14 +121,17 @@ export class Interruption {
   }
 
   /**
-   * Wraps a step or submit that the handler is calling now. If the abort of `context.signal` has just thrown its branch into a
-   * `catch` or `finally` block, that branch has had its interruption. The call then waits for the others, and runs as a clean-up.
+   * Wraps a step or submit that the handler is calling now, between the abort of `context.signal` and the interruption.
+   * If the abort has just thrown its branch into a `catch` or `finally` block, the call waits for the interruption, and runs as
+   * a clean-up. A later call in a `finally` block runs at once, because its branch may continue, and is then interrupted.
    */
   sparingCleanUp<T>(past: PastCall, run: (call: Call) => Promise<T>): (call: Call) => Promise<T> {
     const { order, history } = this.#replay;
-    const followsAbort = order.lastDelivered === this.#abortOrder && order.isReacting && !this.#delivered.aborted;
-    if (!(followsAbort && history.isInBlock(past))) return run;
-    return (call) => this.#awaitDelivery(call).then(() => run({ ...call, isCancellable: false }));
+    if (this.#abortOrder === undefined || this.#delivered.aborted || !history.isInBlock(past)) return run;
+    const spare = (call: Call) => run({ ...call, isCancellable: false });
+    const followsAbort = order.isReacting && order.lastDelivered === this.#abortOrder;
+    if (followsAbort) return (call) => this.#awaitDelivery(call).then(() => spare(call));
+    return history.findPlace(past) === 'clean-up' ? spare : run;
   }
 
   async #awaitDelivery({ index }: Call): Promise<void> {
@@ -157,13 +160,22 @@ export class Interruption {
 
   #abortSignal(): Promise<void> {
     const { order: recorded, value: calls = 0 } = this.#replay.entries.find(ABORT) ?? {};
-    const takeTurn = () =>
-      recorded === undefined ? this.#takeTurn(ABORT) : this.#replayAbort(recorded, Number(calls));
+    const takeTurn = () => (recorded === undefined ? this.#recordAbort() : this.#replayAbort(recorded, Number(calls)));
     this.#aborting ??= takeTurn().then(() => {
       this.#abortOrder = this.#replay.order.lastDelivered;
+      this.#replay.timers.noteAbort();
       this.#replay.abortHandler(this.#reason);
     });
     return this.#aborting;
+  }
+
+  /** A replay first gets past its timers. They may listen to the signal, and stand before a step that has to be undone. */
+  async #recordAbort(): Promise<void> {
+    const replay = this.#replay;
+    const { timers, over } = replay;
+    const isRetracing = () => (timers.isDelayPending || timers.isRepeatPending) && replay.isBehindJournal;
+    if (isRetracing()) await pauseWhile(replay, over.signal, isRetracing);
+    if (!over.aborted) await this.#takeTurn(ABORT);
   }
 
   /**
@@ -219,7 +231,7 @@ export class Interruption {
   async #awaitProgress(): Promise<boolean> {
     const replay = this.#replay;
     const { betweenCallsSince: since = 0, calls, suspender, host, journal, order, pace, over, timers } = replay;
-    if (timers.isDelayPending) return pauseForDelays(replay, over.signal).then(() => true);
+    if (timers.isDelayPending) return this.#awaitDelays().then(() => true);
     const limitMs = Math.min(suspender.idleMs, host.graceMs);
     const hasProgressed = () => replay.calls > calls || replay.betweenCallsSince !== since || timers.isDelayPending;
     const pause = new AbortController();
@@ -233,6 +245,13 @@ export class Interruption {
     unsubscribe();
     pause.abort();
     return hasProgressed();
+  }
+
+  /** Lets each branch that awaits a delay reach its next call. The abort ends the delays that listen to it. */
+  async #awaitDelays(): Promise<void> {
+    const replay = this.#replay;
+    if (!this.isRecorded) await this.#abortSignal();
+    await pauseWhile(replay, replay.over.signal, () => replay.timers.isDelayPending);
   }
 
   /** The entry is `failed`, so that a manual retry deletes it. */
@@ -264,8 +283,9 @@ export class Interruption {
         await awaitNextCall(replay);
       } else await replay.pause(replay.over.signal, isAborted ? replay.host.graceMs : 0);
       if (replay.calls > calls || replay.over.aborted) continue;
-      if (isAborted) return replay.abandonHandler();
-      await this.#abortSignal();
+      if (!isAborted) await this.#abortSignal();
+      else if (replay.timers.isDelayPending) await this.#awaitDelays();
+      else return replay.abandonHandler();
     }
   }
 }

@@ -35,9 +35,9 @@ export async function pauseForRepeatedTimers(pass: TimedPass, signal: AbortSigna
   } while (!signal.aborted && timers.isRepeatPending);
 }
 
-/** Lets each branch that awaits a delay reach its next call. A draining worker leaves that to the next pass. */
-export async function pauseForDelays(pass: TimedPass, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted && pass.timers.isDelayPending) {
+/** Waits for the timers that `isPending` selects. A draining worker leaves that to the next pass. */
+export async function pauseWhile(pass: TimedPass, signal: AbortSignal, isPending: () => boolean): Promise<void> {
+  while (!signal.aborted && isPending()) {
     if (pass.isHandingOver) return pass.stop();
     await pass.pace.pause(CHECK_EVERY_MS, signal);
   }

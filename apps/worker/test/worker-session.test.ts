@@ -7,7 +7,16 @@ import { deferred } from '@reeve/base';
 import { connect } from '@reeve/client';
 import { completeOptions, WorkerSession } from '@reeve/execution';
 import { initialise, TaskStore, WorkerStore } from '@reeve/task-store';
-import { encodeAssignment, encodeBatch, Layout, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import {
+  decodeStatus,
+  encodeAssignment,
+  encodeBatch,
+  Layout,
+  newTaskId,
+  SPEC_DEFAULTS,
+  type TaskId,
+  type TaskSpec,
+} from '@reeve/tasks';
 import {
   atTestEnd,
   behind,
@@ -19,10 +28,13 @@ import {
 } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';
 import { IGNORED_EVENTS } from './pool-events.ts';
+import { fixture } from './pool-harness.ts';
 
 jest.setTimeout(60_000);
 
 const WORKER = 'w';
+
+const CANCELLED = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable', cancel: 'requested' });
 
 let coordinator: Engine;
 
@@ -58,7 +70,7 @@ class Gate {
 /**
  * Starts a session behind a fault proxy. Gates can delay its writes, and the replies to its writes, reads and listings.
  */
-async function begin() {
+async function begin(modules: readonly string[] = []) {
   const layout = new Layout(`/session-${randomBytes(4).toString('hex')}`);
   const proxy = await startFaultProxy(coordinator.port);
   const open = (servers: string) => connect({ servers, sessionTimeoutMs: 30_000 });
@@ -91,9 +103,15 @@ async function begin() {
     onAttempt,
   });
   const { logger, resultBytesMax, graceMs } = settings;
+  const asked = deferred();
+  const journal = () => {
+    asked.resolve();
+    return new Promise<never>(() => {});
+  };
+  const requests = { ...IGNORED_EVENTS.requests, journal, progress: () => asked.resolve() };
   const pool = createProcessPool(
-    { slots: 1, processes: 'own', logger, settings: { modules: [], resultBytesMax, graceMs } },
-    { ...IGNORED_EVENTS, onEnd: (spec, result) => session.ended(spec, result) },
+    { slots: 1, processes: 'own', logger, settings: { modules, resultBytesMax, graceMs } },
+    { ...IGNORED_EVENTS, requests, onEnd: (spec, result) => session.ended(spec, result) },
   );
   const session = new WorkerSession({
     client,
@@ -115,9 +133,10 @@ async function begin() {
   const log = join(temporaryDirectory(), 'ran');
   const assignment = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
   const assign = (taskId: TaskId, data = assignment) => direct.create(layout.assignment(WORKER, taskId), data);
-  const give = async (name: string, data = assignment) => {
+  const give = (name: string, data = assignment) =>
+    giveWork({ kind: 'command', argv: ['sh', '-c', 'echo "$0" >> "$1"', name, log] }, data);
+  const giveWork = async (work: TaskSpec['work'], data = assignment) => {
     const taskId = newTaskId(Date.now(), randomBytes(10));
-    const work = { kind: 'command', argv: ['sh', '-c', 'echo "$0" >> "$1"', name, log] } as const;
     await new TaskStore(direct, layout).submit([{ taskId, spec: { ...SPEC_DEFAULTS, work, submittedAt: Date.now() } }]);
     await assign(taskId, data);
     return taskId;
@@ -156,6 +175,14 @@ async function begin() {
     ended,
     ran,
     written: written.promise,
+    giveWork,
+    /** Resolves when a durable attempt asks for its journal, which it never gets, or a handler reports progress. */
+    asked: asked.promise,
+    cancel: (taskId: TaskId) => direct.setData(layout.assignment(WORKER, taskId), CANCELLED),
+    readStatus: async (taskId: TaskId) => {
+      await ended(taskId);
+      return decodeStatus((await direct.getData(layout.status(taskId))).data);
+    },
   };
 }
 
@@ -226,4 +253,24 @@ test('a new assignment does not start while an earlier hand-back of the task is 
   gates.handBack.open();
   await eventually(async () => !(await isAssigned(taskId)), { what: 'the task is requeued' });
   expect(before).toEqual([]);
+});
+
+describe('the attempts of a cancelled task', () => {
+  const toWork = (handler: string) => ({ kind: 'handler', handler, payload: null }) as const;
+
+  test('are 0 for a durable task that arrives cancelled', async () => {
+    const { giveWork, readStatus } = await begin([fixture('durable.mjs')]);
+    const taskId = await giveWork(toWork('durable'), CANCELLED);
+    expect(await readStatus(taskId)).toMatchObject({ outcome: 'cancelled', attempts: 0 });
+  });
+
+  test.each([
+    [0, 'a durable task that is loading its journal', 'durable'],
+    [1, 'a plain task that is running', 'plain'],
+  ])('are %i for %s', async (attempts, _, handler) => {
+    const { giveWork, asked, cancel, readStatus } = await begin([fixture('durable.mjs')]);
+    const [taskId] = await Promise.all([giveWork(toWork(handler)), asked]);
+    await cancel(taskId);
+    expect(await readStatus(taskId)).toMatchObject({ outcome: 'cancelled', attempts });
+  });
 });

@@ -9,6 +9,7 @@ import {
   completeAttempt,
   type DurableKind,
   findKeepableKeys,
+  isCancellation,
   isStopRequest,
   type Layout,
   type WakeConditions,
@@ -196,7 +197,8 @@ export class DurableAssignments {
   describe(
     active: ActiveAssignment,
     result: AttemptResult,
-  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp' | 'restart' | 'stepKeys'> | undefined {
+  ): Pick<Attempt, 'durable' | 'isCleaningUp' | 'cleanUp' | 'restart' | 'stepKeys' | 'isUnused'> | undefined {
+    if (this.#isCancelledUnbegun(active, result)) return { isUnused: true };
     const task = this.#tasks.get(active);
     if (task === undefined) return undefined;
     const { cancellation, server } = task;
@@ -214,6 +216,18 @@ export class DurableAssignments {
       restart: server?.restart,
       stepKeys: server?.heldKeys,
     };
+  }
+
+  /**
+   * A durable handler is called only after its journal is open. Until then its task looks plain, so a parent would take
+   * a cancelled attempt for interrupted work.
+   */
+  #isCancelledUnbegun(active: ActiveAssignment, result: AttemptResult): boolean {
+    if (result.kind !== 'failed' || !isCancellation(result.error)) return false;
+    const { attemptSpec, hasBegun } = active;
+    if (attemptSpec === undefined || hasBegun || this.findFirstRun(active) !== undefined) return false;
+    const { pool } = this.#options;
+    return pool.handlers?.isDurable(attemptSpec) === true && pool.wasDelivered?.(attemptSpec) !== true;
   }
 
   /** Requeues the tasks whose suspension an old master holds up. */

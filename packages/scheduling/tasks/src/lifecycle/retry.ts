@@ -92,6 +92,8 @@ export interface Attempt extends KeyKeeper {
   readonly resumed?: Resumed | undefined;
   /** Its last progress, which a suspension keeps. */
   readonly progress?: RetryRecord['progress'] | undefined;
+  /** Whether the worker knows that the handler was never called. A final status does not count such an attempt. */
+  readonly isUnused?: boolean | undefined;
   /** Present if the task is cancelled and has to clean up first. */
   readonly cleanUp?: CleanUp | undefined;
   /** Present if the handler has returned a restart, which the attempt's suspension then requests. */
@@ -389,7 +391,8 @@ function buildFinal(
   { now, result, resultBlob, error, cancellation }: Final,
 ): Completion {
   const { taskId, workerId, assignment, host, release, startedAt, log, history, parent, batch } = attempt;
-  const status: MutableStatus = { outcome, attempts: assignment.attempt, workerId, finishedAt: now };
+  const attempts = assignment.attempt - (attempt.isUnused === true ? 1 : 0);
+  const status: MutableStatus = { outcome, attempts, workerId, finishedAt: now };
   if (result !== undefined) status.result = result;
   if (resultBlob !== undefined) status.resultBlob = resultBlob;
   if (error !== undefined) status.error = error;

@@ -4,7 +4,7 @@ import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/flee
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { describeWatch } from './describe-watch.ts';
+import { describeUnjudged, describeWatch } from './describe-watch.ts';
 
 const POLL_MS = 500;
 
@@ -67,8 +67,11 @@ function rolloutOutcome(
   revisions.set(name, applied);
   if (latest.revision !== applied)
     return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
-  const watched = state.watch && latest.spec.roll.watchMs !== 0 ? `; ${describeWatch(latest.spec.roll)}` : '';
-  if (state.good === applied) return { text: `revision ${applied} is healthy${watched}`, succeeded: true };
+  if (state.good === applied) {
+    const watched = state.watch && latest.spec.roll.watchMs !== 0 ? describeWatch(latest.spec.roll) : undefined;
+    const parts = [`revision ${applied} is healthy`, watched, describeUnjudged(fleet, hosts)];
+    return { text: parts.filter((part) => part !== undefined).join('; '), succeeded: true };
+  }
   // A fleet without workers still has to pass its check.
   if (!awaitsCheck(record, state) && latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts, Date.now())))
     return { text: `revision ${applied} is scaled to zero`, succeeded: true };

@@ -45,6 +45,12 @@ export function describeExcessFailures(summary: AttemptSummary, failuresMax: num
   return isExcessive(summary) ? describe(summary, '') : undefined;
 }
 
+/** Describes attempts that are too few to judge a release by. */
+export function describeTooFewAttempts({ succeeded, failed }: AttemptCounts): string | undefined {
+  if (succeeded + failed >= ATTEMPTS_MIN) return undefined;
+  return `the new workers have reported ${succeeded + failed} of the ${ATTEMPTS_MIN} attempts that failuresMax needs, and ${failed} failed`;
+}
+
 /** Describes the ready tasks of a handler that the new workers lack, if they are enough to judge by. */
 export function describeMissingHandler(handler: string, tasks: number): string | undefined {
   return tasks < ATTEMPTS_MIN ? undefined : `${tasks} tasks wait for handler ${handler}, which the new workers lack`;

@@ -1,5 +1,5 @@
 /** Fleets: which workers are to run where, how one release follows another, and how that is stored. */
-export { sumAttempts, toPublishedAttempts } from './attempt-counts.ts';
+export { describeTooFewAttempts, sumAttempts, toPublishedAttempts } from './attempt-counts.ts';
 export * from './codec.ts';
 export { type Demand, desiredCount, isScaledToZero } from './desired-count.ts';
 export * from './drained-hosts.ts';
@@ -18,4 +18,4 @@ export {
   withScale,
 } from './revisions.ts';
 export * from './rollout-progress.ts';
-export { findRevision, workerKind } from './worker-kind.ts';
+export { findRevision, hasLatestKind, workerKind } from './worker-kind.ts';

@@ -1,4 +1,7 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { AccessRules } from '@reeve/access';
+import { silent } from '@reeve/base';
+import { LeaderElection } from '@reeve/recipes';
 import { initialise } from '@reeve/task-store';
 import {
   encodeAssignment,
@@ -9,18 +12,33 @@ import {
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
-import { atTestEnd } from '@reeve/testkit';
-import { RestartableCoordinator, Stage } from './stage.ts';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { MasterSession } from '../src/election/master-session.ts';
+import { completeOptions } from '../src/master-options.ts';
+import { openClient, RestartableCoordinator, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
 const ONCE = { repeat: 'once' } as const;
 const RESTORED = { status: { outcome: 'lost', error: { code: 'restored' } } };
+const REAL_TIMERS = [
+  'Date',
+  'hrtime',
+  'performance',
+  'nextTick',
+  'queueMicrotask',
+  'setImmediate',
+  'clearImmediate',
+  'setTimeout',
+  'clearTimeout',
+] as const;
 let nth = 0;
 
 beforeAll(async () => {
   await coordinator.start();
   atTestEnd(() => coordinator.stop());
 });
+
+afterEach(() => void jest.useRealTimers());
 
 async function open(): Promise<Stage> {
   nth += 1;
@@ -58,6 +76,50 @@ describe('after a restore, the primary', () => {
     for (const taskId of [waiting, running, started, delayed])
       expect(await stage.stands(taskId, 'lost')).toMatchObject(RESTORED);
     await (await stage.worker('new')).has(repeatable, later);
+  });
+
+  test('reads each repeatable task once before its first term, and logs how many tasks it waits for', async () => {
+    const stage = await open();
+    const { layout } = stage;
+    const [preloaded, once] = [await stage.submit(), await stage.submit(ONCE)];
+    // The backup's primary leads until its session times out.
+    const old = new LeaderElection(stage.client, { path: layout.masters, data: Buffer.alloc(0) });
+    await old.start();
+    const client = await openClient(coordinator.address);
+    const info = jest.fn();
+    const session = new MasterSession({
+      client,
+      access: new AccessRules(),
+      settings: completeOptions({ connect: coordinator.address, root: layout.root, logger: { ...silent, info } }),
+      onRole: () => {},
+      namespace: 'default',
+      equals: () => 'spread',
+      runExclusive: (work) => work(),
+    });
+    // Only the test makes the preloader tick.
+    jest.useFakeTimers({ doNotFake: [...REAL_TIMERS] });
+    await session.start();
+    const reads: string[] = [];
+    const multiRead = client.multiRead.bind(client);
+    jest.spyOn(client, 'multiRead').mockImplementation((parts, options) => {
+      const paths = parts.map(({ path }) => path).filter((path) => path.startsWith(`${layout.tasks}/`));
+      if (session.report().role !== 'primary') reads.push(...paths);
+      // Each read of tasks lasts long enough for a standby to preload a new task.
+      if (paths.length > 0) jest.advanceTimersByTime(3_000);
+      return multiRead(parts, options);
+    });
+    jest.advanceTimersByTime(1_000);
+    await eventually(async () => session.report().preloaded === 2, { what: 'the standby has read the tasks' });
+    const [unread, unreadOnce] = [await stage.submit(), await stage.submit(ONCE)];
+    await restore(stage);
+    await old.stop();
+    await (await stage.worker('new')).has(preloaded, unread);
+    await session.leave();
+    for (const taskId of [once, unreadOnce]) expect(await stage.stands(taskId, 'lost')).toMatchObject(RESTORED);
+    const countReads = (taskId: TaskId) => reads.filter((path) => path === layout.task(taskId)).length;
+    expect([preloaded, unread].map(countReads)).toEqual([1, 1]);
+    const facts = expect.objectContaining({ event: 'restored_tasks_checking', count: 3 });
+    expect(info).toHaveBeenCalledWith(facts, expect.any(String));
   });
 
   test("assigns nothing to the backup's workers, also in a later term", async () => {

@@ -356,12 +356,13 @@ export class MasterSession {
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;
+    const preloader = this.#preloader;
     // Sent together, because each round trip waits behind the bulk reads of the other namespaces.
     const [batches, drained, failures, restore] = await Promise.all([
       readBatches(this.#client, this.#layout),
       readDrainedHosts(this.#client, this.#layout.root),
       readHandlerFailures(this.#client, this.#layout),
-      RestoreGuard.open({ ...parts, cluster: this.#cluster, logger, onCount: this.#onCount }),
+      RestoreGuard.open({ ...parts, cluster: this.#cluster, preloader, logger, onCount: this.#onCount }),
     ]);
     const retention = await this.#chooseRetention();
     await this.#preloader?.scanned;

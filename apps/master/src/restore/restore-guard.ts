@@ -13,6 +13,7 @@ import {
   taskIdTime,
 } from '@reeve/tasks';
 import { type PrimaryCount, toCountedTask } from '../election/master-count.ts';
+import type { Preloader } from '../scheduling/preloader.ts';
 import { type Doubt, findDoubt, mayPredate, type Restore, type StoredTask, toStoredTask } from './doubt.ts';
 
 const TASKS_PER_READ = 500;
@@ -31,6 +32,8 @@ export interface RestoreGuardOptions {
   readonly layout: Layout;
   readonly cluster: ClusterState;
   readonly store: PrimaryStore;
+  /** Defined if the master was a standby, as it is until the session of the backup's primary has timed out. */
+  readonly preloader: Preloader | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onCount: (count: PrimaryCount) => void;
@@ -73,7 +76,8 @@ export class RestoreGuard {
     const restore = recorded ?? { zxid: notice.stat.mzxid, at: notice.stat.mtime };
     const guard = new RestoreGuard(options, restore);
     if (recorded !== undefined) return guard;
-    await guard.#finishUnfinished();
+    const finish = () => guard.#finishUnfinished();
+    await (options.preloader?.yieldTo(finish) ?? finish());
     const data = encodeHistoryRecord(restore);
     await options.store.write({ items: [path], toParts: () => [{ op: 'setData', path, data }] });
     return guard;
@@ -107,7 +111,15 @@ export class RestoreGuard {
   }
 
   async #finishUnfinished(): Promise<void> {
-    const views = [...this.#options.cluster.tasks()].filter(({ hasSpec, finished }) => hasSpec && !finished);
+    const { cluster, preloader, logger, store } = this.#options;
+    // A preloaded at-most-once task is read again, because the decision needs its znode's stat.
+    const views = [...cluster.tasks()].filter(
+      (view) => view.hasSpec && !view.finished && preloader?.findSpec(view)?.repeat !== 'repeatable',
+    );
+    logger.info(
+      { event: 'restored_tasks_checking', count: views.length, epoch: store.epoch },
+      'the cluster was restored; checking unfinished tasks for at-most-once ones before assigning any',
+    );
     for (const some of chunk(views, TASKS_PER_READ)) {
       const tasks = await this.#read(some.map(({ taskId }) => taskId));
       await this.#finishDoubtful([...tasks.values()].filter(({ spec }) => spec.repeat === 'once'));

@@ -1,6 +1,13 @@
 import { type Clock, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
-import { type ClusterState, type PreloadedRecords, StandbyState, type TaskRecords } from '@reeve/scheduler';
+import {
+  type ClusterState,
+  type PreloadedRecords,
+  StandbyState,
+  type TaskRecords,
+  type TaskView,
+} from '@reeve/scheduler';
+import type { TaskSpec } from '@reeve/tasks';
 import type { LimitsFollower } from './limits-follower.ts';
 import type { SpecReader } from './spec-reader.ts';
 
@@ -28,6 +35,7 @@ export class Preloader {
   #pause: NodeJS.Timeout | undefined;
   #isReading = false;
   #isClusterBusy = false;
+  #isYielding = false;
 
   constructor(options: PreloaderOptions, state?: StandbyState) {
     this.#options = options;
@@ -42,6 +50,21 @@ export class Preloader {
   /** Number of waiting tasks whose specs are read. */
   get count(): number {
     return this.#state?.preloaded.count ?? 0;
+  }
+
+  /** Returns the trimmed spec of a task, if it is read and the task has not changed since. */
+  findSpec(view: TaskView): TaskSpec | undefined {
+    return this.#state?.preloaded.find(view)?.spec.value;
+  }
+
+  /** Starts no read until `work` ends, which then has the connection to itself. */
+  async yieldTo(work: () => Promise<void>): Promise<void> {
+    this.#isYielding = true;
+    try {
+      await work();
+    } finally {
+      this.#isYielding = false;
+    }
   }
 
   /** Returns the records read so far. They are current only until the next event. */
@@ -71,7 +94,7 @@ export class Preloader {
   /** Never rejects. The next tick repeats a read that failed. */
   async #read(state: StandbyState): Promise<void> {
     const { reader, limitsFollower, clock, logger } = this.#options;
-    const views = state.takeUnread(reader.batchSize);
+    const views = this.#isYielding ? [] : state.takeUnread(reader.batchSize);
     this.#isReading = views.length > 0;
     if (!this.#isReading) return;
     const startedAt = clock.now();

@@ -148,6 +148,29 @@ test('status(), counts and the choice of tasks to retry download no large payloa
   expect(await sumBytes()).toBeLessThan(LARGE.length);
 });
 
+test.each([250, 500, 1_000])(
+  'status() reads under 500 bytes of a task with a payload of %i characters, and finds the only one that cannot start',
+  async (length) => {
+    const stage = await Stage.open();
+    await stage.addPrimary('m1');
+    await stage.addWorker('w1');
+    const reeve = await stage.reeve();
+    const payload = 'x'.repeat(length);
+    await reeve.submitAll(
+      Array.from({ length: 500 }, (_, at) => ({ handler: at === 250 ? 'typo' : 'resize', payload })),
+    );
+    const sumBytes = countReadBytes();
+    const status = await reeve.status();
+    // This primary publishes no counts, so the counts and the reasons each read the tasks.
+    expect(await sumBytes()).toBeLessThan(2 * 500 * 500);
+    expect(status).not.toHaveProperty('areReasonsSampled');
+    expect(status.reasons).toMatchObject([
+      { code: 'next_in_line', tasks: 499 },
+      { code: 'handler_not_loaded', tasks: 1 },
+    ]);
+  },
+);
+
 test('a text filter still searches large payloads', async () => {
   const { stage, taskIds } = await submitLarge();
   await stage.finish(taskIds.slice(0, 2), { outcome: 'failed' });

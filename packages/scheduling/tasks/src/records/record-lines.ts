@@ -18,8 +18,11 @@ export const VALUE_PATHS = {
 type ValuePath = readonly string[];
 type Members = Readonly<Record<string, unknown>>;
 
-/** A shorter value stays in its place. */
-const OWN_LINE_CHARACTERS_MIN = 1_024;
+/**
+ * A shorter value stays in its place, so every scan downloads it. `status --check` scans 10,000 tasks and has nine seconds.
+ * Their values add at most two seconds at 10 Mbit/s.
+ */
+const OWN_LINE_CHARACTERS_MIN = 256;
 
 /** Encodes a record as JSON, with a large value on a second line. */
 export function toRecordLines(record: object, path: ValuePath): Buffer {

@@ -24,13 +24,16 @@ type Members = Readonly<Record<string, unknown>>;
  */
 const OWN_LINE_CHARACTERS_MIN = 256;
 
+/** A record below this size is not worth measuring its value exactly, if the estimate says that it is short. */
+const SMALL_RECORD_CHARACTERS = 1_024;
+
 /** Encodes a record as JSON, with a large value on a second line. */
 export function toRecordLines(record: object, path: ValuePath): Buffer {
   const value = path.reduce<unknown>((outer, key) => (isRecord(outer) ? outer[key] : undefined), record);
   // Most values are small, and are then serialized only once.
   if (estimateJsonSize(value, OWN_LINE_CHARACTERS_MIN) < OWN_LINE_CHARACTERS_MIN) {
     const whole = JSON.stringify(record);
-    if (whole.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(whole);
+    if (whole.length < SMALL_RECORD_CHARACTERS) return Buffer.from(whole);
   }
   const text: string | undefined = JSON.stringify(value);
   if (text === undefined || text.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(JSON.stringify(record));

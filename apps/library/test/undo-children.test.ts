@@ -78,6 +78,16 @@ const trip = durableHandler({
   },
 });
 
+const tour = durableHandler({
+  async run(_: null, { step, submit }) {
+    await step('reserve', () => ++seats, { undo: (seat) => ran.push(`release seat ${seat}`) });
+    const printed = await submit('ticket', 'any', { childKey: 'ticket', undo: () => ran.push('shred') });
+    await printed.result();
+    await step('mail', () => {}, { undo: () => ran.push('recall') });
+    throw new Error('no');
+  },
+});
+
 const approve = durableHandler({
   async run(_: null, { step, waitForSignal }) {
     await waitForSignal('ok');
@@ -120,7 +130,7 @@ beforeAll(async () => {
   const pauses = { before: pause('before'), 'before-undo': pause('before undo'), inside: pause('inside') };
   const hangs = (seat: string, context: { signal: AbortSignal }) =>
     hang(seat, context).then(() => context.signal.throwIfAborted());
-  const handlers = { approve, book, deliver, hangs, quote, refund, saga, ticket, trip, ...pauses };
+  const handlers = { approve, book, deliver, hangs, quote, refund, saga, ticket, tour, trip, ...pauses };
   const cluster = await startReeve({ handlers });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
@@ -147,6 +157,17 @@ test('a retry runs a failed child after the undone step, with its new result', a
     ['seat 2', 'seat 2'],
     ['seat 2', 'print seat 2'],
   ]);
+});
+
+test('a retry undoes a resumed child before the step in front of it, which has run again', async () => {
+  broken = 'ticket';
+  const task = await reeve.submit('tour', null);
+  await task.finished();
+  expect(ran.splice(0)).toEqual(['print any', 'release seat 1']);
+  broken = undefined;
+  await task.retry();
+  await task.finished();
+  expect(ran.splice(0)).toEqual(['print any', 'recall', 'shred', 'release seat 2']);
 });
 
 test('a failed child waits for the undone step also if a retry has not got past that step', async () => {

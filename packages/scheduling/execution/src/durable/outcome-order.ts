@@ -193,6 +193,11 @@ export class OutcomeOrder {
     return this.#toPlace(order, 0).loose !== undefined;
   }
 
+  /** The position at which this run has received a recorded outcome. It differs from the number only for a loose one. */
+  findPosition(order: number): number {
+    return this.#options.loose?.findPosition(order) ?? order;
+  }
+
   /** The turn of a recorded outcome. @param rank orders the outcomes that share a number */
   claim(order: number, rank = 0): Turn {
     const place = this.#toPlace(order, rank);

@@ -89,10 +89,11 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   if (first.replay.isHandingOver || first.replay.missingChange !== undefined)
     return { kind: 'suspended', conditions: { until: journal.now() } };
   const bypassed = findBypassed(first.replay, targets);
-  const missing = targets.findIndex((entry) => !first.steps.hasUndo(entry.name) && !bypassed.has(entry));
+  const ordered = listStepsToUndo(entries, (order) => first.replay.order.findPosition(order));
+  const missing = ordered.findIndex((entry) => !first.steps.hasUndo(entry.name) && !bypassed.has(entry));
   // If the replay missed a step's `undo`, stop before that step to keep the reverse order, because a later attempt may
   // reach it. The last attempt runs all the undos that it has.
-  const due = missing === -1 || isLastUndoAttempt(entries) ? targets : targets.slice(0, missing);
+  const due = missing === -1 || isLastUndoAttempt(entries) ? ordered : ordered.slice(0, missing);
   const second = openPass({
     journal: toUncancelled(journal, {}),
     entries: new JournalEntries(

@@ -186,11 +186,19 @@ export function listUndoneSteps(entries: readonly JournalEntry[]): ReadonlySet<s
   return new Set(entries.flatMap(({ state, undoes }) => (state === 'succeeded' ? (undoes ?? []) : [])));
 }
 
-/** The steps whose undo has not ended, in the order in which to undo them: the interrupted ones, and then the latest. */
-export function listStepsToUndo(entries: readonly JournalEntry[]): readonly JournalEntry[] {
+/**
+ * The steps whose undo has not ended, in the order in which to undo them: the interrupted ones, and then the latest.
+ *
+ * @param toPosition where the current run has received an outcome, which a manual retry may have moved
+ */
+export function listStepsToUndo(
+  entries: readonly JournalEntry[],
+  toPosition = (order: number): number => order,
+): readonly JournalEntry[] {
   const ended = new Set(entries.filter(({ state }) => state !== 'pending').map(({ name }) => name));
   // Results that an earlier release recorded without a number precede all others.
-  const toPlace = ({ order, state }: JournalEntry) => order ?? (state === 'succeeded' ? 0 : Number.MAX_SAFE_INTEGER);
+  const toUnnumbered = ({ state }: JournalEntry) => (state === 'succeeded' ? 0 : Number.MAX_SAFE_INTEGER);
+  const toPlace = (entry: JournalEntry) => (entry.order === undefined ? toUnnumbered(entry) : toPosition(entry.order));
   return entries
     .filter(({ name, undoable }) => undoable === true && !ended.has(toUndoName(name)))
     .sort((a, b) => toPlace(a) - toPlace(b) || a.startedAt - b.startedAt)

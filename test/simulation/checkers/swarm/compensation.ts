@@ -1,6 +1,6 @@
 /* Declared undos, hand-written clean-ups, and what a retry makes of both. */
 import { isDeepStrictEqual } from 'node:util';
-import { parseChildEntryName, toUndoName } from '@reeve/tasks/journal';
+import { parseChildEntryName, toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { ContextCall, Execution, Pass } from '../../swarm/observations.ts';
 import { isAuthorOf } from '../task.ts';
 import {
@@ -25,7 +25,7 @@ export const hasBegunUndo = ({ undoFrom }: Subject): boolean => undoFrom < NEVER
 export function* checkCompensation(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind !== 'durable') return;
   yield* checkUndos(subject, evidence);
-  yield* checkUndoOrder(subject);
+  yield* checkUndoOrder(subject, evidence);
   yield* checkRetriedSteps(subject, evidence);
   yield* checkRetriedWaits(subject, evidence);
   yield* checkRetryAnswers(subject, evidence);
@@ -175,15 +175,36 @@ function* checkUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
   }
 }
 
+/** The write that has recorded the success of a step, or the submit of a child. */
+function findSuccess(subject: Subject, step: string): Subject['journal'][number]['commit'] | undefined {
+  const write = findLastWrite(subject, step);
+  if (write?.entry.state !== 'succeeded') return undefined;
+  // The entry of a child is written again when its undo begins.
+  const { name, finishedAt } = write.entry;
+  return subject.journal.find(({ entry }) => entry.name === name && entry.finishedAt === finishedAt)?.commit;
+}
+
+/** Work that a retry has kept follows the work that this run has done before it came to that call. */
+function findUndoPlace(subject: Subject, step: string, { submissions }: Evidence): number | undefined {
+  const success = findSuccess(subject, step);
+  if (success === undefined || success.atMs >= subject.from) return success?.position;
+  const call =
+    listCalls(subject.passes).find(({ kind, name }) => kind === 'step' && name === step) ??
+    submissions.find(
+      ({ job, pass }) => toChildEntryName(job.name) === step && subject.passes.some((own) => own === pass),
+    );
+  const before = subject.journal
+    .flatMap(({ entry }) => (entry.undoable === true ? (findSuccess(subject, entry.name) ?? []) : []))
+    .filter(({ atMs, position }) => atMs >= subject.from && position < (call?.start.position ?? 0));
+  if (before.length === 0) return success.position;
+  const last = Math.max(...before.map(({ position }) => position));
+  // The fraction preserves the order of the kept work.
+  return last + success.position / last;
+}
+
 /** Undos run one at a time, the latest step first, and a recorded one is not repeated. */
-function* checkUndoOrder(subject: Subject): Generator<Finding> {
-  const toPlace = ({ undoes }: Execution) => {
-    const write = findLastWrite(subject, undoes?.step ?? '');
-    if (write?.entry.state !== 'succeeded') return undefined;
-    // The entry of a child is written again when its undo begins.
-    const { name, finishedAt } = write.entry;
-    return subject.journal.find(({ entry }) => entry.name === name && entry.finishedAt === finishedAt)?.commit.position;
-  };
+function* checkUndoOrder(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const toPlace = ({ undoes }: Execution) => findUndoPlace(subject, undoes?.step ?? '', evidence);
   for (const pass of subject.undoPasses) {
     const recorded = subject.journal.filter(
       ({ entry, commit }) => entry.state === 'succeeded' && commit.atMs >= subject.from && commit.zxid < pass.fence,

@@ -104,7 +104,8 @@ describe('a durable handler in a child process', () => {
   });
 
   test('ends the process in which the replay for the undos is still running', async () => {
-    const { task, takeLog } = await submit('polling', []);
+    // The timeout shortens the replay's deadline, which is otherwise a minute.
+    const { task, takeLog } = await submit('polling', [], { timeout: '10s' });
     await task.finished();
     const pid = Number(takeLog().at(-1)?.split(' ')[1]);
     await eventuallyPasses(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), 40_000);

@@ -99,6 +99,8 @@ export abstract class HandlerRunner {
       onAbandon: (step) => {
         reporter.report({ kind: 'abandoned', taskId: attempt.taskId, handler: attempt.handler, step });
         this.retire();
+        // The replay for the undos may be abandoned after its attempt has finished.
+        this.#exitIfDrained();
       },
     });
     attempt.onWait = (kind) => reporter.report({ kind, n: message.n });

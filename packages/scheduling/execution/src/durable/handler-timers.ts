@@ -99,6 +99,11 @@ export class HandlerTimers {
     return this.#firedAt;
   }
 
+  /** The time that the handler has left for its next call. Negative once it is overdue. */
+  get leftMs(): number {
+    return this.#limitMs - performance.now();
+  }
+
   /** Collects timers until `close`. The hook is enabled only while a pass is open. */
   watch(find: FindOwner): void {
     findOwner = find;

@@ -1,5 +1,6 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import { setTimeout } from '@reeve/base/timers';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
@@ -155,6 +156,9 @@ export class Replay {
   #unsupportedChange: string | undefined;
   #isCancelled = false;
   #isAbandoned = false;
+  /** Whether a call has ended after the pass. The handler waits for its outcome for ever, as for an open call. */
+  #hasLateOutcome = false;
+  #leaveTimer: NodeJS.Timeout | undefined;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
   constructor(options: ReplayOptions) {
@@ -361,6 +365,7 @@ export class Replay {
    */
   track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>, interest?: Interest): Promise<T> {
     const required = kind === 'work' || this.#requiresWaits ? 1 : 0;
+    clearTimeout(this.#leaveTimer);
     this.#recordTimers();
     this.#calls += 1;
     this.#openCalls += 1;
@@ -385,6 +390,7 @@ export class Replay {
 
   readonly #closeCall = (): void => {
     this.#openCalls -= 1;
+    this.#hasLateOutcome ||= this.over.aborted;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
     this.timers.noteOutcome();
@@ -548,9 +554,24 @@ export class Replay {
     this.#handlerAbort.abort(toAbortReason(error));
   }
 
-  /** Reports a handler that is still running outside its steps, so that its process is not used again. */
+  /**
+   * Call it after the pass has ended. The handler may be in a timer or I/O, and will then stop at its next call. So it is
+   * abandoned only if it misses the deadline for that call. The attempt does not wait for that.
+   */
   leaveHandler(): void {
-    if (this.#isAbandoned || this.#handlerEnd !== undefined || this.#openCalls > 0) return;
+    // An HTTP worker reports a hang itself, and the timer would only keep the pass in memory.
+    if (!this.#isOutsideSteps || this.pace.isHandlerCode === undefined) return;
+    const waitMs = Math.max(0, this.timers.leftMs) + this.host.graceMs;
+    this.#leaveTimer = setTimeout(() => this.#reportAbandoned(), waitMs).unref();
+  }
+
+  get #isOutsideSteps(): boolean {
+    return this.#handlerEnd === undefined && this.#openCalls === 0 && !this.#hasLateOutcome;
+  }
+
+  /** Reports a handler that is still running outside its steps, so that its process is not used again. */
+  #reportAbandoned(): void {
+    if (this.#isAbandoned || !this.#isOutsideSteps) return;
     this.#isAbandoned = true;
     this.host.onAbandon();
   }
@@ -559,7 +580,7 @@ export class Replay {
   abandonHandler(): void {
     const end = this.#postponedEnd ?? this.#handlerEnd;
     if (end !== undefined) return this.#finish(end);
-    this.leaveHandler();
+    this.#reportAbandoned();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
 
@@ -594,6 +615,7 @@ export class Replay {
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
+    clearTimeout(this.#leaveTimer);
     if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true)
       return this.#finishAfterSearch(end);
     this.#requiresWaits = !this.#hasRaced;

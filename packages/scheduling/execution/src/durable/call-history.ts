@@ -71,7 +71,7 @@ export class CallHistory {
   readonly #failures: PastCall[] = [];
   readonly #waits: PastCall[] = [];
   readonly #childWaits: TracedCall[] = [];
-  /** The sleeps and signal waits that follow a failure. Only `cleanUpCause` needs their places. */
+  /** The signal waits, and the sleeps that follow a failure. */
   readonly #waitTraces = new Map<PastCall, Trace>();
   /** With the time at which the handler received each. */
   readonly #childFailures = new Map<ChildFailure, number>();
@@ -256,7 +256,7 @@ export class CallHistory {
       trace,
     };
     if (isWork(call)) this.#calls.add(call);
-    if ((isSleep || wait !== undefined) && call.lastFailure !== undefined) this.#waitTraces.set(call, captureTrace());
+    if (wait !== undefined || (isSleep && call.lastFailure !== undefined)) this.#waitTraces.set(call, captureTrace());
     if (wait !== undefined) this.#waits.push(call);
     else if (!isSleep && !isChange) this.#openWork.add(call);
     return call;
@@ -316,6 +316,8 @@ export class CallHistory {
       calls: [...this.#calls],
       failures: this.#failures,
       waits: this.#waits,
+      waitTraces: this.#waitTraces,
+      ownCleanUp: fatalAt === undefined && this.#interruptedAt === 0 ? named : [],
       childWaits: this.#childWaits,
       childFailures: this.#childFailures,
     };

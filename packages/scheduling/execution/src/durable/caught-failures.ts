@@ -1,6 +1,7 @@
 /** Decides, when the handler has ended, which of its failures a manual retry keeps. */
 import type { TaskId } from '@reeve/tasks';
 import { Alternatives, type ReceivedFailure, type TracedCall } from './alternatives.ts';
+import { findPlace, findRoute, type Trace } from './code-lookup/index.ts';
 import { type PastCall, toNames } from './past-call.ts';
 
 /** The stored failure of a call about children. */
@@ -49,7 +50,10 @@ export interface Outcomes {
 interface EndedPass extends Outcomes {
   readonly calls: readonly PastCall[];
   readonly waits: readonly PastCall[];
+  readonly waitTraces: ReadonlyMap<PastCall, Trace>;
   readonly childWaits: readonly TracedCall[];
+  /** The calls that may have cleaned up after an error of the handler's own. Empty after an interruption. */
+  readonly ownCleanUp: readonly PastCall[];
   /** The calls that have rejected, in that order. */
   readonly failures: readonly PastCall[];
   /** With the time at which the handler received each. */
@@ -107,6 +111,14 @@ function listFailures({ failures, childFailures }: EndedPass): readonly Failure[
   return [...steps, ...children];
 }
 
+function isInBranch({ trace }: PastCall): boolean {
+  return trace !== undefined && findRoute(trace).branches.length > 0;
+}
+
+function isUnwinding(trace: Trace | undefined): boolean {
+  return trace !== undefined && findRoute(trace).isUnwinding === true;
+}
+
 /** The submits of a pass, and those of its steps that count as having an effect. */
 class LaterWork {
   readonly #pass: EndedPass;
@@ -143,12 +155,33 @@ class LaterWork {
   /**
    * A received signal counts as progress too. Otherwise a retry of a loop that sends a reminder after each timeout would
    * reopen the last timeout, and wait for a signal that the next iteration has already received.
+   *
+   * The final clean-up is no progress. A retry that kept the timeout would run that clean-up again with the undone steps,
+   * and `reopenDoubtfulFailures` reopens nothing after a clean-up.
    */
   listPassedTimeouts(): readonly PastCall[] {
-    const { waits, findWaitOutcome } = this.#pass;
+    const { waits, waitTraces, findWaitOutcome } = this.#pass;
     const list = (outcome: 'signal' | 'timeout') => waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
-    const continuedAt = Math.max(this.#lastStart, this.#findLastStart(list('signal')));
-    return list('timeout').filter(({ endedAt = continuedAt }) => endedAt < continuedAt);
+    const timeouts = list('timeout');
+    if (timeouts.length === 0) return [];
+    const cleanUp = this.#findFinalCleanUp();
+    const continuedAt = this.#findLastStart([...this.#work.filter((call) => !cleanUp.has(call)), ...list('signal')]);
+    const branchedAt = this.#findLastStart(this.#work.filter((call) => cleanUp.has(call) && isInBranch(call)));
+    return timeouts.filter((wait) => {
+      const { endedAt = Number.POSITIVE_INFINITY } = wait;
+      if (endedAt < continuedAt) return true;
+      // A wait that may be part of the clean-up can have its fallback in a branch of that clean-up.
+      const trace = waitTraces.get(wait);
+      return endedAt < branchedAt && (trace === undefined || findPlace(trace) === 'unknown' || isUnwinding(trace));
+    });
+  }
+
+  /** Leaves out a clean-up after which the handler has gone on to an ordinary wait. */
+  #findFinalCleanUp(): ReadonlySet<PastCall> {
+    const { ownCleanUp, waits, waitTraces } = this.#pass;
+    if (ownCleanUp.length === 0) return new Set();
+    const since = waits.findLast((wait) => !isUnwinding(waitTraces.get(wait)))?.startedAt ?? 0;
+    return new Set(ownCleanUp.filter(({ trace, startedAt }) => startedAt > since && isUnwinding(trace)));
   }
 
   /** Leaves out the calls after the fatal failure. */

@@ -49,6 +49,33 @@ test.each([
   60_000,
 );
 
+test('a retry that is cancelled in front of an interrupted fallback leaves the failure caught', async () => {
+  const tried: string[] = [];
+  let isRetried = false;
+  const order = durableHandler({
+    async run(_: null, { step, taskId }): Promise<void> {
+      const cancel = ({ signal }: StepContext) => Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel()]);
+      try {
+        await step('card', () => tried.push('card') && (isRetried || Promise.reject(new Error('declined'))));
+      } catch {
+        await step('invoice', (own) => tried.push('invoice') && (isRetried || cancel(own)));
+      }
+    },
+  });
+  const reeve = await startWorker({ handlers: { order } });
+  const task = await reeve.submit('order', null);
+  await task.finished();
+  isRetried = true;
+  await reeve.queues.pause('default');
+  await task.retry();
+  await task.cancel();
+  await reeve.queues.resume('default');
+  expect([(await task.finished()).outcome, tried]).toEqual(['cancelled', ['card', 'invoice']]);
+  await task.retry();
+  await task.result();
+  expect(tried).toEqual(['card', 'invoice', 'invoice']);
+}, 60_000);
+
 test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card', 'invoice'] }])(
   'the retry after a forced cancellation keeps a fallback with the children $children',
   async ({ children }) => {

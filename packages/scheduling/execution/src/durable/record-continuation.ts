@@ -15,12 +15,15 @@ interface Work {
 
 /** Call it before a step runs or a child is submitted. Returns a write if a retry must know that it followed a failure. */
 export function recordContinuation(replay: Replay, work: Work): Promise<unknown> | undefined {
-  const { entries, journal, suspender, overOrCancelled } = replay;
+  const { entries, journal, suspender, over, overOrCancelled } = replay;
   const { failedEntry, trace } = work.past;
   const failure = failedEntry === undefined ? undefined : entries.find(failedEntry)?.order;
-  if (failure === undefined || overOrCancelled.aborted) return undefined;
+  if (failure === undefined || over.aborted) return undefined;
   const name = toContinuationName(failure);
-  const value = addWork(replay, (entries.find(name)?.value as Continuation | undefined) ?? EMPTY, work);
+  const known = (entries.find(name)?.value as Continuation | undefined) ?? EMPTY;
+  // A cancelled task begins no new work. But a step that began earlier now gets an entry that does not show that try.
+  if (overOrCancelled.aborted && !known.calls.includes(work.entryName)) return undefined;
+  const value = addWork(replay, known, work);
   if (value === undefined || (trace !== undefined && findRoute(trace).isUnwinding)) return undefined;
   return suspender.work(() =>
     entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),

@@ -62,3 +62,8 @@ describe('the replay for the undos', () => {
     expect(await failAfter(poll)).toEqual({ ...UNDONE, events: ['handler_not_stopped'] });
   });
 });
+
+test('the replay for the undos is not abandoned if it has stopped at a misuse', async () => {
+  const flow: Flow = ({ step }) => step('reserve', () => {});
+  expect(await failAfter(flow)).toEqual({ outcome: 'failed', undos: 1, events: [] });
+});

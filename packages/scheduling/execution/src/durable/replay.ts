@@ -156,8 +156,8 @@ export class Replay {
   #unsupportedChange: string | undefined;
   #isCancelled = false;
   #isAbandoned = false;
-  /** Whether a call has ended after the pass. The handler waits for its outcome for ever, as for an open call. */
-  #hasLateOutcome = false;
+  /** Whether a call was a misuse, or has ended after the pass. The handler waits for its outcome for ever, as for an open call. */
+  #hasWithheldOutcome = false;
   #leaveTimer: NodeJS.Timeout | undefined;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
@@ -390,7 +390,7 @@ export class Replay {
 
   readonly #closeCall = (): void => {
     this.#openCalls -= 1;
-    this.#hasLateOutcome ||= this.over.aborted;
+    this.#hasWithheldOutcome ||= this.over.aborted;
     this.#hasRaced ||= this.#openCalls > 0;
     this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
     this.timers.noteOutcome();
@@ -427,6 +427,7 @@ export class Replay {
       outcome.then(
         (value) => deliver(() => succeed(value)),
         (error: unknown) => {
+          this.#hasWithheldOutcome ||= error instanceof MisuseError;
           if (error instanceof MisuseError) this.fail(error);
           else if (!this.over.aborted || error instanceof StepFailedError) deliver(() => fail(error));
         },
@@ -566,7 +567,7 @@ export class Replay {
   }
 
   get #isOutsideSteps(): boolean {
-    return this.#handlerEnd === undefined && this.#openCalls === 0 && !this.#hasLateOutcome;
+    return this.#handlerEnd === undefined && this.#openCalls === 0 && !this.#hasWithheldOutcome;
   }
 
   /** Reports a handler that is still running outside its steps, so that its process is not used again. */

@@ -224,6 +224,11 @@ export class CallHistory {
     return [...this.#calls].filter((call) => call.step !== undefined && call.startedAt < startedAt);
   }
 
+  /** The signal waits whose outcomes the handler had received when it made the call. */
+  listWaitsBefore({ startedAt }: PastCall): readonly string[] {
+    return toNames(this.#waits.filter(({ endedAt = startedAt }) => endedAt < startedAt));
+  }
+
   /** The keys of the children that the handler has submitted after it had received the outcome of one of these entries. */
   listChildrenAfter(names: ReadonlySet<string>): readonly string[] {
     const calls = [...this.#calls];

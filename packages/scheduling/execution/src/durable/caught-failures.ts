@@ -2,7 +2,7 @@
 import type { TaskId } from '@reeve/tasks';
 import { Alternatives, type ReceivedFailure, type TracedCall } from './alternatives.ts';
 import { findPlace, findRoute, type Trace } from './code-lookup/index.ts';
-import { type PastCall, toNames } from './past-call.ts';
+import type { PastCall } from './past-call.ts';
 
 /** The stored failure of a call about children. */
 export interface ChildFailure {
@@ -70,6 +70,14 @@ interface Failure extends ReceivedFailure {
   readonly entryName: string;
   readonly rejected: PastCall | undefined;
   readonly child?: ChildFailure;
+  readonly isTimeout?: boolean;
+}
+
+interface Progress {
+  /** The start of the last work outside the final clean-up, or of the last wait that received its signal. */
+  readonly continuedAt: number;
+  /** The start of the last work in a branch of that clean-up. */
+  readonly branchedAt: number;
 }
 
 export function findCaughtFailures(pass: EndedPass): CaughtFailures {
@@ -82,22 +90,23 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
   const isKept = new Set(kept);
   const isFatal = new Set<PastCall | undefined>(pass.fatal);
   const isLasting = (failure: Failure) => lasting.restsOn(failure);
-  const listSteps = (select: (failure: Failure) => boolean) =>
+  const isReplaced = (failure: Failure) => !failure.isTimeout && possible.replaces(failure);
+  const listNames = (select: (failure: Failure) => boolean) =>
     kept.flatMap((failure) => (!failure.child && select(failure) ? failure.entryName : []));
-  const timeouts = toNames(lasting.listPassedTimeouts());
   return {
-    caught: [...listSteps(isLasting), ...timeouts],
+    caught: listNames(isLasting),
     caughtChildren: kept.filter(isLasting).flatMap(({ child }) => child ?? []),
     repeatedChildren: failures.flatMap((failure) => (isKept.has(failure) ? [] : (failure.child?.taskIds ?? []))),
     provisional: kept.flatMap((failure) => (isLasting(failure) ? [] : failure.entryName)),
-    doubtful: pass.isCauseUnknown ? [...listSteps((failure) => !possible.replaces(failure)), ...timeouts] : [],
-    replaced: pass.isCauseUnknown ? listSteps((failure) => possible.replaces(failure)) : [],
-    unreported: listSteps((failure) => pass.beforeInterruption.has(failure.rejected) && !possible.replaces(failure)),
+    doubtful: pass.isCauseUnknown ? listNames((failure) => !isReplaced(failure)) : [],
+    replaced: pass.isCauseUnknown ? listNames(isReplaced) : [],
+    unreported: listNames((failure) => pass.beforeInterruption.has(failure.rejected) && !possible.replaces(failure)),
     rethrown: failures.flatMap((failure) => (!failure.child && isFatal.has(failure.rejected) ? failure.entryName : [])),
   };
 }
 
-function listFailures({ failures, childFailures }: EndedPass): readonly Failure[] {
+function listFailures(pass: EndedPass): readonly Failure[] {
+  const { failures, childFailures, waitTraces } = pass;
   const steps = failures.flatMap((call) =>
     call.step === undefined
       ? []
@@ -108,7 +117,16 @@ function listFailures({ failures, childFailures }: EndedPass): readonly Failure[
     const rejected = failures.find(({ endedAt = 0 }) => endedAt > receivedAt);
     return { entryName, origin, rejected: rejected?.step === undefined ? rejected : undefined, receivedAt, child };
   });
-  return [...steps, ...children];
+  const timeouts = listWaits(pass, 'timeout').flatMap((call) => {
+    const { wait: entryName = '', startedAt, endedAt: receivedAt } = call;
+    const origin = { trace: waitTraces.get(call), startedAt };
+    return receivedAt === undefined ? [] : { entryName, origin, rejected: undefined, receivedAt, isTimeout: true };
+  });
+  return [...steps, ...children, ...timeouts];
+}
+
+function listWaits({ waits, findWaitOutcome }: EndedPass, outcome: 'signal' | 'timeout'): readonly PastCall[] {
+  return waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
 }
 
 function isInBranch({ trace }: PastCall): boolean {
@@ -126,6 +144,7 @@ class LaterWork {
   readonly #lastStart: number;
   readonly #fatal: ReadonlySet<PastCall | undefined>;
   #alternatives: Alternatives | undefined;
+  #progress: Progress | undefined;
 
   constructor(pass: EndedPass, counts: (step: string) => boolean) {
     this.#pass = pass;
@@ -141,8 +160,8 @@ class LaterWork {
    * batch that throws the first of its errors would need one retry for each.
    */
   restsOn(failure: Failure): boolean {
-    const { receivedAt, rejected } = failure;
-    if (receivedAt < this.#lastStart) return true;
+    const { receivedAt, rejected, isTimeout } = failure;
+    if (isTimeout ? this.#hasPassedTimeout(failure) : receivedAt < this.#lastStart) return true;
     return this.#fatal.size > 0 && !this.#fatal.has(rejected) && this.replaces(failure);
   }
 
@@ -159,21 +178,21 @@ class LaterWork {
    * The final clean-up is no progress. A retry that kept the timeout would run that clean-up again with the undone steps,
    * and `reopenDoubtfulFailures` reopens nothing after a clean-up.
    */
-  listPassedTimeouts(): readonly PastCall[] {
-    const { waits, waitTraces, findWaitOutcome } = this.#pass;
-    const list = (outcome: 'signal' | 'timeout') => waits.filter(({ wait = '' }) => findWaitOutcome(wait) === outcome);
-    const timeouts = list('timeout');
-    if (timeouts.length === 0) return [];
+  #hasPassedTimeout({ origin: { trace }, receivedAt }: Failure): boolean {
+    this.#progress ??= this.#findProgress();
+    const { continuedAt, branchedAt } = this.#progress;
+    if (receivedAt < continuedAt) return true;
+    // A wait that may be part of the clean-up can have its fallback in a branch of that clean-up.
+    return receivedAt < branchedAt && (trace === undefined || findPlace(trace) === 'unknown' || isUnwinding(trace));
+  }
+
+  #findProgress(): Progress {
     const cleanUp = this.#findFinalCleanUp();
-    const continuedAt = this.#findLastStart([...this.#work.filter((call) => !cleanUp.has(call)), ...list('signal')]);
-    const branchedAt = this.#findLastStart(this.#work.filter((call) => cleanUp.has(call) && isInBranch(call)));
-    return timeouts.filter((wait) => {
-      const { endedAt = Number.POSITIVE_INFINITY } = wait;
-      if (endedAt < continuedAt) return true;
-      // A wait that may be part of the clean-up can have its fallback in a branch of that clean-up.
-      const trace = waitTraces.get(wait);
-      return endedAt < branchedAt && (trace === undefined || findPlace(trace) === 'unknown' || isUnwinding(trace));
-    });
+    const signals = listWaits(this.#pass, 'signal');
+    return {
+      continuedAt: this.#findLastStart([...this.#work.filter((call) => !cleanUp.has(call)), ...signals]),
+      branchedAt: this.#findLastStart(this.#work.filter((call) => cleanUp.has(call) && isInBranch(call))),
+    };
   }
 
   /** Leaves out a clean-up after which the handler has gone on to an ordinary wait. */

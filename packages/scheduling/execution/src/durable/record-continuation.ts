@@ -1,4 +1,4 @@
-import { type Continuation, parseChildEntryName, toContinuationName } from '@reeve/tasks/journal';
+import { type Continuation, isSignalTimeout, parseChildEntryName, toContinuationName } from '@reeve/tasks/journal';
 import { findRoute } from './code-lookup/index.ts';
 import type { PastCall } from './past-call.ts';
 import type { Replay } from './replay.ts';
@@ -16,8 +16,8 @@ interface Work {
 /** Call it before a step runs or a child is submitted. Returns a write if a retry must know that it followed a failure. */
 export function recordContinuation(replay: Replay, work: Work): Promise<unknown> | undefined {
   const { entries, journal, suspender, over, overOrCancelled } = replay;
-  const { failedEntry, trace } = work.past;
-  const failure = failedEntry === undefined ? undefined : entries.find(failedEntry)?.order;
+  const { trace } = work.past;
+  const failure = findLastFailure(replay, work.past);
   if (failure === undefined || over.aborted) return undefined;
   const name = toContinuationName(failure);
   const known = (entries.find(name)?.value as Continuation | undefined) ?? EMPTY;
@@ -28,6 +28,14 @@ export function recordContinuation(replay: Replay, work: Work): Promise<unknown>
   return suspender.work(() =>
     entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
   );
+}
+
+/** The number of the last failure or signal timeout that the handler had received before the call. */
+function findLastFailure({ entries, history }: Replay, call: PastCall): number | undefined {
+  const failed = call.failedEntry === undefined ? undefined : entries.find(call.failedEntry);
+  const waits = history.listWaitsBefore(call).flatMap((name) => entries.find(name) ?? []);
+  const orders = [failed, ...waits.filter(isSignalTimeout)].flatMap((entry) => entry?.order ?? []);
+  return orders.length === 0 ? undefined : Math.max(...orders);
 }
 
 /** Returns undefined if the record says enough. */

@@ -1,6 +1,7 @@
 /**
- * The work with which a handler continues after a failed step or child. A manual retry keeps the failure while that work may
- * be in place. It is recorded before it runs, because a handler that is cut off cannot report which failures it has caught.
+ * The work with which a handler continues after a failed step or child, or a signal timeout. A manual retry keeps the failure
+ * while that work may be in place. It is recorded before it runs, because a handler that is cut off cannot report which
+ * failures it has caught.
  */
 import type { JournalEntry, TaskId, TaskStatus } from '../records/task.ts';
 import { findRunEnd, isCutOff, isHandlerStep, type RunEnd } from './clean-up.ts';
@@ -20,6 +21,8 @@ export interface Continuation {
   readonly calls: readonly string[];
   /** Its steps without an `undo` that have begun twice. The first try may have had an effect, whatever the later ones do. */
   readonly restarted: readonly string[];
+  /** Set once `repeatCaught` has released the failed steps and children. It then keeps only signal timeouts. */
+  readonly isReleased?: true;
 }
 
 /** Part of the value of a failed call about children. */
@@ -43,9 +46,12 @@ export function listCaughtFailures(entries: readonly JournalEntry[]): readonly n
 /** Drops what shows that the handler has built on its failed steps and children, so that a manual retry repeats them all. */
 export function releaseCaughtFailures(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const waits = new Set(entries.flatMap(({ kind, order }) => (kind === 'signal' ? (order ?? []) : [])));
+  const hasTimeout = entries.some(isSignalTimeout);
+  const release = (entry: JournalEntry) =>
+    hasTimeout ? { ...entry, value: { ...(entry.value as Continuation), isReleased: true } } : [];
   return entries.flatMap((entry) => {
     const end = findRunEnd([entry]);
-    if (end === undefined) return entry.name.startsWith(CONTINUATION_PREFIX) ? [] : entry;
+    if (end === undefined) return entry.name.startsWith(CONTINUATION_PREFIX) ? release(entry) : entry;
     const { settledUntil: _, caughtSleeps, fatalSleeps = [], ...rest } = end;
     const value: RunEnd = {
       ...rest,
@@ -112,12 +118,19 @@ function hasFailedWithoutEffect(entry: JournalEntry): boolean {
 function listContinued(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const mayBeInPlace = buildEffectCheck(entries);
   const standing = listContinuations(entries).filter(({ calls }) => calls.some(mayBeInPlace));
-  const last = Math.max(...standing.map(({ failure }) => failure));
+  const lastForTimeouts = Math.max(...standing.map(({ failure }) => failure));
+  const last = Math.max(...standing.flatMap(({ failure, isReleased }) => (isReleased ? [] : failure)));
   const isStopped = isCutOff(entries) || entries.some(({ name }) => name === INTERRUPTION_ENTRY);
   const provisional = new Set(findRunEnd(entries)?.provisional);
-  return entries
-    .filter(isFailedCall)
-    .filter(({ order }) => order !== undefined && order <= last && (isStopped || provisional.has(order)));
+  return entries.filter((entry) => {
+    const { order } = entry;
+    if (order === undefined || !(isStopped || provisional.has(order))) return false;
+    return isSignalTimeout(entry) ? order <= lastForTimeouts : isFailedCall(entry) && order <= last;
+  });
+}
+
+export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean {
+  return kind === 'signal' && state === 'succeeded' && signal === undefined;
 }
 
 /** Whether the entry is a failed step, or a failed call about children. */

@@ -12,6 +12,7 @@ import {
 } from './clean-up.ts';
 import {
   findSettledChildren,
+  isSignalTimeout,
   listCaughtFailures,
   listRedoneSteps,
   releaseCaughtFailures,
@@ -34,10 +35,6 @@ export function toReopened({ name, kind, startedAt }: JournalEntry, generation: 
 /** A kept failure whose interrupted try was undone. It needs no second undo, and a new idempotency key if it ever runs again. */
 function toReversedFailure({ undoable: _, generation = 0, ...failure }: JournalEntry): JournalEntry {
   return { ...failure, generation: generation + 1 };
-}
-
-export function isSignalTimeout({ kind, state, signal }: JournalEntry): boolean {
-  return kind === 'signal' && state === 'succeeded' && signal === undefined;
 }
 
 /**
@@ -67,17 +64,19 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
   const caught = new Set<number | undefined>(listCaughtFailures(entries));
   const undoneSteps = entries.filter(({ name }) => undone.has(name)).map(withEndOfChild);
   const hasUndo = findFinalFailure(entries) !== undefined;
-  const repeatedFailures = entries.filter(({ state, order }) => state === 'failed' && !caught.has(order));
-  const obsoleteContinuations = new Set(
-    repeatedFailures.flatMap(({ order, undoes }) =>
-      order === undefined || undoes !== undefined ? [] : toContinuationName(order),
-    ),
-  );
+  const isRepeated = (entry: JournalEntry) =>
+    (entry.state === 'failed' || (hasUndo && isSignalTimeout(entry))) && !caught.has(entry.order);
+  const repeatedFailures = entries.filter((entry) => entry.state === 'failed' && isRepeated(entry));
   const mayHaveLostToFailure = (wait: JournalEntry) =>
     wait.closed === true && !caught.has(wait.order) && repeatedFailures.some((call) => hasOvertaken(call, wait));
+  const obsoleteContinuations = new Set(
+    entries
+      .filter((entry) => isRepeated(entry) || mayHaveLostToFailure(entry))
+      .flatMap(({ order, undoes }) => (order === undefined || undoes !== undefined ? [] : toContinuationName(order))),
+  );
   const restartedSleeps = listRestartedSleeps(entries, repeatedFailures);
   const resumed = entries.flatMap((entry): JournalEntry[] => {
-    const { name, state, order, generation } = entry;
+    const { name, state, generation } = entry;
     // The next run may give the number of a discarded failure to another outcome.
     if (obsoleteContinuations.has(name)) return [];
     if ([EARLIER_RUNS_ENTRY, DISCARDED_CALLS_ENTRY].includes(name) || parseUndoName(name) !== undefined) return [];
@@ -88,8 +87,7 @@ export function toResumedJournal(entries: readonly JournalEntry[]): readonly Jou
     if (hasUndo && entry.kind === 'signal' && state === 'pending') return [];
     if (mayHaveLostToFailure(entry) || restartedSleeps.has(entry)) return [];
     if (entry.kind === 'sleep' && undoneSteps.some((step) => hasOvertaken(step, entry))) return [];
-    const isFailure = state === 'failed' || (hasUndo && isSignalTimeout(entry));
-    if (!isFailure || caught.has(order)) return [entry];
+    if (!isRepeated(entry)) return [entry];
     // A step that was interrupted may have had its effect, and is undone if the retry ends before it has run again.
     if (entry.undoable === true) return [{ ...toReopened(entry, generation), undoable: true }];
     return generation === undefined ? [] : [toReopened(entry, generation)];

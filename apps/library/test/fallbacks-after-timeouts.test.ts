@@ -1,0 +1,133 @@
+import { once } from 'node:events';
+import { describe, expect, test } from '@jest/globals';
+import { type DurableHandlerContext, durableHandler, type JournalEntry, type StepContext } from '@reeve/sdk';
+import { applyRepeatCaught, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
+import { listAllEntries } from '../src/testing/run-durable.ts';
+import { runHandler } from '../src/testing.ts';
+
+type Trigger = 'signal timeout' | 'failed step';
+type Edit = (entries: readonly JournalEntry[]) => readonly JournalEntry[];
+
+interface Calls extends Pick<DurableHandlerContext, 'step'> {
+  /** Is false in the first run, and charges the card if a retry repeats it. */
+  readonly pay: () => Promise<boolean>;
+  /** Throws in the first run. */
+  readonly failOnce: () => void;
+  /** Outlasts its step's timeout in the first run. */
+  readonly hangOnce: (context: StepContext) => unknown;
+}
+type Flow = (calls: Calls) => Promise<unknown>;
+
+const pass = () => {};
+const SEAT = { undo: pass };
+
+/** Runs `flow` until it fails, and retries it once. */
+async function retry(trigger: Trigger, flow: Flow, edit: Edit = (entries) => entries) {
+  let isRetry = false;
+  let isCharged = false;
+  const failOnce = () => {
+    if (!isRetry) throw new Error('down');
+  };
+  const hangOnce = ({ signal }: StepContext) => isRetry || once(signal, 'abort');
+  const order = durableHandler({
+    async run(_: null, { step, waitForSignal }) {
+      const pay = async () => {
+        const call = trigger === 'failed step' ? step('card', failOnce) : waitForSignal('card', { timeout: '1h' });
+        const isPaid = await call.then(
+          (signal) => trigger === 'failed step' || Boolean(signal),
+          () => false,
+        );
+        isCharged ||= isPaid;
+        return isPaid;
+      };
+      await flow({ step, pay, failOnce, hangOnce });
+    },
+  });
+  const first = await runHandler(order, null, { graceMs: 10 });
+  expect(first.outcome).toBe('failed');
+  isRetry = true;
+  const steps = toResumedJournal(edit(listAllEntries(first.steps)));
+  const { outcome } = await runHandler(order, null, { graceMs: 10, steps, signals: [{ name: 'card' }] });
+  return { outcome, isCharged };
+}
+
+const KEPT = { outcome: 'succeeded', isCharged: false };
+const REPEATED = { outcome: 'succeeded', isCharged: true };
+
+const crash: Edit = (entries) => entries.filter(({ name }) => name !== RUN_END_ENTRY);
+const repeatCaught: Edit = (entries) => applyRepeatCaught(entries, { loadedRun: 0, retried: { repeatCaughtRun: 1 } });
+
+const failUndo: Flow = async ({ step, pay, failOnce }) => {
+  if (!(await pay())) await step('invoice', pass, { undo: failOnce });
+  await step('ticket', failOnce);
+};
+
+const undoInvoice: Flow = async ({ step, pay, failOnce }) => {
+  if (!(await pay())) await step('invoice', pass, { undo: pass });
+  await step('ticket', failOnce);
+};
+
+describe.each<Trigger>(['signal timeout', 'failed step'])('a retry after a %s', (trigger) => {
+  describe.each<[string, Edit | undefined]>([
+    ['that has recorded its end', undefined],
+    ['that was cut off', crash],
+  ])('in a run %s', (_, edit) => {
+    test.each<[string, Flow]>([
+      ['whose undo has failed', failUndo],
+      [
+        'that has timed out without an undo',
+        async ({ step, pay, hangOnce }) => {
+          await step('seat', pass, SEAT);
+          if (!(await pay())) await step('invoice', hangOnce, { timeout: 20 });
+        },
+      ],
+      [
+        'that has succeeded without an undo',
+        async ({ step, pay, failOnce }) => {
+          await step('seat', pass, SEAT);
+          if (!(await pay())) await step('invoice', pass);
+          await step('ticket', failOnce);
+        },
+      ],
+    ])('keeps to a fallback %s', async (_, flow) => {
+      expect(await retry(trigger, flow, edit)).toMatchObject(KEPT);
+    });
+
+    test('repeats the call if its fallback was undone', async () => {
+      expect(await retry(trigger, undoInvoice, edit)).toMatchObject(REPEATED);
+    });
+
+    test('repeats the call if its fallback has only thrown', async () => {
+      const flow: Flow = async ({ step, pay, failOnce }) => {
+        await step('seat', pass, SEAT);
+        if (!(await pay())) await step('invoice', failOnce);
+      };
+      expect(await retry(trigger, flow, edit)).toMatchObject(REPEATED);
+    });
+
+    test('with repeatCaught repeats only a step', async () => {
+      const retried = await retry(trigger, failUndo, (entries) => repeatCaught(edit?.(entries) ?? entries));
+      expect(retried).toMatchObject(trigger === 'failed step' ? REPEATED : KEPT);
+    });
+  });
+
+  test('keeps to a fallback that has followed the failure which the handler throws', async () => {
+    const flow: Flow = async ({ step, pay, failOnce }) => {
+      await step('seat', pass, SEAT);
+      const [ticket] = await Promise.allSettled([step('ticket', failOnce)]);
+      if (!(await pay())) await step('invoice', pass);
+      if (ticket.status === 'rejected') throw ticket.reason;
+    };
+    expect(await retry(trigger, flow)).toMatchObject(KEPT);
+  });
+
+  test('repeats a call without an alternative if the handler throws its own error again', async () => {
+    const flow: Flow = async ({ step, pay }) => {
+      await step('seat', pass, SEAT);
+      const isPaid = await pay();
+      await step('report', pass);
+      if (!isPaid) throw new Error('not paid');
+    };
+    expect(await retry(trigger, flow)).toMatchObject(REPEATED);
+  });
+});

@@ -48,7 +48,7 @@ async function retry(trigger: Trigger, flow: Flow, edit: Edit = (entries) => ent
   isRetry = true;
   const steps = toResumedJournal(edit(listAllEntries(first.steps)));
   const { outcome } = await runHandler(order, null, { graceMs: 10, steps, signals: [{ name: 'card' }] });
-  return { outcome, isCharged };
+  return { outcome, isCharged, log: first.log };
 }
 
 const KEPT = { outcome: 'succeeded', isCharged: false };
@@ -65,6 +65,12 @@ const failUndo: Flow = async ({ step, pay, failOnce }) => {
 const undoInvoice: Flow = async ({ step, pay, failOnce }) => {
   if (!(await pay())) await step('invoice', pass, { undo: pass });
   await step('ticket', failOnce);
+};
+
+const throwOwnError: Flow = async ({ step, pay }) => {
+  await step('seat', pass, SEAT);
+  if (!(await pay())) await step('invoice', pass);
+  throw new Error('no address');
 };
 
 describe.each<Trigger>(['signal timeout', 'failed step'])('a retry after a %s', (trigger) => {
@@ -121,6 +127,10 @@ describe.each<Trigger>(['signal timeout', 'failed step'])('a retry after a %s', 
     expect(await retry(trigger, flow)).toMatchObject(KEPT);
   });
 
+  test('keeps to a fallback if the handler throws its own error again', async () => {
+    expect(await retry(trigger, throwOwnError)).toMatchObject({ outcome: 'failed', isCharged: false });
+  });
+
   test('repeats a call without an alternative if the handler throws its own error again', async () => {
     const flow: Flow = async ({ step, pay }) => {
       await step('seat', pass, SEAT);
@@ -129,5 +139,11 @@ describe.each<Trigger>(['signal timeout', 'failed step'])('a retry after a %s', 
       if (!isPaid) throw new Error('not paid');
     };
     expect(await retry(trigger, flow)).toMatchObject(REPEATED);
+  });
+
+  test('is explained in the log with the option that repeats the call', async () => {
+    const { log } = await retry(trigger, throwOwnError);
+    const options = log.match(/--[a-z-]+/g);
+    expect(options).toEqual([trigger === 'failed step' ? '--repeat-caught' : '--from']);
   });
 });

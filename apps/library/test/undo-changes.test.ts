@@ -221,10 +221,10 @@ describe('the retry of an undone step', () => {
       'approved',
     ],
     [
-      'waits again if the handler still throws after a step',
+      'keeps it if the handler still throws after a step that may be a fallback',
       ({ step }) => step('tell', () => {}).then(fail),
       true,
-      'approved',
+      'failed',
     ],
     [
       'keeps it after a step that stands',

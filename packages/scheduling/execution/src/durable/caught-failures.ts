@@ -29,7 +29,7 @@ export interface CaughtFailures {
   readonly provisional: readonly string[];
   /** The steps and timeouts of those lists that may have caused an error of the handler's own, and have no alternative. */
   readonly doubtful: readonly string[];
-  /** The steps that may have caused it too, but have an alternative. */
+  /** The steps and timeouts that may have caused it too, but have an alternative. */
   readonly replaced: readonly string[];
   /** The kept steps without an alternative whose failure the handler might have thrown, had it not been interrupted. */
   readonly unreported: readonly string[];
@@ -90,7 +90,6 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
   const isKept = new Set(kept);
   const isFatal = new Set<PastCall | undefined>(pass.fatal);
   const isLasting = (failure: Failure) => lasting.restsOn(failure);
-  const isReplaced = (failure: Failure) => !failure.isTimeout && possible.replaces(failure);
   const listNames = (select: (failure: Failure) => boolean) =>
     kept.flatMap((failure) => (!failure.child && select(failure) ? failure.entryName : []));
   return {
@@ -98,8 +97,8 @@ export function findCaughtFailures(pass: EndedPass): CaughtFailures {
     caughtChildren: kept.filter(isLasting).flatMap(({ child }) => child ?? []),
     repeatedChildren: failures.flatMap((failure) => (isKept.has(failure) ? [] : (failure.child?.taskIds ?? []))),
     provisional: kept.flatMap((failure) => (isLasting(failure) ? [] : failure.entryName)),
-    doubtful: pass.isCauseUnknown ? listNames((failure) => !isReplaced(failure)) : [],
-    replaced: pass.isCauseUnknown ? listNames(isReplaced) : [],
+    doubtful: pass.isCauseUnknown ? listNames((failure) => !possible.replaces(failure)) : [],
+    replaced: pass.isCauseUnknown ? listNames((failure) => possible.replaces(failure)) : [],
     unreported: listNames((failure) => pass.beforeInterruption.has(failure.rejected) && !possible.replaces(failure)),
     rethrown: failures.flatMap((failure) => (!failure.child && isFatal.has(failure.rejected) ? failure.entryName : [])),
   };

@@ -282,7 +282,7 @@ export class DurableAttempt {
     const record = async (): Promise<ReplayEnd> => {
       if (mayBeRetried && (await reopenDoubtfulFailures(replay, roles)))
         return { kind: 'suspended', conditions: { until: this.#journal.now() } };
-      const replaced = describeReplacedFailures(roles);
+      const replaced = describeReplacedFailures(replay, roles);
       if (replaced !== undefined) replay.warn(replaced);
       if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
       // Without the record, a retry assumes that the run was cut off, or that it ended on a worker of version 1.2.

@@ -200,21 +200,29 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
 }
 
 /** Returns a warning if the handler's error may stem from a failure that no manual retry runs again. */
-export function describeReplacedFailures({
-  ownError,
-  caught,
-  replaced,
-  caughtChildren,
-}: StepRoles): string | undefined {
+export function describeReplacedFailures(
+  { history }: Replay,
+  { ownError, caught, replaced, caughtChildren }: StepRoles,
+): string | undefined {
   if (ownError === undefined) return undefined;
-  const isCaught = new Set(caught);
-  const names = [
-    ...replaced.filter((name) => isCaught.has(name)).map(quoteValue),
+  const [isCaught, isWait] = [new Set(caught), new Set(history.waits)];
+  const kept = replaced.filter((name) => isCaught.has(name));
+  const failures = toList([
+    ...kept.filter((name) => !isWait.has(name)).map(quoteValue),
     ...caughtChildren.map(({ taskIds }) => (taskIds.length === 1 ? `child ${taskIds[0]}` : 'a child')),
+  ]);
+  const timeouts = toList(kept.filter((name) => isWait.has(name)).map(quoteValue));
+  const sentences = [
+    failures &&
+      `A retry keeps the failure of ${failures}, because later work may have taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --repeat-caught.`,
+    timeouts &&
+      `A retry keeps the timeout of ${timeouts}, because later work may be its fallback. To wait again, retry the task with --from and the name of the wait.`,
   ];
-  if (names.length === 0) return undefined;
-  const list = names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
-  return `A retry keeps the failure of ${list}, because later work may have taken its place. If that failure has caused the handler's error, pass it as the error's "cause", or retry the task with --repeat-caught.`;
+  return sentences.filter(Boolean).join(' ') || undefined;
+}
+
+function toList(names: readonly string[]): string {
+  return names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ' and more' : '');
 }
 
 export function pickUndoable({ undoable }: JournalEntry): Pick<JournalEntry, 'undoable'> {

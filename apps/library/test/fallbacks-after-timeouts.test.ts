@@ -147,3 +147,33 @@ describe.each<Trigger>(['signal timeout', 'failed step'])('a retry after a %s', 
     expect(options).toEqual([trigger === 'failed step' ? '--repeat-caught' : '--from']);
   });
 });
+
+describe.each<Trigger>(['signal timeout', 'failed step'])(
+  'a retry that fails between a %s and its fallback',
+  (trigger) => {
+    test.each([
+      ['has no undo', {}],
+      ['has an undo that fails', { undo: () => Promise.reject(new Error('down')) }],
+    ])('leaves the next retry on that branch if the fallback %s', async (_, options) => {
+      let run = 0;
+      const paid: string[] = [];
+      const failIn = (failing: number) => () => (run === failing ? Promise.reject(new Error('down')) : true);
+      const order = durableHandler({
+        async run(_: null, { step, waitForSignal }) {
+          const card = trigger === 'failed step' ? step('card', failIn(0)) : waitForSignal('card', { timeout: '1h' });
+          const isPaid = await card.then(Boolean, () => false);
+          await step('pack', failIn(1), SEAT);
+          if (isPaid) paid.push('card');
+          else await step('invoice', () => void paid.push('invoice'), options);
+          await step('ticket', failIn(0));
+        },
+      });
+      let end = await runHandler(order, null);
+      for (run = 1; run <= 2; run += 1) {
+        const steps = toResumedJournal(listAllEntries(end.steps));
+        end = await runHandler(order, null, { steps, signals: [{ name: 'card' }] });
+      }
+      expect([end.outcome, paid]).toEqual(['succeeded', ['invoice']]);
+    });
+  },
+);

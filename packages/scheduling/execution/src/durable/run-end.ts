@@ -107,8 +107,8 @@ export async function recordRunEnd(
   const children = roles.caughtChildren;
   const { steps: lostSteps = [], children: lostChildren = [] } = roles.replacedLosers ?? {};
   const lost = toOrders(lostSteps.filter((name) => entries.find(name)?.state === 'failed'));
-  const unreached = listUnreachedFailures(replay);
-  const { settledChildren = [], settledUntil } = unreached.every(isStepEntry) ? {} : (earlierRuns ?? {});
+  const inherited = listInheritedFailures(replay, roles);
+  const { settledChildren = [], settledUntil } = inherited.every(isStepEntry) ? {} : (earlierRuns ?? {});
   const settled = addSettledChildren(
     { settledChildren, ...(settledUntil && { settledUntil }) },
     { awaited: [...children, { taskIds: lostChildren }], except: roles.repeatedChildren },
@@ -116,7 +116,7 @@ export async function recordRunEnd(
   const lists = {
     cleanUp: merge('cleanUp'),
     suspected: merge('suspected'),
-    caught: [...merge('caught'), ...lost, ...[...children, ...unreached].flatMap(({ order }) => order ?? [])],
+    caught: [...merge('caught'), ...lost, ...[...children, ...inherited].flatMap(({ order }) => order ?? [])],
     doubtful: merge('doubtful').filter((order) => !lost.includes(order)),
     guarded: [...new Set([...previous.guarded, ...toOrders(roles.guarded)])],
     cleanUpChildren: [
@@ -152,12 +152,28 @@ export async function recordRunEnd(
   if (isNeeded && !isDeepStrictEqual(end, previous)) await writeRunEnd(replay, end);
 }
 
-/** The caught failures of earlier runs that this pass has not come to. What the handler has built on them still stands. */
-function listUnreachedFailures({ entries, earlierRuns, order: outcomes }: Replay): readonly JournalEntry[] {
+/**
+ * The caught failures of earlier runs on which work still rests that this pass cannot judge: it has not come to the
+ * failure, or not to that work.
+ */
+function listInheritedFailures(
+  { entries, earlierRuns, order: outcomes }: Replay,
+  roles: Roles,
+): readonly JournalEntry[] {
   if (earlierRuns === undefined) return [];
-  return entries.all
+  const { lastOrder, cleanUp, suspected } = earlierRuns;
+  const cleanUps = new Set([...cleanUp, ...suspected]);
+  const inherited = entries.all.filter(({ order }) => order !== undefined && order <= lastOrder);
+  const lastUnreached = inherited
+    .filter((entry) => isHandlerStep(entry) && entry.state === 'succeeded')
+    .map(({ order = 0 }) => order)
+    .filter((order) => !cleanUps.has(order) && !outcomes.hasReached(order))
+    .reduce((last, order) => Math.max(last, order), 0);
+  return inherited
     .filter((entry) => entry.state === 'failed' || isSignalTimeout(entry))
-    .filter(({ order }) => order !== undefined && order <= earlierRuns.lastOrder && !outcomes.hasReached(order));
+    .filter(
+      ({ name, order = 0 }) => !outcomes.hasReached(order) || (order < lastUnreached && !roles.rethrown.includes(name)),
+    );
 }
 
 /** The entry is `failed`, so that a manual retry deletes it. */

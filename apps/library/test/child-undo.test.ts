@@ -28,6 +28,11 @@ function flakyRoom(): string {
   return 'room';
 }
 
+function hold({ signal }: { signal: AbortSignal }): string | Promise<string> {
+  if (!isDown || isRefused) return flakyRoom();
+  return new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
+}
+
 const hotel = handler({ name: 'hotel', run: (_: null) => note(`room ${++rooms}`) });
 const cancel = (room: string) => note(`cancel ${room.toLowerCase()}`);
 const submitHotel = ({ submit }: DurableHandlerContext) => submit(hotel, null, { childKey: 'hotel', undo: cancel });
@@ -139,9 +144,15 @@ describe('a manual retry', () => {
         isDown && !isRefused
           ? new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
           : flakyRoom(),
+      holds: durableHandler({
+        run: (_: unknown, { step }) => step('hold', hold, { timeout: isRefused ? '1m' : 20, undo: () => {} }),
+      }),
+      holdsForGood: durableHandler({
+        run: (_: unknown, { step }) => step('hold', hold, { timeout: isRefused ? '1m' : 20 }),
+      }),
       slow: () => gate.promise.then(() => note(`room ${++rooms}`)),
     };
-    const cluster = await startReeve({ handlers, onError: () => {} });
+    const cluster = await startReeve({ handlers, queues: ['default', 'cars'], onError: () => {} });
     atTestEnd(cluster.stop);
     reeve = cluster.reeve;
   }, 60_000);
@@ -205,6 +216,20 @@ describe('a manual retry', () => {
     isRefused = true;
     await task.retry();
     expect((await task.finished()).error?.undoFailed).toBe(true);
+  });
+
+  test.each<[string, true | undefined]>([
+    ['holds', undefined],
+    ['holdsForGood', true],
+  ])('after a timed-out step of the child %s, and runs that only throw, has undoFailed %s', async (child, flag) => {
+    const task = await fail(async ({ submit }) =>
+      (await submit(child, null, { childKey: 'car', undo: () => {} })).result(),
+    );
+    isRefused = true;
+    for (const _ of [2, 3]) {
+      await task.retry();
+      expect((await task.finished()).error?.undoFailed).toBe(flag);
+    }
   });
 
   test('names the steps of a succeeded task that it starts over, also in the error of that run', async () => {

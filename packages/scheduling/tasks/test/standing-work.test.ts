@@ -11,6 +11,8 @@ const step = (fields: Partial<JournalEntry>): JournalEntry => ({
 });
 const undo = (undoes: string, state: JournalEntry['state']) => step({ name: `reeve:undo ${undoes}`, undoes, state });
 const failed = (code: string) => step({ state: 'failed', error: { code, message: 'no' } });
+const TIMEOUT = { attempt: 1, startedAt: 0, finishedAt: 1, error: { code: 'timed_out', message: 'no' } };
+const UNDONE = { ...TIMEOUT, undone: true } as const;
 
 test.each<[string, boolean, JournalEntry[]]>([
   ['a success', true, [step({})]],
@@ -21,6 +23,9 @@ test.each<[string, boolean, JournalEntry[]]>([
   ['a step that was interrupted before it began', false, [{ ...failed('aborted'), wasIdle: true }]],
   ['a step that an earlier run has undone', false, [step({ state: 'pending', generation: 1 })]],
   ['such a step that has begun again', true, [step({ state: 'pending', generation: 1, undoable: true })]],
+  ['a throw after a timeout', true, [{ ...failed('step_failed'), generation: 1, failedTries: [TIMEOUT] }]],
+  ['a throw after an undone timeout', false, [{ ...failed('step_failed'), failedTries: [UNDONE] }]],
+  ['a timeout after an undone one', true, [{ ...failed('step_failed'), failedTries: [UNDONE, TIMEOUT] }]],
   ['a received signal', true, [step({ kind: 'signal', signal: { name: 'paid', payload: null } })]],
   ['a sleep', false, [step({ kind: 'sleep' })]],
 ])('hasStandingWork() of %s is %s', (_, expected, entries) => {

@@ -47,7 +47,7 @@ export function hasStandingWork(entries: readonly JournalEntry[]): boolean {
     const { name, state, error, signal, undoable, generation, wasIdle, failedTries = [] } = entry;
     if (!isHandlerStep(entry)) return signal !== undefined;
     if (undone.has(name) || parseChildEntryName(name) !== undefined) return false;
-    if (undoable === true || failedTries.some((one) => one.error.code === 'timed_out')) return true;
+    if (undoable === true || failedTries.some((one) => one.error.code === 'timed_out' && !one.undone)) return true;
     // A pending step may have been cut off, unless it has a generation: then an earlier run undid it, and this run has
     // not reached it.
     return state === 'pending' ? generation === undefined : error?.code !== 'step_failed' && wasIdle !== true;

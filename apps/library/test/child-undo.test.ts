@@ -232,6 +232,29 @@ describe('a manual retry', () => {
     }
   });
 
+  test('has no doubt about a durable child that it has started over, and that is cancelled in its queue', async () => {
+    isRefused = true;
+    const task = await fail(async (context) => {
+      const room = await bookHotel(context);
+      const car = await context.submit('holds', room, { childKey: 'car', queue: 'cars', undo: () => {} });
+      if (room === 'room 2' || room === 'room 3') gate.resolve();
+      return car.result();
+    });
+    await reeve.queues.pause('cars');
+    for (const _ of [2, 3]) {
+      gate = deferred();
+      await task.retry();
+      await gate.promise;
+      await task.cancel();
+      const { outcome, error } = await task.finished();
+      expect([outcome, error?.undoFailed]).toEqual(['cancelled', undefined]);
+    }
+    await reeve.queues.resume('cars');
+    [isDown, isRefused] = [false, false];
+    await task.retry();
+    expect(await task.result()).toBe('room');
+  });
+
   test('names the steps of a succeeded task that it starts over, also in the error of that run', async () => {
     isDown = false;
     program = ({ step }) => step('charge', () => flaky('charge'), { undo: () => {} });

@@ -224,7 +224,8 @@ export class TaskChangesStore {
   }
 
   /**
-   * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family.
+   * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family. Pass
+   * `fresh` only for a run that `FamilyStore.canStartOver` has accepted.
    *
    * @throws TaskStoreError like `redrive`
    */
@@ -296,9 +297,16 @@ export class TaskChangesStore {
     const discarded = steps.length === 0 ? undefined : { steps, restarts: spec?.restarted?.count ?? 0 };
     // The run that was to record them may have ended without a journal.
     const leftovers = fresh === true ? discarded : decodeEarlierOutcomes(data).leftovers;
+    // A parent starts its child over only after `canStartOver` has found nothing in place in the journal that this retry
+    // deletes. That proves nothing about records that were discarded earlier.
+    const hasAllRecords =
+      spec?.restarted === undefined &&
+      earlier?.from === undefined &&
+      (earlier?.freshRun === undefined || decodeEarlierOutcomes(data).wasHarmless === true);
+    const wasHarmless = fresh === true && options.isResumed === true && hasAllRecords ? true : undefined;
     const { parts } = await this.#planRedrive(
       { ...run, znode },
-      { retried: record, stop: request?.stop, leftovers },
+      { retried: record, stop: request?.stop, leftovers, wasHarmless },
       options,
     );
     const [write, ...others] = parts;
@@ -354,9 +362,8 @@ export class TaskChangesStore {
     run: TaskRun,
     {
       retried,
-      stop,
-      leftovers,
-    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & Pick<EarlierOutcomes, 'leftovers'>,
+      ...notes
+    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & EarlierOutcomes,
     options: RedriveOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
@@ -372,7 +379,7 @@ export class TaskChangesStore {
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
     const earlier = retried && (await this.#readEarlierOutcomes(run, options));
-    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, stop, leftovers, ...earlier });
+    const data = withRetried(znode.data, retried, { callId: options.guard?.callId, ...notes, ...earlier });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data, version: znode.stat.version },
       ...claim,

@@ -255,6 +255,22 @@ describe('a manual retry', () => {
     expect(await task.result()).toBe('room');
   });
 
+  test('names an undone child by its label in front of a signal that the task has not received', async () => {
+    gate = deferred();
+    program = async (context) => {
+      await bookHotel(context);
+      await context.step('flight', () => gate.promise.then(() => flaky('flight')));
+    };
+    const task = await reeve.submit('parent', null);
+    await task.sendSignal('paid');
+    gate.resolve();
+    await task.finished();
+    const { kept, warning } = await task.retry();
+    await task.finished();
+    expect(kept).toEqual([{ taskId: task.taskId, kind: 'signal', name: 'paid', after: 'child hotel' }]);
+    expect(warning).not.toContain('reeve:child');
+  });
+
   test('names the steps of a succeeded task that it starts over, also in the error of that run', async () => {
     isDown = false;
     program = ({ step }) => step('charge', () => flaky('charge'), { undo: () => {} });

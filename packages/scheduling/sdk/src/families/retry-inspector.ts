@@ -382,7 +382,8 @@ export class RetryInspector {
     const { record } = family;
     const listKeys = ({ taskId }: FamilyTask) => record.listLinksTo(taskId).map(({ key }) => key);
     const retried = new Set(children.flatMap(listKeys));
-    const after = findFirstUndone(entries)?.name ?? rewind?.label ?? behind;
+    const firstUndone = findFirstUndone(entries);
+    const after = firstUndone ? toStepLabel(firstUndone.name) : (rewind?.label ?? behind);
     const childKeys = [...record.keys].filter((key) => record.listTasks(key).length > 0);
     const held = await new RetrySignals(this.toTarget(client), request).readHeld(parent);
     // An approval that came too late for its wait is kept too, and the retry's wait would take it.
@@ -398,7 +399,7 @@ export class RetryInspector {
     const otherwise = behind ?? (kept.length >= KEPT_MAX ? kept[0]?.after : undefined);
     const findCause = (task: FamilyTask) => listKeys(task).flatMap((key) => causes.get(key) ?? [])[0] ?? otherwise;
     // Only a handler that has got to its end has recorded which children followed an undone step.
-    const isOrderKnown = findFirstUndone(entries) === undefined || findRunEnd(entries) !== undefined;
+    const isOrderKnown = firstUndone === undefined || findRunEnd(entries) !== undefined;
     const toProof = (key: string): Proof => ({
       kind: isOrderKnown && (causes.get(key) ?? otherwise) === undefined ? 'kept' : 'uncertain',
     });

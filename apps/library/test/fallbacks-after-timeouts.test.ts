@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry, type StepContext } from '@reeve/sdk';
-import { applyRepeatCaught, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
+import { applyRepeatCaught, describeCaughtFailures, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { runHandler } from '../src/testing.ts';
 
@@ -177,3 +177,18 @@ describe.each<Trigger>(['signal timeout', 'failed step'])(
     });
   },
 );
+
+test('the retry of a reminder loop that has ended in an error names the wait to retry from', async () => {
+  const signUp = durableHandler({
+    async run(_: null, { step, waitForSignal }) {
+      await step('seat', pass, SEAT);
+      for (const round of [1, 2]) {
+        if (await waitForSignal(`confirm ${round}`, { signals: ['confirm'], timeout: '1d' })) return;
+        await step(`remind ${round}`, pass);
+      }
+      throw new Error('never confirmed');
+    },
+  });
+  const entries = listAllEntries((await runHandler(signUp, null)).steps);
+  expect(describeCaughtFailures(entries, { wasRetried: false, canRepeat: true })).toContain('--from "confirm 2"');
+});

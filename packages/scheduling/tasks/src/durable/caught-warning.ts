@@ -1,6 +1,6 @@
 import type { JournalEntry } from '../records/task.ts';
 import { findRunEnd, isHandlerStep } from './clean-up.ts';
-import { isFailedCall, listCaughtFailures } from './continuations.ts';
+import { isFailedCall, isSignalTimeout, listCaughtFailures } from './continuations.ts';
 import { isStepEntry, toStepLabel } from './entry-names.ts';
 import { toResumedJournal } from './resumed-journal.ts';
 
@@ -22,7 +22,14 @@ export function describeCaughtFailures(
   const kept = toList(failures.filter(({ order }) => !doubtful.has(order)));
   const postponed = toList(failures.filter(({ order }) => doubtful.has(order)));
   if (end.thrownAt === undefined && postponed === '' && !wasRetried) return undefined;
+  const timeout = entries
+    .filter((entry) => isSignalTimeout(entry) && caught.has(entry.order) && !doubtful.has(entry.order))
+    .sort(({ order: a = 0 }, { order: b = 0 }) => a - b)
+    .at(-1);
+  const wait = timeout && JSON.stringify(timeout.name);
   const sentences = [
+    wait &&
+      `This retry keeps the timeout of wait ${wait}, because the handler has continued after it. If no fallback has replaced that signal, wait again with --from ${wait}.`,
     kept && `This retry keeps the failure of ${kept}, because the handler has continued after it.`,
     kept && canRepeat && 'If no fallback has done that work, retry the task with --repeat-caught.',
     postponed &&

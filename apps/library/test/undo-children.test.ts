@@ -88,6 +88,15 @@ const tour = durableHandler({
   },
 });
 
+const subscribe = durableHandler({
+  async run(_: null, { step }) {
+    const plan = () => (broken === 'reserve' ? Promise.reject(new Error('no')) : 'card');
+    await step('plan', plan, { undo: () => {} });
+    await step('charge', () => {}, { undo: () => Promise.reject(new Error('no')) });
+    throw new Error('no');
+  },
+});
+
 const approve = durableHandler({
   async run(_: null, { step, waitForSignal }) {
     await waitForSignal('ok');
@@ -130,7 +139,7 @@ beforeAll(async () => {
   const pauses = { before: pause('before'), 'before-undo': pause('before undo'), inside: pause('inside') };
   const hangs = (seat: string, context: { signal: AbortSignal }) =>
     hang(seat, context).then(() => context.signal.throwIfAborted());
-  const handlers = { approve, book, deliver, hangs, quote, refund, saga, ticket, tour, trip, ...pauses };
+  const handlers = { approve, book, deliver, hangs, quote, refund, saga, subscribe, ticket, tour, trip, ...pauses };
   const cluster = await startReeve({ handlers });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
@@ -317,4 +326,15 @@ test('a retry says that an undo in a child did not complete', async () => {
   expect(warning).not.toContain('reversed');
   await task.result();
   ran.length = 0;
+});
+
+test('a retry names a failed undo also if the retry before it has failed in the undone step', async () => {
+  broken = undefined;
+  const task = await reeve.submit('subscribe', null);
+  await task.finished();
+  broken = 'reserve';
+  for (const _ of [1, 2]) {
+    expect((await task.retry()).notUndone).toEqual([{ taskId: task.taskId, step: 'charge' }]);
+    await task.finished();
+  }
 });

@@ -10,6 +10,7 @@ import {
   type ChildLink,
   type ChildRecord,
   type FamilyRecord,
+  findEarlierRuns,
   type JournalEntry,
   listLeftoverSteps,
   listUndoneChildKeys,
@@ -187,6 +188,10 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
   const undone = listUndoneSteps(entries);
   // An undone step runs again, and its new result can lead the handler past the later calls.
   const firstUndone = entries.findIndex(({ name }) => undone.has(name));
+  // A run that has begun to repeat such a step has moved it behind those calls.
+  const isRepeating =
+    firstUndone !== -1 || entries.some(({ generation, state }) => generation && state !== 'succeeded');
+  const afterUndone = new Set<number | undefined>(isRepeating ? findEarlierRuns(entries)?.afterUndone : []);
   return entries.flatMap((entry, at): OpenUndo[] => {
     const step = entry.name;
     const [child, ...earlier] = listChildren(entry, records);
@@ -208,7 +213,7 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
       return [];
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
     if (child?.left === 'interrupted') return [{ step, undo, mayRunAgain: true }];
-    const followsUndone = firstUndone !== -1 && firstUndone < at;
+    const followsUndone = (firstUndone !== -1 && firstUndone < at) || afterUndone.has(entry.order);
     return [{ step, undo, mayRunAgain: followsUndone, ...(followsUndone && { isKeptIfReached: true }) }];
   });
 }

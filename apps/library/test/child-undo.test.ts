@@ -255,6 +255,31 @@ describe('a manual retry', () => {
     expect(await task.result()).toBe('room');
   });
 
+  test('undoes a child of a clean-up that has failed in one cancelled run and succeeded in the next', async () => {
+    program = async (context) => {
+      try {
+        await context.step('wait', ({ signal }) => {
+          gate.resolve();
+          return new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
+        });
+      } catch (error) {
+        await (await context.submit('holds', null, { childKey: 'room', undo: () => note('release') })).result();
+        throw error;
+      }
+    };
+    [gate, isRefused] = [deferred(), true];
+    const task = await reeve.submit('parent', null);
+    await gate.promise;
+    await task.cancel();
+    await task.finished();
+    [gate, isDown, isRefused] = [deferred(), false, false];
+    await task.retry();
+    await gate.promise;
+    await task.cancel();
+    const { outcome, error } = await task.finished();
+    expect([outcome, error?.undoFailed, ran]).toEqual(['cancelled', undefined, ['release']]);
+  });
+
   test('names an undone child by its label in front of a signal that the task has not received', async () => {
     gate = deferred();
     program = async (context) => {

@@ -64,11 +64,15 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
   // This run may have ended before a step that an earlier run left unfinished. Skipping calls to reach that step would
   // lead the replay past this run's clean-up.
   const isLeftUnfinished = (entry: JournalEntry) => entry.state === 'pending' && isInherited(entry, earlier);
-  const work = targets.filter((entry) => (entry.order ?? 0) < interruptedAt && !isLeftUnfinished(entry));
+  const work = targets.filter((entry) => !isLeftUnfinished(entry));
+  const isCleanUp = (order: number) => first.replay.order.findPosition(order) >= interruptedAt;
   const isComplete = () =>
     first.replay.missingChange === undefined && targets.every(({ name }) => first.steps.hasUndo(name));
   const isPastWork = () =>
-    work.every(({ name, order = 0 }) => first.replay.hasClaimed(name) || first.replay.order.isUnplaced(order));
+    work.every(
+      ({ name, order = 0 }) =>
+        first.replay.hasClaimed(name) || first.replay.order.isUnplaced(order) || isCleanUp(order),
+    );
   const hasUnreached = () => {
     const bypassed = findBypassed(first.replay, targets);
     return targets.some((entry) => !first.replay.hasClaimed(entry.name) && !bypassed.has(entry));

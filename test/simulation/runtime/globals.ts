@@ -137,5 +137,6 @@ Registry.prototype.registerMetric = () => {};
 const ioModules = { childProcess, dns, 'dns.promises': dns.promises, fs, 'fs.promises': fs.promises, http, https, tls };
 for (const [name, module] of Object.entries({ ...ioModules, timersPromises })) forbid(name, module);
 forbid('net', net, ['createServer']);
+Object.assign(timersPromises, { setImmediate: () => new Promise<void>((resolve) => setImmediate(resolve)) });
 forbid('globalThis', globalThis, ['fetch']);
 syncBuiltinESMExports();

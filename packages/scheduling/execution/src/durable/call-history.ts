@@ -180,8 +180,12 @@ export class CallHistory {
 
   /** Whether the call stands in code that handles a failure, or follows the interruption. */
   isReaction(call: PastCall): boolean {
-    if (this.isInBlock(call) || (this.#interruptedAt > 0 && call.startedAt > this.#interruptedAt)) return true;
+    if (this.isInBlock(call) || this.followsInterruption(call)) return true;
     return call.trace !== undefined && findSurroundings(call.trace).isInFailureBranch;
+  }
+
+  followsInterruption({ startedAt }: PastCall): boolean {
+    return this.#interruptedAt > 0 && startedAt > this.#interruptedAt;
   }
 
   /** The number of steps, submits and failed waits so far, without those of blocks and those after the interruption. */
@@ -330,12 +334,13 @@ export class CallHistory {
     const suspectSince = fatal[0] === undefined ? findLastStart(work ?? []) : this.#findFailureTime(fatal[0]);
     const childWaits = [...this.unmetWaits.values()];
     const beforeInterruption = new Set(thrown === undefined ? [] : this.#listFailuresBeforeInterruption());
+    const afterInterruption = received.calls.filter((call) => this.followsInterruption(call) && this.isInBlock(call));
     const caught = findCaughtFailures({ ...received, ...outcomes, fatal, isCauseUnknown, beforeInterruption });
     return {
       cleanUp: toNames([...new Set([...named.filter(isCertain), ...this.#listCleanUpAfter(caught.unreported)])]),
       suspected: toNames(named.filter((call) => !isCertain(call))),
       guarded: toNames(guarded),
-      cleanUpChildren: named.flatMap(({ child }) => child ?? []),
+      cleanUpChildren: [...new Set([...named, ...afterInterruption])].flatMap(({ child }) => child ?? []),
       guardedChild: key === undefined ? undefined : { key, index: this.#children.indexOf(key) },
       lastProgressAt: work && findLastStart([...work, ...this.#waits]),
       replacedLosers: work && findReplacedLosers({ calls: received.calls, childWaits, work, timeouts, suspectSince }),
@@ -401,18 +406,27 @@ export class CallHistory {
    */
   #findCleanUp(fatalAt: number | undefined): readonly PastCall[] {
     const calls = [...this.#calls].sort((a, b) => a.startedAt - b.startedAt);
-    const plainAt = calls.findLast((call) => this.findPlace(call) === 'plain')?.startedAt ?? 0;
+    const isOrdinary = (call: PastCall) => this.findPlace(call) === 'plain' && !this.#isFailedWaitOfCleanUp(call);
+    const plainAt = calls.findLast(isOrdinary)?.startedAt ?? 0;
     const failedAt = fatalAt ?? this.#failures.at(-1)?.endedAt;
     const inBranches = new Set(fatalAt === undefined ? this.#findBranchCleanUps(calls) : []);
     return calls.filter((call) => {
       const { startedAt } = call;
       if (startedAt > (fatalAt ?? Number.POSITIVE_INFINITY)) return this.findPlace(call) !== 'plain';
-      if (startedAt <= plainAt) return inBranches.has(call);
+      if (startedAt <= plainAt || !isWork(call)) return inBranches.has(call);
       const place = this.findPlace(call);
       if (place === 'unknown') return failedAt === undefined ? call === calls.at(-1) : startedAt > failedAt;
       // A `catch` block that does not throw, and in which the fatal failure occurred, is a fallback.
       return place === 'clean-up' || fatalAt === undefined;
     });
+  }
+
+  /** A wait has no trace of its own, so this looks at the child's failure that has preceded its rejection. */
+  #isFailedWaitOfCleanUp(call: PastCall): boolean {
+    if (isWork(call)) return false;
+    const [failure] = [...this.#childFailures].findLast(([, receivedAt]) => receivedAt < (call.endedAt ?? 0)) ?? [];
+    const trace = failure?.origin?.trace;
+    return trace !== undefined && findPlace(trace) === 'clean-up';
   }
 
   /** The clean-ups of the parallel branches in which the handler has ended. @param calls in the order of their starts */

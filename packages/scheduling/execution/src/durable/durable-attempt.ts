@@ -412,7 +412,8 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       const submit = (call: Call) => {
         if (!call.isCancellable && history.continuesBatch(past)) return interruption.hold(call);
         const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given, past });
-        return (options && replay.repeatedCleanUps?.submit(past, options, send)) ?? send(options);
+        const retry = (key: string) => openChildren().retryCleanUp(key);
+        return (options && replay.repeatedCleanUps?.submit(past, options, { send, retry })) ?? send(options);
       };
       return replay.expose(replay.track('work', interruption.sparingCleanUp(past, submit)), past);
     },

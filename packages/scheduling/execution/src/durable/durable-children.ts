@@ -22,6 +22,7 @@ import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
+import { retryCleanUpChild } from './clean-up-child.ts';
 import type { DurableSteps } from './durable-steps.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
@@ -151,6 +152,10 @@ export class DurableChildren {
     else if (this.#redoneSteps.hasAny || value.mayBeDue)
       await this.#redoneSteps.resumeChild(value, key, submission.payload);
     return { value };
+  }
+
+  retryCleanUp(key: string): Promise<void> {
+    return retryCleanUpChild(this.#parent, key);
   }
 
   /** @param past receives the failures of the items, of which the handler gets only the first */

@@ -101,6 +101,8 @@ export class DurableSteps {
     const { name } = request;
     checkName(name, "step('charge', () => charge(order))");
     replay.claim(name);
+    const preparation = replay.repeatedCleanUps?.prepareStep(name);
+    if (preparation) await preparation;
     const first = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.addUndo(name, request.options);
     const mayBeQueued = !call.isCancellable && first.state === 'pending' && request.options?.cancellable !== false;

@@ -1,5 +1,6 @@
-import type { JournalEntry, TaskId } from '@reeve/tasks';
-import { type EarlierRuns, isHandlerStep, isInherited, ORDER_PREFIX } from '@reeve/tasks/journal';
+import { eachLimited, ignoreCodes } from '@reeve/base';
+import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
+import { buildEffectCheck, type EarlierRuns, isHandlerStep, isInherited, ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { CallHistory } from './call-history.ts';
 import { isInterrupted } from './durable-waits.ts';
 import type { Journal } from './journal.ts';
@@ -7,6 +8,8 @@ import type { JournalEntries } from './journal-entries.ts';
 import { toHash } from './order-log.ts';
 import type { PastCall } from './past-call.ts';
 import type { Suspender } from './suspender.ts';
+
+const READS_IN_FLIGHT = 16;
 
 /** The members of `Replay` that this file uses. */
 interface RetryPass {
@@ -21,6 +24,17 @@ interface RetryPass {
 
 interface ChildKey {
   readonly childKey: string;
+}
+
+interface Child {
+  readonly taskId: TaskId;
+  describe(): Promise<{ readonly status?: TaskStatus | undefined }>;
+}
+
+interface Submitter<T> {
+  send(options: ChildKey): Promise<T>;
+  /** Does nothing if the child has succeeded or is unfinished. */
+  retry(childKey: string): Promise<void>;
 }
 
 /** The latest decision about a child of a clean-up. */
@@ -45,6 +59,8 @@ export class RepeatedCleanUps {
   readonly #children = new Set<TaskId>();
   /** The children with an `undo`, whose success leaves nothing for a clean-up to reverse. */
   readonly #undoable = new Set<TaskId>();
+  /** The other children whose outcomes the handler has not received. The retry may have run any of them again. */
+  readonly #unsettled = new Map<TaskId, Child>();
   /** The highest number of an outcome at the time when the handler last received a result of an earlier run. */
   #lastOld: number;
   /** Whether a child has succeeded in this run. */
@@ -58,16 +74,36 @@ export class RepeatedCleanUps {
     this.#lastOld = earlier.lastOrder;
   }
 
+  /** Call it before `findGeneration`, and await the promise if there is one. */
+  prepareStep(name: string): Promise<void> | undefined {
+    const entry = this.#pass.entries.find(name);
+    const isCleanUp = entry !== undefined && (this.#named.has(entry.order ?? 0) || this.#isLeftOpen(entry));
+    return isCleanUp ? this.#readUnsettled() : undefined;
+  }
+
+  /** Forgets the children that finished in an earlier run, or were cancelled before they began. */
+  #readUnsettled(): Promise<void> | undefined {
+    if (!this.#pass.isCleaningUp || this.#unsettled.size === 0) return undefined;
+    const read = async (child: Child) => {
+      const { status } = (await child.describe().catch(ignoreCodes('task_unknown'))) ?? {};
+      if (status && (status.finishedAt < this.#earlier.endedAt || status.attempts === 0))
+        this.#unsettled.delete(child.taskId);
+    };
+    return this.#pass.suspender.work(() => eachLimited([...this.#unsettled.values()], READS_IN_FLIGHT, read));
+  }
+
+  /** Whether an earlier retry began to repeat this clean-up and did not finish. */
+  #isLeftOpen(entry: JournalEntry): boolean {
+    return entry.state === 'pending' && isRepeated(entry) && isInherited(entry, this.#earlier);
+  }
+
   /**
    * Returns the generation with which a recorded step starts over, or undefined if its record stands. A clean-up keeps its
    * idempotency key unless there is something new to reverse, so that a provider does not refund one charge twice.
    */
   findGeneration(entry: JournalEntry, call: PastCall): number | undefined {
-    const { state, order = this.#earlier.lastOrder, generation = 0 } = entry;
-    // An earlier retry began to repeat this clean-up and did not finish. It needs a new idempotency key only if there
-    // is new work to reverse.
-    if (state === 'pending' && isRepeated(entry) && isInherited(entry, this.#earlier))
-      return this.#hasEffectSince(order, call) ? generation + 1 : undefined;
+    const { order = this.#earlier.lastOrder, generation = 0 } = entry;
+    if (this.#isLeftOpen(entry)) return this.#hasEffectSince(order, call) ? generation + 1 : undefined;
     if (!this.#repeatsStep(entry, call)) return undefined;
     return this.#hasEffectSince(order, call) ? generation + 1 : generation;
   }
@@ -82,9 +118,8 @@ export class RepeatedCleanUps {
     const submitted = history.children.filter(
       (key) => !children.some((child) => child.key === key) && !entries.isUndoableChild(key),
     ).length;
-    // Count the children that may have had an effect. After a cancellation any child counts, because this run may have
-    // retried it before it was interrupted.
-    if (this.#hasChildSucceeded || submitted > (isCleaningUp ? 0 : submits)) return true;
+    if (this.#hasChildSucceeded || submitted > submits || (isCleaningUp && this.#unsettled.size > 0)) return true;
+    const mayHaveEffect = buildEffectCheck(entries.all);
     const hasEffect = (entry: JournalEntry) => {
       const { order = 0, state, undoable, failedTries = [] } = entry;
       if (order <= since || undoable || !isHandlerStep(entry) || this.#named.has(order) || isRepeated(entry))
@@ -93,7 +128,8 @@ export class RepeatedCleanUps {
     };
     const isCutOff = (other: PastCall) => {
       const entry = entries.find(other.step ?? '');
-      const isUnfinished = entry === undefined || entry.state === 'pending' || isInterrupted(entry);
+      const isUnfinished =
+        entry === undefined || entry.state === 'pending' || (isInterrupted(entry) && mayHaveEffect(entry.name));
       return isUnfinished && !entry?.undoable && (other.endedAt !== undefined || !history.isBeside(other, call));
     };
     return entries.all.some(hasEffect) || history.listStepsBefore(call).some(isCutOff);
@@ -107,27 +143,35 @@ export class RepeatedCleanUps {
   }
 
   /** Submits a child, under the key that this run has to use for it. */
-  async submit<T extends { readonly taskId: TaskId }>(
-    call: PastCall,
-    options: ChildKey,
-    send: (options: ChildKey) => Promise<T>,
-  ): Promise<T> {
+  async submit<T extends Child>(call: PastCall, options: ChildKey, submitter: Submitter<T>): Promise<T> {
     const isReacting = this.#isReacting;
     const first = this.#earlier.children.find(({ key }) => key === options.childKey);
-    const repeats = isReacting && first !== undefined && this.#pass.history.findPlace(call) === 'clean-up';
-    const child = await send(repeats ? { ...options, childKey: await this.#chooseKey(call, first) } : options);
+    const repeats = isReacting && first !== undefined && this.#isInCleanUp(call);
+    const childKey = repeats && (await this.#chooseKey(call, first, submitter));
+    const child = await submitter.send(childKey === false ? options : { ...options, childKey });
     if (repeats) this.#children.add(child.taskId);
     if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);
+    else if (first === undefined) this.#unsettled.set(child.taskId, child);
     // A replayed submit can get a new outcome number, which must not be mistaken for a new outcome.
     if (!isReacting) this.#onOldResult();
     return child;
+  }
+
+  /** A `catch` block that does not throw is a fallback, unless it has caught the cancellation. */
+  #isInCleanUp(call: PastCall): boolean {
+    const place = this.#pass.history.findPlace(call);
+    return place === 'clean-up' || (place === 'catch' && this.#pass.history.followsInterruption(call));
   }
 
   /**
    * A child gets a new key, and so a new id, when a step would get a new idempotency key. The choice is recorded, because
    * a replay also sees the effects that have followed it.
    */
-  async #chooseKey(call: PastCall, first: EarlierRuns['children'][number]): Promise<string> {
+  async #chooseKey(
+    call: PastCall,
+    first: EarlierRuns['children'][number],
+    submitter: Submitter<unknown>,
+  ): Promise<string> {
     const { entries, journal, suspender, order, over } = this.#pass;
     const name = `${ORDER_PREFIX}of clean-up ${toHash(first.key)}`;
     const run = this.#earlier.count + 1;
@@ -137,7 +181,10 @@ export class RepeatedCleanUps {
       order: first.order,
     };
     if (last.run === run || over.aborted) return last.childKey;
+    await this.#readUnsettled();
     const childKey = this.#hasEffectSince(last.order, call) ? `${first.key} (run ${run})` : last.childKey;
+    if (childKey === last.childKey) await suspender.work(() => submitter.retry(childKey));
+    if (over.aborted) return childKey;
     const value: ChildRecord = { childKey, run, order: order.lastDelivered };
     await suspender.work(() =>
       entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
@@ -155,6 +202,7 @@ export class RepeatedCleanUps {
     finishedAt: number,
     { taskIds = [], hasFailed }: { readonly taskIds: readonly TaskId[] | undefined; readonly hasFailed: boolean },
   ): void {
+    for (const taskId of taskIds) this.#unsettled.delete(taskId);
     if (taskIds.length > 0 && taskIds.every((taskId) => this.#children.has(taskId))) return;
     if (finishedAt < this.#earlier.endedAt) this.#onOldResult();
     else if (taskIds.some((taskId) => !this.#undoable.has(taskId)))

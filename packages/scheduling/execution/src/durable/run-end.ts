@@ -12,6 +12,7 @@ import {
   isSignalTimeout,
   isStepEntry,
   KEPT_MAX,
+  listCleanUp,
   RUN_END_ENTRY,
   type RunEnd,
   retryChanges,
@@ -134,6 +135,7 @@ export async function recordRunEnd(
     laterChildren.length > 0 ||
     guardedChild !== undefined ||
     guessCleanUp(entries.all).length > 0 ||
+    listCleanUp(entries.all).cleanUp.length > 0 ||
     earlierRuns !== undefined ||
     Object.values(lists).some(({ length }) => length > 0);
   const provisional = toOrders(roles.provisional);

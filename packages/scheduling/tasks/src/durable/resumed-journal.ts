@@ -188,7 +188,8 @@ function describeEarlierRuns(
     discarded: discarded.slice(-DISCARDED_MAX),
     ...(afterUndone.length > 0 && { afterUndone: afterUndone.slice(0, AFTER_UNDONE_MAX) }),
     children: children.slice(-CHILDREN_MAX),
-    submits: inheritsCleanUp ? (earlier?.submits ?? 0) : submits,
+    // A run may have repeated the clean-up before it came to the children of an earlier one.
+    submits: Math.max(earlier?.submits ?? 0, inheritsCleanUp ? 0 : submits),
     doubtful,
     ...(settledChildren.length > 0 && { settledChildren }),
     ...(settledUntil && { settledUntil }),

@@ -12,12 +12,12 @@ jest.setTimeout(120_000);
 const ENDINGS = [['tip fails', 'tip is cancelled'], ['fee fails', 'fee is cancelled'], ['sleep is cancelled']];
 const RUNS = 3;
 /** The test plays one story in so many, which keeps it to a few seconds. Set it to 1 to play all. */
-const STRIDE = 5;
+const STRIDE = 7;
 const QUEUES = ['default', 'charges'];
 
 interface Shape {
   readonly payment: 'step' | 'child';
-  readonly refund: 'step' | 'child' | 'awaited child';
+  readonly refund: 'step' | 'child' | 'awaited child' | 'awaited detached child';
   readonly hasUndo: boolean;
   readonly variant: 'rethrows' | 'returns' | 'first refund fails';
 }
@@ -107,9 +107,9 @@ async function buy(id: number, { step, submit, sleep }: DurableHandlerContext) {
 async function payBack(id: number, { step, submit }: DurableHandlerContext) {
   const order = find(id);
   if (order.shape.refund === 'step') return await step('refund', ({ idempotencyKey }) => order.refund(idempotencyKey));
-  const child = await submit(refund, id, { childKey: 'refund' });
+  const child = await submit(refund, id, { childKey: 'refund', detach: order.shape.refund.includes('detached') });
   order.refundId = child.taskId;
-  if (order.shape.refund === 'awaited child') await child.result();
+  if (order.shape.refund.startsWith('awaited')) await child.result();
 }
 
 const rethrowing = durableHandler({
@@ -133,21 +133,31 @@ const returning = durableHandler({
   },
 });
 
-/** Never awaits its mail. */
+/** Its mail waits in a queue that has no worker. */
 const mailing = durableHandler({
   async run(id: number, context) {
     const order = find(id);
     try {
       await context.step('fare', ({ signal }) => order.charge('fare', signal));
-      const { taskId } = await context.submit('mail', null, { childKey: 'mail' });
-      const { reached } = order;
-      void reeve
-        .task(taskId)
-        .finished()
-        .then(() => reached.resolve());
+      await context.submit('mail', null, { childKey: 'mail', queue: 'unserved', detach: true });
+      order.reached.resolve();
       await context.sleep('sleep', '1h');
     } catch (error) {
       await payBack(id, context);
+      throw error;
+    }
+  },
+});
+
+const isRefunding = deferred<void>();
+const refunding = durableHandler({
+  async run(_: null, { step, submit }) {
+    try {
+      await step('ticket', () => Promise.reject(new Error('sold out')));
+    } catch (error) {
+      const child = await submit('refund', null, { childKey: 'refund', queue: 'unserved', detach: true });
+      isRefunding.resolve();
+      await child.result();
       throw error;
     }
   },
@@ -163,7 +173,7 @@ function listStories(runs: number, from = 0): string[][] {
 let reeve: Reeve;
 
 beforeAll(async () => {
-  const handlers = { rethrowing, returning, mailing, charge, refund, mail: () => null };
+  const handlers = { rethrowing, returning, mailing, refunding, charge, refund };
   const cluster = await startReeve({ handlers, queues: QUEUES, concurrency: 1_000, onError: () => {} });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
@@ -204,7 +214,7 @@ async function play(played: readonly Order[], toHandler: (shape: Shape) => strin
 
 const shapes = (['rethrows', 'returns', 'first refund fails'] as const).flatMap((variant) =>
   (['step', 'child'] as const).flatMap((payment) =>
-    (['step', 'child', 'awaited child'] as const).flatMap((refund) =>
+    (['step', 'child', 'awaited child', 'awaited detached child'] as const).flatMap((refund) =>
       [false, true].map((hasUndo): Shape => ({ variant, payment, refund, hasUndo })),
     ),
   ),
@@ -214,7 +224,13 @@ function isCovered({ variant, refund }: Shape, [first = '', ...later]: readonly 
   // A handler that returns after a failure has succeeded.
   if (variant === 'returns') return ![first, ...later].some((ending) => ending.endsWith('fails'));
   // A cancellation stops the unfinished child of a clean-up that an error has begun, unless that child has `detach`.
-  return variant === 'rethrows' || refund === 'step' || !first.endsWith('fails') || later[0] !== 'queued';
+  return (
+    variant === 'rethrows' ||
+    refund === 'step' ||
+    refund.includes('detached') ||
+    !first.endsWith('fails') ||
+    later[0] !== 'queued'
+  );
 }
 
 test('each run of a story refunds exactly what is new', async () => {
@@ -226,10 +242,18 @@ test('each run of a story refunds exactly what is new', async () => {
 });
 
 test.each(['step', 'child'] as const)(
-  'a finished child that was never awaited gives a %s no new key',
+  'a child that the retry has not run again gives a %s no new key',
   async (refund) => {
     const shape: Shape = { variant: 'rethrows', payment: 'step', refund, hasUndo: false };
     const order = new Order(shape, ['sleep is cancelled', 'queued', 'sleep is cancelled']);
     expect(await play([order], () => 'mailing')).toEqual([]);
   },
 );
+
+test('a retry names the child that a clean-up was awaiting when the task was cancelled', async () => {
+  const task = await reeve.submit('refunding', null);
+  await isRefunding.promise;
+  await task.cancel();
+  await task.finished();
+  expect((await task.retry()).cleanUps).toEqual([{ taskId: task.taskId, step: 'child refund' }]);
+});

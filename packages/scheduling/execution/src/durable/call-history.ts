@@ -287,6 +287,10 @@ export class CallHistory {
     return wait;
   }
 
+  beginChildWait({ trace }: TracedCall): PastCall {
+    return Object.assign(this.begin(), { waitTrace: trace });
+  }
+
   /** Call it when the handler receives the outcome. */
   end(call: PastCall, rejection?: { readonly error: unknown; readonly isAwaited: boolean }): void {
     this.#time += 1;
@@ -406,7 +410,7 @@ export class CallHistory {
    */
   #findCleanUp(fatalAt: number | undefined): readonly PastCall[] {
     const calls = [...this.#calls].sort((a, b) => a.startedAt - b.startedAt);
-    const isOrdinary = (call: PastCall) => this.findPlace(call) === 'plain' && !this.#isFailedWaitOfCleanUp(call);
+    const isOrdinary = (call: PastCall) => this.findPlace(call) === 'plain' && !this.#isWaitOfCleanUp(call);
     const plainAt = calls.findLast(isOrdinary)?.startedAt ?? 0;
     const failedAt = fatalAt ?? this.#failures.at(-1)?.endedAt;
     const inBranches = new Set(fatalAt === undefined ? this.#findBranchCleanUps(calls) : []);
@@ -421,11 +425,8 @@ export class CallHistory {
     });
   }
 
-  /** A wait has no trace of its own, so this looks at the child's failure that has preceded its rejection. */
-  #isFailedWaitOfCleanUp(call: PastCall): boolean {
-    if (isWork(call)) return false;
-    const [failure] = [...this.#childFailures].findLast(([, receivedAt]) => receivedAt < (call.endedAt ?? 0)) ?? [];
-    const trace = failure?.origin?.trace;
+  #isWaitOfCleanUp(call: PastCall): boolean {
+    const trace = call.waitTrace ?? this.#waitTraces.get(call);
     return trace !== undefined && findPlace(trace) === 'clean-up';
   }
 

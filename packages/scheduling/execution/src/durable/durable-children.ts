@@ -30,6 +30,7 @@ import { misuse } from './misuse-error.ts';
 import type { PastCall } from './past-call.ts';
 import { recordContinuation } from './record-continuation.ts';
 import { RedoneSteps } from './redone-steps.ts';
+import type { FailureTest } from './repeated-clean-ups.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
@@ -154,13 +155,14 @@ export class DurableChildren {
     return { value };
   }
 
-  retryCleanUp(key: string): Promise<void> {
-    return retryCleanUpChild(this.#parent, key);
+  retryCleanUp(key: string, isDue: FailureTest): Promise<void> {
+    return retryCleanUpChild(this.#parent, key, isDue);
   }
 
   /** @param past receives the failures of the items, of which the handler gets only the first */
   async all(items: readonly unknown[], past: PastCall, origin: TracedCall): Promise<unknown[]> {
     const { replay } = this.#parent;
+    past.waitTrace = origin.trace;
     replay.refuseInsideStep('all()');
     if (!Array.isArray(items)) {
       throw misuse('step_invalid', 'all() requires a list of child tasks or steps, as in all([first, second]).');
@@ -263,13 +265,15 @@ class DurableChild extends ChildTask<unknown> {
 
   override finished(options?: CallLimits): Promise<TaskStatus> {
     const { replay } = this.#parent;
-    return replay.expose(this.#awaitStatus(options, replay.history.traceChildWait()));
+    const wait = replay.history.traceChildWait();
+    return replay.expose(this.#awaitStatus(options, wait), replay.history.beginChildWait(wait));
   }
 
   override result(options?: CallLimits): Promise<unknown> {
     const { replay } = this.#parent;
-    const finished = this.#awaitStatus(options, replay.history.traceChildWait());
-    return replay.expose(finished.then((status) => unwrapResult(this.taskId, status)));
+    const wait = replay.history.traceChildWait();
+    const result = this.#awaitStatus(options, wait).then((status) => unwrapResult(this.taskId, status));
+    return replay.expose(result, replay.history.beginChildWait(wait));
   }
 
   override cancel(options?: CancelOptions): Promise<void> {

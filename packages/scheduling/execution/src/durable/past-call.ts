@@ -21,6 +21,8 @@ export interface PastCall {
   readonly failedEntry: string | undefined;
   /** Only steps, submits and `changed()` calls have one. */
   readonly trace: Trace | undefined;
+  /** The trace of a wait for children. */
+  waitTrace?: Trace | undefined;
   endedAt?: number;
   /** The error that the call rejected with, followed for `all()` by the errors of its other failed items. */
   errors?: readonly unknown[];

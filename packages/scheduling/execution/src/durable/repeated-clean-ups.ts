@@ -1,6 +1,14 @@
 import { eachLimited, ignoreCodes } from '@reeve/base';
+import type { TaskReport } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
-import { buildEffectCheck, type EarlierRuns, isHandlerStep, isInherited, ORDER_PREFIX } from '@reeve/tasks/journal';
+import {
+  buildEffectCheck,
+  buildSettledCheck,
+  type EarlierRuns,
+  isHandlerStep,
+  isInherited,
+  ORDER_PREFIX,
+} from '@reeve/tasks/journal';
 import type { CallHistory } from './call-history.ts';
 import { isInterrupted } from './durable-waits.ts';
 import type { Journal } from './journal.ts';
@@ -28,14 +36,18 @@ interface ChildKey {
 
 interface Child {
   readonly taskId: TaskId;
-  describe(): Promise<{ readonly status?: TaskStatus | undefined }>;
+  describe(): Promise<TaskReport>;
 }
+
+export type FailureTest = (taskId: TaskId, status: TaskStatus) => boolean;
 
 interface Submitter<T> {
   send(options: ChildKey): Promise<T>;
   /** Does nothing if the child has succeeded or is unfinished. */
-  retry(childKey: string): Promise<void>;
+  retry(childKey: string, isDue: FailureTest): Promise<void>;
 }
+
+type FirstChild = EarlierRuns['children'][number];
 
 /** The latest decision about a child of a clean-up. */
 interface ChildRecord extends ChildKey {
@@ -81,12 +93,14 @@ export class RepeatedCleanUps {
     return isCleanUp ? this.#readUnsettled() : undefined;
   }
 
-  /** Forgets the children that finished in an earlier run, or were cancelled before they began. */
+  /** Forgets the children that this run has neither submitted nor retried, or that were cancelled before they began. */
   #readUnsettled(): Promise<void> | undefined {
     if (!this.#pass.isCleaningUp || this.#unsettled.size === 0) return undefined;
     const read = async (child: Child) => {
-      const { status } = (await child.describe().catch(ignoreCodes('task_unknown'))) ?? {};
-      if (status && (status.finishedAt < this.#earlier.endedAt || status.attempts === 0))
+      const report = await child.describe().catch(ignoreCodes('task_unknown'));
+      if (report === undefined) return;
+      const { spec, retried, status } = report;
+      if ((retried?.at ?? spec.submittedAt) <= this.#earlier.endedAt || status?.attempts === 0)
         this.#unsettled.delete(child.taskId);
     };
     return this.#pass.suspender.work(() => eachLimited([...this.#unsettled.values()], READS_IN_FLIGHT, read));
@@ -146,8 +160,10 @@ export class RepeatedCleanUps {
   async submit<T extends Child>(call: PastCall, options: ChildKey, submitter: Submitter<T>): Promise<T> {
     const isReacting = this.#isReacting;
     const first = this.#earlier.children.find(({ key }) => key === options.childKey);
-    const repeats = isReacting && first !== undefined && this.#isInCleanUp(call);
-    const childKey = repeats && (await this.#chooseKey(call, first, submitter));
+    const isCleanUp = first !== undefined && this.#isInCleanUp(call);
+    const repeats = isCleanUp && isReacting;
+    const childKey =
+      isCleanUp && (await (repeats ? this.#chooseKey(call, first, submitter) : this.#resume(first, submitter)));
     const child = await submitter.send(childKey === false ? options : { ...options, childKey });
     if (repeats) this.#children.add(child.taskId);
     if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);
@@ -167,29 +183,38 @@ export class RepeatedCleanUps {
    * A child gets a new key, and so a new id, when a step would get a new idempotency key. The choice is recorded, because
    * a replay also sees the effects that have followed it.
    */
-  async #chooseKey(
-    call: PastCall,
-    first: EarlierRuns['children'][number],
-    submitter: Submitter<unknown>,
-  ): Promise<string> {
+  async #chooseKey(call: PastCall, first: FirstChild, submitter: Submitter<unknown>): Promise<string> {
     const { entries, journal, suspender, order, over } = this.#pass;
-    const name = `${ORDER_PREFIX}of clean-up ${toHash(first.key)}`;
     const run = this.#earlier.count + 1;
-    const last = (entries.find(name)?.value as ChildRecord | undefined) ?? {
-      childKey: first.key,
-      run: 1,
-      order: first.order,
-    };
+    const last = this.#findRecord(first);
     if (last.run === run || over.aborted) return last.childKey;
     await this.#readUnsettled();
     const childKey = this.#hasEffectSince(last.order, call) ? `${first.key} (run ${run})` : last.childKey;
-    if (childKey === last.childKey) await suspender.work(() => submitter.retry(childKey));
+    if (childKey === last.childKey) await suspender.work(() => submitter.retry(childKey, () => true));
     if (over.aborted) return childKey;
     const value: ChildRecord = { childKey, run, order: order.lastDelivered };
     await suspender.work(() =>
-      entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
+      entries.record({ name: toRecordName(first), kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
     );
     return childKey;
+  }
+
+  /**
+   * The handler is back in a clean-up that an earlier run did not complete, and continues with the latest child. The retry
+   * of the task has left that child failed if it is detached.
+   */
+  async #resume(first: FirstChild, submitter: Submitter<unknown>): Promise<string> {
+    const { entries, suspender, over } = this.#pass;
+    const { childKey } = this.#findRecord(first);
+    const isDue: FailureTest = (taskId, status) =>
+      status.finishedAt < this.#earlier.endedAt && !buildSettledCheck(entries.all)(taskId, status);
+    if (!over.aborted) await suspender.work(() => submitter.retry(childKey, isDue));
+    return childKey;
+  }
+
+  #findRecord(first: FirstChild): ChildRecord {
+    const record = this.#pass.entries.find(toRecordName(first))?.value as ChildRecord | undefined;
+    return record ?? { childKey: first.key, run: 1, order: first.order };
   }
 
   /** Call it when the handler receives the outcome of a step. */
@@ -216,6 +241,10 @@ export class RepeatedCleanUps {
   get #isReacting(): boolean {
     return this.#pass.isCleaningUp || this.#pass.order.lastDelivered > this.#lastOld;
   }
+}
+
+function toRecordName({ key }: FirstChild): string {
+  return `${ORDER_PREFIX}of clean-up ${toHash(key)}`;
 }
 
 /**

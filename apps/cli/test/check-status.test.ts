@@ -130,6 +130,13 @@ describe('status --check', () => {
     expect(listFurtherProblems({ status: 'warning', problems })).toEqual(['Also: backups fail: a/b', 'Also: c']);
   });
 
+  test('does not call a cluster healthy whose other namespaces it has not read', () => {
+    const namespaces = ['default', 'red', 'blue'].map((name) => ({ name, backups: [] }));
+    expect(monitorLine({ status: 'ok', problems: [] }, { ...healthy, namespaces })).toMatch(
+      /^REEVE OK - default namespace healthy; 2 other namespaces not checked/,
+    );
+  });
+
   test('prints one line with a single "|" before the performance data', () => {
     const verdict: CheckResult = { status: 'warning', problems: ['no worker has a|b\nor c', 'more'] };
     expect(monitorLine(verdict, healthy)).toBe(

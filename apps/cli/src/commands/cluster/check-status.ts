@@ -229,13 +229,20 @@ export function formatPrimaryFailure({ terms, reason }: PrimaryFailure): string 
 
 /** Formats the status line, with performance data after the "|" (Monitoring Plugins guidelines). */
 export function monitorLine({ status, problems }: CheckResult, overview: Overview | undefined): string {
-  const [first = 'cluster healthy', ...more] = problems;
+  const [first = describeHealthy(overview), ...more] = problems;
   const text = `REEVE ${status.toUpperCase()} - ${first}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
   const line = toPluginText(text);
   if (overview === undefined) return line;
   const { masters, workers, slots, tasks } = overview;
   const figures = Object.entries({ waiting: tasks.waiting, running: tasks.running, masters, workers, slots });
   return `${line} | ${figures.map(([name, value]) => `${name}=${value}`).join(' ')}`;
+}
+
+/** Workers, tasks and handlers belong to a namespace, and the check has read only one. */
+function describeHealthy(overview: Overview | undefined): string {
+  const others = (overview?.namespaces?.length ?? 1) - 1;
+  if (others === 0) return 'cluster healthy';
+  return `default namespace healthy; ${count(others, 'other namespace')} not checked (use --namespace)`;
 }
 
 /** Returns a line for each problem that the status line only counts. */

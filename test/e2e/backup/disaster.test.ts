@@ -81,6 +81,27 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   });
 });
 
+test('a restore says how the fleets of another namespace get their releases', async () => {
+  const backups = newDestination();
+  const old = await new Site().start();
+  await old.succeed('namespaces', 'create', 'shop');
+  old.env.REEVE_NAMESPACE = 'shop';
+  await old.startAgent(undefined, 'shop-agent');
+  await old.deploy(1);
+  old.env.REEVE_NAMESPACE = 'default';
+  expect(await old.succeed('backup', '--to', backups)).toMatchObject({ state: 'complete', fleetNamespaces: ['shop'] });
+  await old.lose();
+
+  const fresh = new Site();
+  expect((await fresh.restore(backups)).stderr).toMatch(/fleets of namespace shop cannot start.*--agent-dir/);
+  const forShop = await run(['restore', '--from', backups, '--agent-dir', join(fresh.directory, 'shop-agent')]);
+  expect(forShop).toMatchObject({ code: 0, stderr: expect.not.stringContaining('cannot start') });
+  await fresh.start();
+  fresh.env.REEVE_NAMESPACE = 'shop';
+  await fresh.startAgent(undefined, 'shop-agent');
+  expect(await (await (await fresh.connect('shop')).submit('echo', 'back')).result()).toBe('back');
+});
+
 test('a backup copies only what is new, and says what it lacks', async () => {
   const backups = newDestination();
   const site = await new Site().start('history', 'agent');

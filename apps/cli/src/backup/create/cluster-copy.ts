@@ -7,6 +7,7 @@ import { HistoryStore, NamespaceStore, readBlobRecord } from '@reeve/task-store'
 import { FleetStore } from '@reeve/task-store/fleets';
 import { findPayloadBlob, Layout, namespaceRoot } from '@reeve/tasks';
 import { AUDIT_CATEGORIES, AUDIT_LIMIT_MAX, type AuditPosition } from '@reeve/tasks/audit';
+import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { type Context, withClient } from '../../context.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, StoredFile } from '../repository/manifest.ts';
@@ -39,7 +40,7 @@ export interface CopyOptions {
 
 /** One snapshot of the coordinators, and the copy of everything that it refers to. */
 export class ClusterCopy {
-  readonly at = Date.now();
+  readonly at: number;
   /** Reads the snapshot. */
   readonly client: Coordination;
   readonly #options: CopyOptions;
@@ -48,9 +49,11 @@ export class ClusterCopy {
   readonly #blobs: BlobCopier;
   readonly #releases: ReleaseCopier;
   readonly #problems: string[] = [];
+  readonly #fleetNamespaces = new Set<string>();
 
-  private constructor(options: CopyOptions, snapshot: DownloadedBackup) {
+  private constructor(options: CopyOptions, snapshot: DownloadedBackup, at: number) {
     const { context, objects, storedReleases } = options;
+    this.at = at;
     this.client = toSnapshotClient(snapshot);
     this.#options = options;
     this.#snapshot = snapshot;
@@ -62,6 +65,7 @@ export class ClusterCopy {
   static async begin(options: CopyOptions): Promise<ClusterCopy> {
     const { context, progress } = options;
     progress.begin("MiB of the coordinators' data read");
+    const at = Date.now();
     const snapshot = await withClient(context, (client) => {
       const getData: Coordination['getData'] = async (path, request) => {
         const chunk = await client.getData(path, request);
@@ -73,7 +77,7 @@ export class ClusterCopy {
         signal: context.signal,
       });
     });
-    return new ClusterCopy(options, snapshot);
+    return new ClusterCopy(options, snapshot, at);
   }
 
   get zxid(): number {
@@ -98,6 +102,7 @@ export class ClusterCopy {
         }
         for (const release of listReleases(await new FleetStore(this.client, layout.root).fleets())) {
           await this.#releases.copy(release, source);
+          if (release.isRequired && namespace !== NAMESPACE_DEFAULT) this.#fleetNamespaces.add(namespace);
           progress.advance(1);
         }
       });
@@ -118,7 +123,15 @@ export class ClusterCopy {
     const coordinator = await tree.finish();
     const history = await this.#copyHistory(options);
     const problems = [...this.#blobs.problems, ...this.#releases.problems, ...this.#problems];
-    return { problems, coordinator, blobs: await this.#blobs.finish(), releases: this.#releases.releases, history };
+    const fleets = this.#fleetNamespaces.size > 0 && { fleetNamespaces: [...this.#fleetNamespaces] };
+    return {
+      problems,
+      coordinator,
+      blobs: await this.#blobs.finish(),
+      releases: this.#releases.releases,
+      ...fleets,
+      history,
+    };
   }
 
   async #copyHistory({ history }: { readonly history: boolean }): Promise<Manifest['history']> {

@@ -17,7 +17,7 @@ const manifestSchema = z.object({
   cluster: z.string(),
   /** Orders the backups of a cluster whatever the clocks say, and also across a restore. */
   zxid: count,
-  /** The time of the snapshot, in milliseconds since the epoch. */
+  /** When the snapshot was requested, in milliseconds since the epoch. It has every write acknowledged before then. */
   at: count,
   tookMs: count,
   host: z.string(),
@@ -28,6 +28,8 @@ const manifestSchema = z.object({
   /** `index` has a `BlobLine` per line. `deleted` counts those that the cluster no longer had. */
   blobs: z.object({ count, bytes: count, deleted: count, index: file }),
   releases: z.array(z.object({ digest: hash, archive: file })),
+  /** The namespaces other than the default one whose fleets need releases. Absent if there is none. */
+  fleetNamespaces: z.array(namespaceName).optional(),
   /** Absent if the cluster has no history. Without `runs`, which has one per line, the archive was left out. */
   history: z
     .object({

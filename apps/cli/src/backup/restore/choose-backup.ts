@@ -2,10 +2,17 @@ import { ago } from '../../output/format.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest } from '../repository/manifest.ts';
 
-export type Candidate = Pick<Manifest, 'id' | 'at' | 'problems'>;
+export type Candidate = Pick<Manifest, 'id' | 'at' | 'problems' | 'fleetNamespaces'>;
 
 export function formatCandidate({ id, at }: Candidate, now: number): string {
   return `${id} (${ago(at, now)} old)`;
+}
+
+/** The agents of other namespaces are set up by hand, so a restore cannot know their directories. */
+export function describeOtherFleets({ id, fleetNamespaces = [] }: Candidate): string | undefined {
+  if (fleetNamespaces.length === 0) return undefined;
+  const names = `${fleetNamespaces.length === 1 ? 'namespace' : 'namespaces'} ${fleetNamespaces.join(', ')}`;
+  return `The fleets of ${names} cannot start until an agent there has their releases. For one agent of each, run "reeve restore --from BACKUPS --backup ${id} --agent-dir DIRECTORY".`;
 }
 
 /**

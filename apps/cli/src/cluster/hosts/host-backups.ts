@@ -24,6 +24,7 @@ const Listed = z.discriminatedUnion('state', [
     zxid: z.number(),
     at: z.number(),
     problems: z.array(z.string()),
+    fleetNamespaces: z.array(z.string()).optional(),
   }),
 ]);
 
@@ -63,9 +64,9 @@ export async function findBackup(
   if (chosen === undefined) return undefined;
   const readable = listManifests(sorted);
   if (!options.allowIncomplete) requireComplete(chosen, readable, Date.now());
-  const { id, at, problems, from } = chosen;
+  const { id, at, problems, fleetNamespaces, from } = chosen;
   const holders = readable.filter((one) => one.id === id && one.from === from).map(({ host }) => host);
-  return { id, at, problems, from, holders };
+  return { id, at, problems, fleetNamespaces, from, holders };
 }
 
 export function toMissingBackup({ options }: Deployment, hosts: readonly WantedHost[]): CliError {

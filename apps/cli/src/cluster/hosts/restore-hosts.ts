@@ -1,4 +1,4 @@
-import { formatCandidate } from '../../backup/restore/choose-backup.ts';
+import { describeOtherFleets, formatCandidate } from '../../backup/restore/choose-backup.ts';
 import { refusal } from '../../cli-error.ts';
 import { markApplied } from '../rotate-secrets.ts';
 import { updateCluster, writeUpdate } from '../update-cluster.ts';
@@ -93,5 +93,7 @@ async function planRestore(
       await deployment.report(host.address, 'restored', `restored backup ${formatCandidate(backup, Date.now())}`);
     }
     for (const problem of backup.problems) deployment.operator.output.warn(`The backup is incomplete. ${problem}`);
+    const otherFleets = describeOtherFleets(backup);
+    if (otherFleets !== undefined) deployment.operator.output.warn(otherFleets);
   };
 }

@@ -4,7 +4,7 @@ import { count, formatBytes } from '../../output/format.ts';
 
 /** The JSON form of a backup. */
 export function summarize(manifest: Manifest) {
-  const { id, at, tookMs, host, zxid, problems, blobs, releases, history } = manifest;
+  const { id, at, tookMs, host, zxid, problems, blobs, releases, fleetNamespaces, history } = manifest;
   const archives = history?.namespaces.flatMap(({ runs }) => runs ?? []) ?? [];
   return {
     id,
@@ -17,6 +17,7 @@ export function summarize(manifest: Manifest) {
     blobs: blobs.count,
     deletedBlobs: blobs.deleted,
     releases: releases.length,
+    fleetNamespaces,
     runs: archives.length === 0 ? undefined : archives.reduce((sum, archive) => sum + archive.count, 0),
     problems,
   };

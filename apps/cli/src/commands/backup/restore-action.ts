@@ -4,7 +4,7 @@ import { isCoordinatorFile } from '@reeve/storage';
 import { listManifests, type Manifest } from '../../backup/repository/manifest.ts';
 import { openRepository } from '../../backup/repository/repository.ts';
 import { findBackup } from '../../backup/repository/verify.ts';
-import { formatCandidate, requireComplete } from '../../backup/restore/choose-backup.ts';
+import { describeOtherFleets, formatCandidate, requireComplete } from '../../backup/restore/choose-backup.ts';
 import { prepareDirectory } from '../../backup/restore/hand-over.ts';
 import { type HostTarget, type RestoredHost, restoreFile, restoreHost } from '../../backup/restore/restore-host.ts';
 import { StageProgress } from '../../backup/stage-progress.ts';
@@ -59,6 +59,8 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     const heading = `Restored backup ${formatCandidate(manifest, Date.now())} of ${new Date(at).toISOString()}`;
     await output.show({ id, at, ...restored, skipped, problems }, () => `${heading}\n${describe(restored, context)}`);
     for (const problem of problems) output.warn(`The backup is incomplete. ${problem}`);
+    const otherFleets = raw.agentDir === undefined ? describeOtherFleets(manifest) : undefined;
+    if (otherFleets !== undefined) output.warn(otherFleets);
     if (skipped.length > 0 && raw.only === undefined)
       output.note(`Not restored here: ${skipped.join(', ')}. Restore backup ${id} on the servers that run them.`);
   }

@@ -163,6 +163,28 @@ const refunding = durableHandler({
   },
 });
 
+const itemLog: string[] = [];
+const isFirstRefundOpen = deferred<void>();
+const refundItem = handler({
+  name: 'refundItem',
+  async run(item: string, { signal }) {
+    if (itemLog.push(`refund ${item}`) > 2) return;
+    isFirstRefundOpen.resolve();
+    await once(signal, 'abort');
+    throw signal.reason;
+  },
+});
+const refundingItems = durableHandler({
+  async run(_: null, { step, submit }) {
+    try {
+      await step('ticket', () => Promise.reject(new Error(`sold out ${itemLog.push('ticket')}`)));
+    } catch (error) {
+      for (const item of ['a', 'b']) await (await submit(refundItem, item, { childKey: item })).result();
+      throw error;
+    }
+  },
+});
+
 function listStories(runs: number, from = 0): string[][] {
   if (runs === 0) return [[]];
   const begin = (ending: string, at: number) => listStories(runs - 1, at).map((rest) => [ending, ...rest]);
@@ -173,7 +195,7 @@ function listStories(runs: number, from = 0): string[][] {
 let reeve: Reeve;
 
 beforeAll(async () => {
-  const handlers = { rethrowing, returning, mailing, refunding, charge, refund };
+  const handlers = { rethrowing, returning, mailing, refunding, refundingItems, refundItem, charge, refund };
   const cluster = await startReeve({ handlers, queues: QUEUES, concurrency: 1_000, onError: () => {} });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
@@ -256,4 +278,15 @@ test('a retry names the child that a clean-up was awaiting when the task was can
   await task.cancel();
   await task.finished();
   expect((await task.retry()).cleanUps).toEqual([{ taskId: task.taskId, step: 'child refund' }]);
+});
+
+test('a retry that has completed an interrupted clean-up with a new child does not go on to the failed step', async () => {
+  const task = await reeve.submit('refundingItems', null);
+  await isFirstRefundOpen.promise;
+  await task.cancel();
+  await task.finished();
+  await task.retry();
+  await task.finished();
+  expect(itemLog).toEqual(['ticket', 'refund a', 'refund a', 'refund b']);
+  expect((await task.retry()).cleanUps.map(({ step }) => step)).toEqual(['child a', 'child b']);
 });

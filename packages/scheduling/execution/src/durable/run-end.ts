@@ -195,6 +195,7 @@ export async function reopenDoubtfulFailures({ entries, earlierRuns }: Replay, r
   // clean-up without the warning that a retry gives.
   const cleanUp = new Set([...roles.cleanUp, ...roles.suspected]);
   if (ran.some((entry) => entry.state === 'failed' || isSignalTimeout(entry) || cleanUp.has(entry.name))) return false;
+  if (roles.cleanUpChildren.some((key) => !earlierRuns.children.some((child) => child.key === key))) return false;
   const { ownError } = roles;
   if (ownError !== undefined && ran.length > 0 && ownError.thrownAt !== earlierRuns.thrownAt) return false;
   const [replaced, rethrown] = [new Set(roles.replaced), new Set(roles.rethrown)];

@@ -5,7 +5,11 @@ import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus }
 import type { BeforeDelete } from './controller.ts';
 import type { KeySweeper } from './key-sweeper.ts';
 
-const SWEEP_TASKS_MAX = 500;
+/**
+ * The size of a batch. One above the hard limits has to cover all tasks that finished during the round trips of the
+ * previous batch, or the surplus would grow for as long as the load lasts.
+ */
+const SWEEP_TASKS_MAX = { hold: 500, delete: 5_000 } as const;
 /** Above this multiple of the retention limit, deletion takes priority over scheduling. */
 const SURPLUS_FACTOR = 2;
 /** Tasks wait for history until this multiple of the retention is used. */
@@ -73,20 +77,21 @@ export class Janitor {
 
   /** Returns the number of tasks examined, without those that wait for history. */
   async #deleteBatch(): Promise<number> {
-    const { store, retention } = this.#options;
+    const { state, store, retention } = this.#options;
     let examined = 0;
     if (this.#heldAt === undefined || this.#heldAt !== (await store.readArchivedZxid())) {
       this.#heldAt = undefined;
       examined += await this.#sweep(retention, 'hold');
     }
-    // A database outage must not exhaust the coordinators' memory.
-    if (this.#heldAt !== undefined) examined += await this.#sweep(toHardLimits(retention), 'delete');
+    // Neither a database outage nor a high load must exhaust the coordinators' memory.
+    if (this.#heldAt !== undefined || state.finishedTasks.share(retention) > UNARCHIVED_FACTOR)
+      examined += await this.#sweep(toHardLimits(retention), 'delete');
     return examined;
   }
 
   async #sweep(limits: Retention, unarchived: 'hold' | 'delete'): Promise<number> {
     const { state, store, clock } = this.#options;
-    const tasks = state.finishedTasks.take(clock.now(), limits, SWEEP_TASKS_MAX);
+    const tasks = state.finishedTasks.take(clock.now(), limits, SWEEP_TASKS_MAX[unarchived]);
     if (tasks.length === 0) return 0;
     // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);

@@ -105,6 +105,23 @@ describe('finished tasks', () => {
     expect(sweep(10)).toEqual([1]);
   });
 
+  test('that have failed are taken first if they exceed their limits further than the others', () => {
+    const { finishedTasks } = tree.state;
+    const measure = () => {
+      for (const task of finishedTasks.takeUnmeasured()) finishedTasks.learnBytes(task, 1);
+    };
+    for (let n = 1; n <= 9; n += 1) ends.set(idOf(n), { outcome: 'failed' });
+    finish(1, 12);
+    measure();
+    for (const task of finishedTasks.take(10, retention, 9))
+      finishedTasks.settle(task, statusOf(task.view), { now: 10, parents: new Map(), retention });
+    finish(13, 14);
+    measure();
+
+    expect(finishedTasks.share(retention)).toBe(3);
+    expect(finishedTasks.take(10, retention, 2).map(({ view }) => view.taskId)).toEqual([idOf(1), idOf(2)]);
+  });
+
   test('are kept until they are measured', () => {
     finish(1, 5);
     expect(tree.state.finishedTasks.take(10, retention, 10)).toEqual([]);

@@ -32,8 +32,8 @@ const FAMILY_GRACE: RetentionLimits = { timeMs: 10_000, count: Infinity, bytes: 
 
 /** How much later than recorded here a task may have finished, given event delays. */
 const LATE_MS_MAX = 5_000;
-/** The approximate number of status bytes read per batch. */
-const BYTES_PER_TAKE = 16 * 1024 * 1024;
+/** A batch of candidates is smaller than its count allows if they average more than this. */
+const BYTES_PER_CANDIDATE = 32 * 1024;
 
 /**
  * Tracks finished tasks for retention. The watch reveals which tasks have finished, but not their outcome. A status is
@@ -133,9 +133,22 @@ export class FinishedTasks {
     this.#latest.learnBytes(task, bytes);
   }
 
-  /** Returns the used fraction of the count or size limit, whichever is higher. */
+  /** Returns the used fraction of the limit that is nearest, or furthest exceeded. */
   share(retention: Retention): number {
-    return this.#latest.share(latestLimits(retention));
+    return Math.max(...this.#listAllowances(retention).map(({ share }) => share));
+  }
+
+  /** Returns the lists with their limits, the fullest first. Under load, the first can fill every batch of candidates. */
+  #listAllowances(retention: Retention): readonly Allowance[] {
+    const { retainFailedMs: timeMs, retainFamilyBytes = Infinity } = retention;
+    const familyLimits = { timeMs, count: Infinity, bytes: retainFamilyBytes, overheadBytes: FINISHED_TASK_BYTES };
+    return [
+      { tasks: this.#latest, limits: latestLimits(retention) },
+      { tasks: this.#failures, limits: { ...latestLimits(retention), timeMs } },
+      { tasks: this.#largeFailures, limits: familyLimits },
+    ]
+      .map(({ tasks, limits }) => ({ tasks, limits, share: tasks.share(limits) }))
+      .sort((a, b) => b.share - a.share);
   }
 
   /** Takes up to `countMax` candidates for deletion. Read their statuses and pass them to `settle`. */
@@ -143,7 +156,7 @@ export class FinishedTasks {
     const taken: RetainedTask[] = [];
     let bytes = 0;
     const takeFrom = (tasks: RetainedTasks, limits: RetentionLimits) => {
-      while (taken.length < countMax && bytes < BYTES_PER_TAKE) {
+      while (taken.length < countMax && bytes < countMax * BYTES_PER_CANDIDATE) {
         const task = tasks.takeOverdue(limits, now - LATE_MS_MAX);
         if (task === undefined) return;
         if (!isCurrent(task)) continue;
@@ -152,15 +165,7 @@ export class FinishedTasks {
       }
     };
     takeFrom(this.#postponed, FAMILY_GRACE);
-    takeFrom(this.#latest, latestLimits(retention));
-    takeFrom(this.#failures, { ...latestLimits(retention), timeMs: retention.retainFailedMs });
-    const { retainFailedMs: timeMs, retainFamilyBytes = Infinity } = retention;
-    takeFrom(this.#largeFailures, {
-      timeMs,
-      count: Infinity,
-      bytes: retainFamilyBytes,
-      overheadBytes: FINISHED_TASK_BYTES,
-    });
+    for (const { tasks, limits } of this.#listAllowances(retention)) takeFrom(tasks, limits);
     return taken;
   }
 
@@ -241,6 +246,13 @@ export class FinishedTasks {
     const holder = this.#children.findHolder(view);
     return holder === undefined ? undefined : this.#find(holder);
   }
+}
+
+interface Allowance {
+  readonly tasks: RetainedTasks;
+  readonly limits: RetentionLimits;
+  /** The used fraction of the limits. */
+  readonly share: number;
 }
 
 interface SettleContext {

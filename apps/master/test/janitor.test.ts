@@ -4,7 +4,7 @@ import type { TaskView } from '@reeve/scheduler';
 import type { TaskId } from '@reeve/tasks';
 import { FakeTree } from '../../../packages/scheduling/scheduler/test/fake-tree.ts';
 import { idOf } from '../../../packages/scheduling/tasks/test/fixtures.ts';
-import { Janitor } from '../src/controllers/janitor.ts';
+import { Janitor, type JanitorOptions } from '../src/controllers/janitor.ts';
 
 const DAY = 86_400_000;
 const TASK_BYTES = 400_000;
@@ -20,12 +20,12 @@ const retention = {
 };
 
 /** A store that is so busy that tasks finish during each of its requests. */
-function busyStore({ failsEvery, archivedZxid }) {
+function busyStore({ failsEvery, archivedZxid }: { readonly failsEvery: number; readonly archivedZxid?: number }) {
   const tree = new FakeTree();
   tree.worker('w');
   const failed = new Set<TaskId>();
   const load = { finished: 0, retainedMax: 0 };
-  const reply = async (value) => {
+  const reply = async <T>(value: T) => {
     for (let i = 0; i < TASKS_PER_ROUND_TRIP && load.finished < TASKS; i += 1) {
       load.finished += 1;
       const taskId = idOf(load.finished);
@@ -75,7 +75,7 @@ test.each([
     retention,
     keys: { tasksDeleted: async () => {}, markUndone: async () => {} },
     beforeDelete: async () => {},
-  });
+  } as unknown as JanitorOptions);
 
   while (load.finished < TASKS) {
     await reply(undefined);

@@ -137,6 +137,14 @@ describe('status --check', () => {
     );
   });
 
+  test('does not report that a cluster has no workers if it has counted only those of one namespace', () => {
+    const namespaces = ['default', 'red'].map((name) => ({ name, backups: [] }));
+    expect(checkOverview({ ...healthy, workers: 0, namespaces })).toEqual({
+      status: 'critical',
+      problems: ['no workers in the default namespace (use --namespace to check another)'],
+    });
+  });
+
   test('prints one line with a single "|" before the performance data', () => {
     const verdict: CheckResult = { status: 'warning', problems: ['no worker has a|b\nor c', 'more'] };
     expect(monitorLine(verdict, healthy)).toBe(

@@ -163,7 +163,7 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
  * suitable worker.
  */
 export function checkOverview(
-  { primary, workers, reasons, lostWorkers = [], failingHandlers = [] }: Overview,
+  { primary, workers, reasons, lostWorkers = [], failingHandlers = [], namespaces }: Overview,
   ensemble?: EnsembleView,
   {
     history,
@@ -179,7 +179,7 @@ export function checkOverview(
     listCriticalCoordinators(ensemble),
     primary === undefined ? 'no primary master' : [],
     primary?.failing === undefined ? [] : formatPrimaryFailure(primary.failing),
-    workers === 0 ? 'no workers' : [],
+    workers === 0 ? describeMissingWorkers(namespaces) : [],
   ].flat();
   const stuck = reasons.filter(({ code }) => STUCK.has(code));
   const warnings = [
@@ -198,6 +198,12 @@ export function checkOverview(
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };
   return { status: problems.length === 0 ? 'ok' : 'warning', problems };
+}
+
+/** A cluster may use only its other namespaces, whose workers the check has not counted. */
+function describeMissingWorkers(namespaces: Overview['namespaces']): string {
+  if (namespaces === undefined) return 'no workers';
+  return 'no workers in the default namespace (use --namespace to check another)';
 }
 
 function listHistoryProblems({ servers, problem }: Pick<HistoryState, 'servers' | 'problem'>): readonly string[] {

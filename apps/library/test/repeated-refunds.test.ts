@@ -11,7 +11,7 @@ jest.setTimeout(120_000);
 /** The ways in which a run ends, by how far it has got. Any run can also be cancelled while it is `queued`. */
 const ENDINGS = [['tip fails', 'tip is cancelled'], ['fee fails', 'fee is cancelled'], ['sleep is cancelled']];
 const RUNS = 3;
-/** The test plays one story in so many, which keeps it to a few seconds. Set it to 1 to play all. */
+/** To save time, the test plays only every seventh story. Set this to 1 to play all. */
 const STRIDE = 7;
 const QUEUES = ['default', 'charges'];
 

@@ -6,8 +6,8 @@ import type { BeforeDelete } from './controller.ts';
 import type { KeySweeper } from './key-sweeper.ts';
 
 /**
- * The size of a batch. One above the hard limits has to cover all tasks that finished during the round trips of the
- * previous batch, or the surplus would grow for as long as the load lasts.
+ * The tasks per batch, by what the batch does with unarchived tasks. `delete` applies above the hard limits. Its batches
+ * are larger, because each must delete more tasks than finish while it runs, or the surplus would keep growing.
  */
 const SWEEP_TASKS_MAX = { hold: 500, delete: 5_000 } as const;
 /** Above this multiple of the retention limit, deletion takes priority over scheduling. */

@@ -200,8 +200,8 @@ export class RepeatedCleanUps {
   }
 
   /**
-   * The handler is back in a clean-up that an earlier run did not complete, and continues with the latest child. The retry
-   * of the task has left that child failed if it is detached.
+   * Returns the key of the latest child of a clean-up that an earlier run did not complete. Retries that child if it is
+   * still failed, because the manual retry of a parent skips detached children.
    */
   async #resume(first: FirstChild, submitter: Submitter<unknown>): Promise<string> {
     const { entries, suspender, over } = this.#pass;

@@ -32,7 +32,7 @@ const FAMILY_GRACE: RetentionLimits = { timeMs: 10_000, count: Infinity, bytes: 
 
 /** How much later than recorded here a task may have finished, given event delays. */
 const LATE_MS_MAX = 5_000;
-/** A batch of candidates is smaller than its count allows if they average more than this. */
+/** Limits the bytes of a batch: this many for each candidate that it may hold. */
 const BYTES_PER_CANDIDATE = 32 * 1024;
 
 /**

@@ -98,6 +98,14 @@ test.each<[Partial<JournalEntry>, number | undefined, object]>([
   expect(toStepEvent(entry, finishedAt)).toMatchObject(event);
 });
 
+test.each([
+  ['signal', 'on release v1'],
+  ['step', 'on release v1, then v2'],
+] as const)('toStepEvent() names the releases that did the work of a %s that was taken over', (kind, origin) => {
+  const entry = { name: 'a', kind, state: 'succeeded', startedAt: 0, release: 'v2', beganOn: 'v1' } as const;
+  expect(toStepEvent({ ...entry, takenOver: true }, undefined).origin).toBe(origin);
+});
+
 test('toStepEvent() ends a sleep of an unfinished task when its time has come', () => {
   const entry = { name: 'nap', kind: 'sleep', state: 'pending', startedAt: 1, wakeAt: 3 } as const;
   expect([2, 3].map((now) => toStepEvent(entry, undefined, now).status)).toEqual(['sleeping', 'succeeded']);

@@ -1,7 +1,13 @@
 import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { BlobReference, FailedTry, TaskReport } from '@reeve/sdk';
-import { type JournalEntry, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
+import {
+  type JournalEntry,
+  listEntryReleases,
+  listUndoneSteps,
+  parseChildEntryName,
+  toStepLabel,
+} from '@reeve/tasks/journal';
 import { isSuspended, numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { HISTORY_MAX, type StepTry } from '@reeve/tasks/task';
 import { durationText } from '../components/text/format.ts';
@@ -259,6 +265,7 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
   const { name, kind, state, startedAt, finishedAt, error, signal, failures = 0 } = entry;
   const label = entry.cleanUp && entry.undoes === undefined ? `${toStepLabel(name)} (clean-up)` : toStepLabel(name);
   const tries = listTries(entry);
+  const releases = listEntryReleases(entry);
   // A step that was suspended for its limits began to wait before `startedAt`. Tries of earlier runs do not count.
   const first = tries?.find(({ from }) => from >= startedAt);
   const event = {
@@ -270,7 +277,7 @@ export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefi
     to: finishedAt ?? startedAt,
     error,
     tries,
-    ...(entry.release !== undefined && { origin: `on release ${entry.release}` }),
+    ...(releases.length > 0 && { origin: `on release ${releases.join(', then ')}` }),
   };
   if (state === 'failed')
     return { ...event, status: error?.code === 'aborted' ? 'cancelled' : 'failed', note: error?.message };

@@ -1,6 +1,7 @@
 import type { ChildLink, FamilyEntry, FamilyRecord, Tags, TaskId } from '@reeve/tasks';
 import { findDependencies } from './dependencies.ts';
 import { StepRules } from './step-rules.ts';
+import { ANY_RUN } from './step-runs.ts';
 import { findStepStates, type StepState } from './step-states.ts';
 import { chooseTagNames, readStepTags, type TagNames } from './step-task.ts';
 import { isSignalStep, isWaitStep } from './wait-step.ts';
@@ -43,19 +44,22 @@ export interface KeptStep {
   readonly tasks: readonly ChildLink[];
 }
 
-/**
- * @param states as the retry finds them
- * @param options `outer` is for a nested workflow that resumes: a step before it that runs again, and so precedes all its steps
- */
+interface KeptStepsOptions {
+  readonly record: FamilyRecord;
+  /** For a nested workflow that resumes: a step before it that runs again, and so precedes all its steps. */
+  readonly outer: StepName | undefined;
+  readonly hasSucceeded: (link: ChildLink) => boolean;
+}
+
+/** @param states as the retry finds them in the record */
 export function findKeptSteps(
   workflow: Workflow,
   states: ReadonlyMap<StepName, StepState>,
-  {
-    outer,
-    hasSucceeded,
-  }: { readonly outer: StepName | undefined; readonly hasSucceeded: (link: ChildLink) => boolean },
+  options: KeptStepsOptions,
 ): readonly KeptStep[] {
+  const { outer, hasSucceeded } = options;
   const dependencies = findDependencies(workflow);
+  const reused = findReusedSteps(workflow, states, options);
   // Finds the steps whose fallback has succeeded, from the tasks and not the record, which misses a fallback that an
   // operator has retried by its id. Such a step stays failed and does not run again.
   const replaced = new Set<StepName>();
@@ -76,13 +80,26 @@ export function findKeptSteps(
       cleanUps.add(name);
       continue;
     }
-    if (after !== undefined || !(stands || replaced.has(name))) causes.set(name, after ?? name);
+    if (after !== undefined || !(stands || replaced.has(name) || reused.has(name))) causes.set(name, after ?? name);
     const kind = isSignalStep(step) ? 'signal' : 'step';
     const isSleep = isWaitStep(step) && kind !== 'signal';
     if (after !== undefined && !isSleep && (stands || tasks.length > 0))
       kept.push({ name, kind, after, stands, tasks });
   }
   return kept;
+}
+
+/** The runs of version 1.2 have recorded no ends, so only the tasks of a step show that a retry will not run it again. */
+function findReusedSteps(
+  workflow: Workflow,
+  states: ReadonlyMap<StepName, StepState>,
+  { record, hasSucceeded }: KeptStepsOptions,
+): ReadonlySet<StepName> {
+  if (record.entries.some(({ kind }) => kind === 'end')) return new Set();
+  const isReused = (name: StepName, { tasks, sinceRun }: StepState) =>
+    sinceRun === ANY_RUN &&
+    (tasks.length > 0 ? tasks.every(hasSucceeded) : isWaitStep(workflow.steps[name] as AnyStep));
+  return new Set([...states].flatMap(([name, state]) => (isReused(name, state) ? name : [])));
 }
 
 /**

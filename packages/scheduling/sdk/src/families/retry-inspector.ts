@@ -462,7 +462,7 @@ export class RetryInspector {
           state.tasks.some(({ taskId }) => hasRunOnce(tasks.get(taskId))),
       ) ?? [];
     const hasSucceeded = ({ taskId }: ChildLink) => tasks.get(taskId)?.status?.outcome === 'succeeded';
-    const keptSteps = findKeptSteps(corrected ?? stored, states, { outer: after, hasSucceeded });
+    const keptSteps = findKeptSteps(corrected ?? stored, states, { record, outer: after, hasSucceeded });
     const causes = new Map(keptSteps.map((step) => [step.name, step.after]));
     const signals = new RetrySignals(this.toTarget(client), request);
     const retried = { parent, workflow: corrected ?? stored, record, tasks };

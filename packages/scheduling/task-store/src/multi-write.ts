@@ -1,6 +1,7 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Refusal } from '@reeve/tasks';
+import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
@@ -10,6 +11,13 @@ const MULTI_BYTES_TARGET = 512 * 1024;
 export const ITEM_BYTES_MAX = 1_000_000;
 /** Maximum concurrent multis per call. */
 export const REQUESTS_IN_FLIGHT = 4;
+/**
+ * A multi reports only its first refusal, so each one costs a round trip. After this many, the other items are likely to be
+ * refused too, as when a committed multi is repeated because its reply was lost.
+ */
+const SEPARATE_REFUSALS_MAX = 8;
+/** Maximum concurrent multis of one item each, per full multi that they replace. */
+const SINGLE_ITEMS_IN_FLIGHT = 64;
 
 /** Errors caused by one znode's state. Any other error, such as an ACL or quota, fails the whole write. */
 const refusalCodes: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version', 'not_empty']);
@@ -51,7 +59,7 @@ export async function writeMulti<T>(
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
   const permitted = batch.skipsWhenFull === true ? refusalCodesWhenFull : refusalCodes;
   const codes = batch.skipsDenied === true ? new Set([...permitted, 'no_auth']) : permitted;
-  const target = { client, prefix: batch.prefix ?? [], codes, options, refusals };
+  const target = { client, prefix: batch.prefix ?? [], codes, options, refusals, isOrdered: batch.ordered === true };
   const chunks = splitIntoMultis(client, batch);
   if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);
   else await eachLimited(chunks, REQUESTS_IN_FLIGHT, (chunk) => writeChunk(target, chunk));
@@ -82,28 +90,62 @@ type Target = {
   readonly options: RequestOptions | undefined;
   /** Indexed by item. */
   readonly refusals: Refusals;
+  readonly isOrdered: boolean;
 };
 
 async function writeChunk(target: Target, chunk: readonly Written[]): Promise<void> {
-  if (chunk.length === 0) return;
-  const parts = [...target.prefix];
-  for (const { parts: own } of chunk) parts.push(...own);
-  try {
-    await target.client.multi(parts, target.options);
-  } catch (error) {
-    const refused = refusedItem(chunk, error, target);
-    if (refused === undefined) throw error;
-    target.refusals[(chunk[refused.at] as Written).index] = refused.refusal;
-    await writeChunk(target, chunk.slice(0, refused.at));
-    await writeRest(target, chunk.slice(refused.at + 1));
+  let groups = [chunk];
+  for (let refused = 0; groups.length > 0; ) {
+    const [group = [], ...later] = groups;
+    const at = await tryGroup(target, group);
+    groups = at === undefined ? later : [...splitAround(group, at), ...later];
+    if (at === undefined) continue;
+    refused += 1;
+    if (refused !== SEPARATE_REFUSALS_MAX) continue;
+    // An ordered item must not be sent before the one ahead of it has its answer, which could be an error.
+    if (!target.isOrdered) return writeSingly(target, groups.flat());
+    groups = [await refuseExisting(target, groups.flat())];
   }
 }
 
-/** Writes the items after a refused one in halves, so that many refusals do not resend many bytes. */
-async function writeRest(target: Target, rest: readonly Written[]): Promise<void> {
-  const half = Math.ceil(rest.length / 2);
-  await writeChunk(target, rest.slice(0, half));
-  await writeChunk(target, rest.slice(half));
+/** Sends items in one multi. If one of them is refused, none is written: records its refusal, and returns its position. */
+async function tryGroup(target: Target, group: readonly Written[]): Promise<number | undefined> {
+  if (group.length === 0) return undefined;
+  const parts = [...target.prefix];
+  for (const { parts: own } of group) parts.push(...own);
+  try {
+    await target.client.multi(parts, target.options);
+    return undefined;
+  } catch (error) {
+    const refused = refusedItem(group, error, target);
+    if (refused === undefined) throw error;
+    target.refusals[(group[refused.at] as Written).index] = refused.refusal;
+    return refused.at;
+  }
+}
+
+/** Leaves out a refused item. Those after it are halved, so that further refusals do not resend many bytes. */
+function splitAround(group: readonly Written[], at: number): readonly (readonly Written[])[] {
+  const middle = at + 1 + Math.ceil((group.length - at - 1) / 2);
+  return [group.slice(0, at), group.slice(at + 1, middle), group.slice(middle)];
+}
+
+/** Pipelines one multi per item. The session applies them in the order in which they are sent. */
+function writeSingly(target: Target, items: readonly Written[]): Promise<void> {
+  return eachLimited(items, SINGLE_ITEMS_IN_FLIGHT, async (item) => void (await tryGroup(target, [item])));
+}
+
+/** Refuses the items that begin by creating a znode that exists, and returns the others. */
+async function refuseExisting({ client, options, refusals }: Target, items: readonly Written[]) {
+  const deleted = new Set(items.flatMap(({ parts }) => parts.flatMap(({ op, path }) => (op === 'delete' ? path : []))));
+  const creations = items.flatMap(({ index, parts: [first] }) =>
+    first?.op === 'create' && !deleted.has(first.path) ? { index, path: first.path } : [],
+  );
+  const parts = creations.map(({ path }) => ({ op: 'getChildren', path }) as const);
+  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  for (const [at, { index }] of creations.entries())
+    if (results[at]?.ok) refusals[index] = { code: 'node_exists', part: 0 };
+  return items.filter(({ index }) => refusals[index] === undefined);
 }
 
 function refusedItem(

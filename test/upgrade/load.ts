@@ -62,17 +62,21 @@ export class Load {
     const { directory } = this.#options;
     const layout = new Layout();
     const faults: string[] = [];
-    const ends = this.#submitted.map(async ({ taskId, ...ask }) => {
-      const status: TaskStatus = await reader.task(taskId).finished({ timeoutMs: FINISH_DEADLINE_MS });
-      const stat = await client.exists(layout.status(taskId as TaskId));
-      return { taskId, ...ask, status, stat };
+    const ends = this.#submitted.map(async (task) => {
+      const status: TaskStatus = await reader.task(task.taskId).finished({ timeoutMs: FINISH_DEADLINE_MS });
+      return { ...task, status };
     });
     const ended = await Promise.all(ends);
+    // The server of `client` may lag behind that of `reader`.
+    await client.sync(layout.root);
+    const stats = await Promise.all(ended.map(({ taskId }) => client.exists(layout.status(taskId as TaskId))));
     const ledgers = readLedgers(directory);
-    const tasks = ended.map(({ stat, ...task }) => {
+    const tasks = ended.map((task, at) => {
+      const stat = stats[at];
       const finished = { ...task, witnessed: witnessedOf(ledgers, task.taskId), finishedMs: stat?.ctime ?? 0 };
-      const isWrittenOnce = stat?.version === 0 && stat.mzxid === stat.czxid;
-      if (!isWrittenOnce) faults.push(`its final status was not written exactly once: ${describe(finished)}`);
+      if (stat === undefined) faults.push(`its final status is missing: ${describe(finished)}`);
+      else if (stat.version !== 0 || stat.mzxid !== stat.czxid)
+        faults.push(`its final status was written again: ${describe(finished)}`);
       return finished;
     });
     return { tasks, faults };

@@ -2,7 +2,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { accepts, atTestEnd, freePort, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
+import {
+  accepts,
+  atTestEnd,
+  eventually,
+  freePort,
+  startProcess,
+  type TestProcess,
+  temporaryDirectory,
+} from '@reeve/testkit';
 import type { Browser, Page } from 'playwright-core';
 import { browserPath, startBrowser } from '../e2e/browser.ts';
 import { reeve } from '../e2e/fleet.ts';
@@ -65,6 +73,16 @@ function clickSso(page: Page): Promise<void> {
 async function waitUntilLive(page: Page, url: string): Promise<void> {
   await page.locator('.live-status.live').waitFor();
   expect(page.url()).toBe(url);
+}
+
+/** The console remembers the state of the provider for a second, and a test can change it sooner. */
+async function waitUntilProviderSeems(state: 'up' | 'down', origin: string): Promise<void> {
+  const matches = async () => {
+    const response = await fetch(`${origin}/api/v1/oidc/start`, { redirect: 'manual' });
+    await response.body?.cancel();
+    return response.headers.has('location') === (state === 'up');
+  };
+  await eventually(matches, { what: `the console finds the provider ${state}` });
 }
 
 async function retryTask(page: Page): Promise<void> {
@@ -209,6 +227,7 @@ function testGrants(signIn: (user: string, path: string) => Promise<Page>): void
         const page = await signIn('omar', path);
         await waitUntilLive(page, origin + path);
         await provider.stop();
+        await waitUntilProviderSeems('down', origin);
         await page.reload();
         await retryTask(page);
         const late = await visit(origin + path);
@@ -220,6 +239,7 @@ function testGrants(signIn: (user: string, path: string) => Promise<Page>): void
           .waitFor();
 
         await provider.restart();
+        await waitUntilProviderSeems('up', origin);
         await late.getByRole('link', { name: 'Try again' }).click();
         await provider.logIn(late, 'rita');
         await waitUntilLive(late, origin + path);

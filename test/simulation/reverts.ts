@@ -186,6 +186,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['clean-up-unnamed'],
     plan: 'retry-names-clean-up.plan',
   },
+  'detached-clean-up-revived': {
+    bug: 'a repeated clean-up retries its detached child',
+    patches: [remove(' || spec?.attached !== true')],
+    rules: ['child-revived'],
+    plan: 'failed-clean-up-child.plan',
+  },
   'timeout-kept': {
     bug: 'a retry after an undo replays the timeout of a signal wait',
     patches: [{ find: 'hasUndo && isSignalTimeout(entry)', replace: 'false' }],

@@ -37,6 +37,8 @@ class Order {
   reached = deferred<void>();
   chargeId: string | undefined;
   refundId: string | undefined;
+  /** The refund that the latest retry has left to the operator. */
+  namedId: string | undefined;
 
   constructor(shape: Shape, story: readonly string[]) {
     this.shape = shape;
@@ -207,7 +209,10 @@ async function playRun(tasks: ReadonlyMap<Order, TaskHandle>, { isRetry }: { isR
   if (isRetry) {
     for (const queue of QUEUES) await reeve.queues.pause(queue);
     await each(async (order, task) => {
-      await task.retry();
+      const { warning } = await reeve.task(task.taskId).retry();
+      // The operator follows the warning about a detached refund that has failed.
+      order.namedId = warning?.match(/still needed, run "reeve tasks retry (\S+)"/)?.[1];
+      if (order.namedId !== undefined) await reeve.task(order.namedId).retry();
       if (order.ending !== 'queued') return;
       await task.cancel();
       if (order.chargeId !== undefined) await reeve.task(order.chargeId).finished();
@@ -218,7 +223,7 @@ async function playRun(tasks: ReadonlyMap<Order, TaskHandle>, { isRetry }: { isR
     const finished = task.finished();
     if (order.ending !== 'queued') await Promise.race([finished, order.reached.promise.then(() => task.cancel())]);
     await finished;
-    if (order.refundId !== undefined) await reeve.task(order.refundId).finished();
+    for (const taskId of [order.refundId, order.namedId]) if (taskId) await reeve.task(taskId).finished();
     order.endRun();
   });
 }

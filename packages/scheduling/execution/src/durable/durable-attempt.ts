@@ -35,7 +35,6 @@ import { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
-import type { FailureTest } from './repeated-clean-ups.ts';
 import { type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { Restart } from './restart.ts';
 import { RetryGuard } from './retry-guard.ts';
@@ -413,7 +412,7 @@ function createMembers(replay: Replay, { steps, changes, openChildren }: Service
       const submit = (call: Call) => {
         if (!call.isCancellable && history.continuesBatch(past)) return interruption.hold(call);
         const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given, past });
-        const retry = (key: string, isDue: FailureTest) => openChildren().retryCleanUp(key, isDue);
+        const retry = (key: string) => openChildren().retryCleanUp(key);
         return (options && replay.repeatedCleanUps?.submit(past, options, { send, retry })) ?? send(options);
       };
       return replay.expose(replay.track('work', interruption.sparingCleanUp(past, submit)), past);

@@ -30,7 +30,6 @@ import { misuse } from './misuse-error.ts';
 import type { PastCall } from './past-call.ts';
 import { recordContinuation } from './record-continuation.ts';
 import { RedoneSteps } from './redone-steps.ts';
-import type { FailureTest } from './repeated-clean-ups.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
@@ -155,8 +154,8 @@ export class DurableChildren {
     return { value };
   }
 
-  retryCleanUp(key: string, isDue: FailureTest): Promise<void> {
-    return retryCleanUpChild(this.#parent, key, isDue);
+  retryCleanUp(key: string): Promise<void> {
+    return retryCleanUpChild(this.#parent, key);
   }
 
   /** @param past receives the failures of the items, of which the handler gets only the first */

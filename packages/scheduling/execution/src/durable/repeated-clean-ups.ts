@@ -1,13 +1,13 @@
 import { eachLimited, ignoreCodes } from '@reeve/base';
 import type { TaskReport } from '@reeve/sdk/in-handler';
-import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
+import type { JournalEntry, TaskId } from '@reeve/tasks';
 import {
   buildEffectCheck,
-  buildSettledCheck,
   type EarlierRuns,
   isHandlerStep,
   isInherited,
   ORDER_PREFIX,
+  toRepeatedChildKey,
 } from '@reeve/tasks/journal';
 import type { CallHistory } from './call-history.ts';
 import { isInterrupted } from './durable-waits.ts';
@@ -39,12 +39,10 @@ interface Child {
   describe(): Promise<TaskReport>;
 }
 
-export type FailureTest = (taskId: TaskId, status: TaskStatus) => boolean;
-
 interface Submitter<T> {
   send(options: ChildKey): Promise<T>;
-  /** Does nothing if the child has succeeded or is unfinished. */
-  retry(childKey: string, isDue: FailureTest): Promise<void>;
+  /** Does nothing if the child has succeeded, is unfinished or is detached. */
+  retry(childKey: string): Promise<void>;
 }
 
 type FirstChild = EarlierRuns['children'][number];
@@ -163,7 +161,7 @@ export class RepeatedCleanUps {
     const isCleanUp = first !== undefined && this.#isInCleanUp(call);
     const repeats = isCleanUp && isReacting;
     const childKey =
-      isCleanUp && (await (repeats ? this.#chooseKey(call, first, submitter) : this.#resume(first, submitter)));
+      isCleanUp && (repeats ? await this.#chooseKey(call, first, submitter) : this.#findRecord(first).childKey);
     const child = await submitter.send(childKey === false ? options : { ...options, childKey });
     if (repeats) this.#children.add(child.taskId);
     if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);
@@ -189,26 +187,13 @@ export class RepeatedCleanUps {
     const last = this.#findRecord(first);
     if (last.run === run || over.aborted) return last.childKey;
     await this.#readUnsettled();
-    const childKey = this.#hasEffectSince(last.order, call) ? `${first.key} (run ${run})` : last.childKey;
-    if (childKey === last.childKey) await suspender.work(() => submitter.retry(childKey, () => true));
+    const childKey = this.#hasEffectSince(last.order, call) ? toRepeatedChildKey(first.key, run) : last.childKey;
+    if (childKey === last.childKey) await suspender.work(() => submitter.retry(childKey));
     if (over.aborted) return childKey;
     const value: ChildRecord = { childKey, run, order: order.lastDelivered };
     await suspender.work(() =>
       entries.record({ name: toRecordName(first), kind: 'step', state: 'succeeded', value, startedAt: journal.now() }),
     );
-    return childKey;
-  }
-
-  /**
-   * Returns the key of the latest child of a clean-up that an earlier run did not complete. Retries that child if it is
-   * still failed, because the manual retry of a parent skips detached children.
-   */
-  async #resume(first: FirstChild, submitter: Submitter<unknown>): Promise<string> {
-    const { entries, suspender, over } = this.#pass;
-    const { childKey } = this.#findRecord(first);
-    const isDue: FailureTest = (taskId, status) =>
-      status.finishedAt < this.#earlier.endedAt && !buildSettledCheck(entries.all)(taskId, status);
-    if (!over.aborted) await suspender.work(() => submitter.retry(childKey, isDue));
     return childKey;
   }
 

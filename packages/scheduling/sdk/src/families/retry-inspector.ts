@@ -44,6 +44,7 @@ import type { HeldSignal, KeptStep } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
+import { findFailedCleanUps } from './failed-clean-ups.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
 import { checkResumption } from './resumption-check.ts';
@@ -101,6 +102,8 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
+  /** The detached children of those clean-ups that did not succeed. */
+  readonly failedCleanUps: readonly TaskId[];
   /** The input of `findSignals`: the tasks that it has examined, and what they keep and wait for again if they resume. */
   readonly examined: ReadonlyMap<TaskId, Examined>;
   readonly own: SignalsAtRisk;
@@ -129,6 +132,7 @@ interface RetrySignalFindings extends SignalsAtRisk {
 export const NOTHING_RESUMED: Inspection = {
   resumed: [],
   cleanUps: [],
+  failedCleanUps: [],
   examined: new Map(),
   own: { awaitedAgain: [], kept: [] },
   mayBeBlocked: false,
@@ -147,6 +151,7 @@ interface Findings extends Pick<Inspection, 'caughtWarning'> {
     readonly held?: readonly HeldSignal[] | undefined;
   })[];
   readonly cleanUps: readonly Omit<CleanUpStep, 'taskId'>[];
+  readonly failedCleanUps?: readonly TaskId[];
   readonly awaitedAgain?: readonly AwaitedSignal[];
   /** The latest children before the retry. */
   readonly latest?: ExaminedTask['children'];
@@ -272,6 +277,7 @@ export class RetryInspector {
     options: CallOptions,
   ): Promise<Inspection> {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
+    const failedCleanUps: (readonly TaskId[])[] = [];
     const kept = new Map<string, KeptResult>();
     const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
@@ -297,6 +303,7 @@ export class RetryInspector {
         if (parent === root) caughtWarning = findings.caughtWarning;
         mayBeBlocked ||= findings.mayBeBlocked === true;
         cleanUps.push(...findings.cleanUps.slice(0, CLEAN_UPS_MAX).map((one) => ({ taskId: parent.taskId, ...one })));
+        failedCleanUps.push(findings.failedCleanUps ?? []);
         awaitedAgain.push(...(findings.awaitedAgain ?? []));
         const { latest = [], proofs = new Map(), freedSteps = [] } = findings;
         examined.set(parent.taskId, { children: latest, proofs, freedSteps });
@@ -321,6 +328,7 @@ export class RetryInspector {
       resumed: [...resumed.values()],
       found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
+      failedCleanUps: failedCleanUps.flat(),
       examined,
       own: { awaitedAgain, kept: [...kept.values()] },
       mayBeBlocked,
@@ -419,6 +427,7 @@ export class RetryInspector {
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),
+      failedCleanUps: await findFailedCleanUps(this.toTarget(client), { family, entries }, request),
       awaitedAgain: [
         ...(rewind?.awaitedAgain ?? []).map((wait) => ({ taskId, ...wait })),
         // Every retry discards an answer that its wait has not received.

@@ -77,7 +77,7 @@ interface CheckedInspection extends Inspection {
   readonly superseded?: readonly TaskId[];
 }
 
-interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'caughtWarning'> {
+interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'failedCleanUps' | 'caughtWarning'> {
   readonly superseded: readonly TaskId[];
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
@@ -118,7 +118,7 @@ export class TaskRetrier {
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const { resumed, found, cleanUps, caughtWarning, superseded = [] } = inspection;
+    const { resumed, found, cleanUps, failedCleanUps, caughtWarning, superseded = [] } = inspection;
     const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
@@ -168,6 +168,7 @@ export class TaskRetrier {
     const notUndoneWarning = describeNotUndone(taskId, undos);
     return {
       cleanUps,
+      failedCleanUps,
       kept,
       awaitedAgain,
       notUndone,

@@ -24,6 +24,7 @@ import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
+import { describeFailedCleanUps } from '../families/failed-clean-ups.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
 import { notDurableError, parseRetryStart, unknownStartError } from '../families/retry-start.ts';
@@ -289,6 +290,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       const warning = [
         found.notUndoneWarning,
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
+        found.failedCleanUps.length > 0 && describeFailedCleanUps(found.failedCleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
         superseded.length > 0 && describeSuperseded(superseded),

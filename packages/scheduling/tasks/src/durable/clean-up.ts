@@ -190,6 +190,16 @@ export function findCleanUpSteps(entries: readonly JournalEntry[]): readonly str
   return [...steps, ...(findRunEnd(entries)?.cleanUpChildren ?? []).map(toChildLabel)];
 }
 
+/** The key of the new child that a clean-up submits in a manual retry. @param run counted from 1 */
+export function toRepeatedChildKey(key: string, run: number): string {
+  return `${key} (run ${run})`;
+}
+
+/** Reverses `toRepeatedChildKey`, and returns any other key unchanged. */
+export function toFirstChildKey(key: string): string {
+  return key.replace(/ \(run \d+\)$/, '');
+}
+
 /** Whether the entry is a step that is not an undo. Undos are numbered apart from the handler's own outcomes. */
 export function isHandlerStep(entry: JournalEntry): boolean {
   return entry.kind === 'step' && isStepEntry(entry) && parseUndoName(entry.name) === undefined;

@@ -89,7 +89,10 @@ export function findKeptSteps(
   return kept;
 }
 
-/** The runs of version 1.2 have recorded no ends, so only the tasks of a step show that a retry will not run it again. */
+/**
+ * Finds the steps of a version 1.2 run that a retry does not run again. That version wrote no `end` entries, so a step counts
+ * if all of its tasks have succeeded, or if it is a wait.
+ */
 function findReusedSteps(
   workflow: Workflow,
   states: ReadonlyMap<StepName, StepState>,

@@ -203,15 +203,18 @@ beforeAll(async () => {
   reeve = cluster.reeve;
 }, 60_000);
 
+function toNamedId({ warning }: { readonly warning?: string }): string | undefined {
+  return warning?.match(/still needed, run "reeve tasks retry (\S+)"/)?.[1];
+}
+
 async function playRun(tasks: ReadonlyMap<Order, TaskHandle>, { isRetry }: { isRetry: boolean }) {
   const each = (act: (order: Order, task: TaskHandle) => Promise<unknown>) =>
     Promise.all([...tasks].map(([order, task]) => act(order, task)));
   if (isRetry) {
     for (const queue of QUEUES) await reeve.queues.pause(queue);
     await each(async (order, task) => {
-      const { warning } = await reeve.task(task.taskId).retry();
       // The operator follows the warning about a detached refund that has failed.
-      order.namedId = warning?.match(/still needed, run "reeve tasks retry (\S+)"/)?.[1];
+      order.namedId = toNamedId(await reeve.task(task.taskId).retry());
       if (order.namedId !== undefined) await reeve.task(order.namedId).retry();
       if (order.ending !== 'queued') return;
       await task.cancel();
@@ -294,4 +297,33 @@ test('a retry that has completed an interrupted clean-up with a new child does n
   await task.finished();
   expect(itemLog).toEqual(['ticket', 'refund a', 'refund a', 'refund b']);
   expect((await task.retry()).cleanUps.map(({ step }) => step)).toEqual(['child a', 'child b']);
+});
+
+async function failWithRefund(refund: Shape['refund'], story: readonly string[]) {
+  const order = new Order({ variant: 'first refund fails', payment: 'step', refund, hasUndo: false }, story);
+  const task = reeve.task((await reeve.submit('rethrowing', orders.push(order) - 1)).taskId);
+  await task.finished();
+  await reeve.task(order.refundId as string).finished();
+  order.endRun();
+  return { order, task, refundId: order.refundId };
+}
+
+test.each([
+  ['child', { fresh: true }],
+  ['child', { from: 'fare' }],
+  ['awaited detached child', { fresh: true }],
+  ['awaited detached child', { from: 'fare' }],
+] as const)('a retry that starts over names the failed %s of a clean-up: %j', async (refund, options) => {
+  const { task, refundId } = await failWithRefund(refund, ['tip fails', 'tip fails']);
+  expect(toNamedId(await task.retry(options))).toBe(refundId);
+  await task.finished();
+});
+
+test('a retry does not name a failed refund that a later one has replaced', async () => {
+  const { order, task, refundId } = await failWithRefund('awaited detached child', ['tip fails', 'fee fails']);
+  expect(toNamedId(await task.retry({ repeatCaught: true }))).toBe(refundId);
+  await task.finished();
+  expect(order.refundId).not.toBe(refundId);
+  expect(toNamedId(await task.retry())).toBeUndefined();
+  await task.finished();
 });

@@ -44,7 +44,7 @@ import type { HeldSignal, KeptStep } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
-import { findFailedCleanUps } from './failed-clean-ups.ts';
+import { findSkippedCleanUps } from './failed-clean-ups.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
 import { FoundTree } from './found-tree.ts';
 import { checkResumption } from './resumption-check.ts';
@@ -427,7 +427,7 @@ export class RetryInspector {
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),
-      failedCleanUps: await findFailedCleanUps(this.toTarget(client), { family, entries }, request),
+      failedCleanUps: await findSkippedCleanUps(this.toTarget(client), { family, entries }, request),
       awaitedAgain: [
         ...(rewind?.awaitedAgain ?? []).map((wait) => ({ taskId, ...wait })),
         // Every retry discards an answer that its wait has not received.

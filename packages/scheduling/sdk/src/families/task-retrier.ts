@@ -27,6 +27,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { UnreversedStep } from '../results/task-handle.ts';
 import { requireForgettable, requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
+import { findDiscardedCleanUps } from './failed-clean-ups.ts';
 import type { FamilySession } from './family-session.ts';
 import {
   type InspectedRetry,
@@ -118,7 +119,7 @@ export class TaskRetrier {
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const { resumed, found, cleanUps, failedCleanUps, caughtWarning, superseded = [] } = inspection;
+    const { resumed, found, cleanUps, caughtWarning, superseded = [] } = inspection;
     const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
@@ -131,6 +132,7 @@ export class TaskRetrier {
     if (root && family && !fresh) await this.#requireResetsKnown({ root, family, steps }, options);
     const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
+    const discardedCleanUps = startsOver ? await this.#findDiscardedCleanUps({ root, family, resumed }, options) : [];
     const pages = rewind
       ? family?.writer?.toPages(rewind.entries)
       : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
@@ -165,14 +167,13 @@ export class TaskRetrier {
     );
     if (isById && root !== undefined) await this.#awaitChildren(root, resumed, options);
     const notUndone = toUnreversedSteps([...undos.passed, ...undos.earlier.map((step) => ({ taskId, step }))]);
-    const notUndoneWarning = describeNotUndone(taskId, undos);
     return {
       cleanUps,
-      failedCleanUps,
+      failedCleanUps: [...new Set([...inspection.failedCleanUps, ...discardedCleanUps])],
       kept,
       awaitedAgain,
       notUndone,
-      notUndoneWarning,
+      notUndoneWarning: describeNotUndone(taskId, undos),
       superseded,
       reusedWarning: warning,
       parallelWarning: rewind && describeParallel(rewind),
@@ -276,6 +277,20 @@ export class TaskRetrier {
       ),
     );
     return { ...inspection, superseded };
+  }
+
+  async #findDiscardedCleanUps(
+    { root, family, resumed }: { readonly root: FamilyTask; readonly family: Family } & Pick<Inspection, 'resumed'>,
+    options: CallOptions,
+  ): Promise<readonly TaskId[]> {
+    if (root.kind !== 'durable') return [];
+    const { taskId } = root;
+    const failed = await this.#session.connection.run(
+      (client, request) => findDiscardedCleanUps(this.#inspector.toTarget(client), { taskId, family }, request),
+      options,
+    );
+    const rerun = new Set(resumed.map((task) => task.taskId));
+    return failed.filter((child) => !rerun.has(child));
   }
 
   /** Returns the pages that start steps over. @throws ReeveError `task_not_finished`, `refused` */

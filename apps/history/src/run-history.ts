@@ -9,7 +9,7 @@ import { BlobApi } from './api/blob-api.ts';
 import { type HttpServer, type ListenOptions, listen, type Reply } from './api/http-server.ts';
 import { QueryApi } from './api/query-api.ts';
 import { readUnerasedTasks } from './api/unerased-tasks.ts';
-import { isRestoring } from './backup/restore-mark.ts';
+import { refuseWhileRestoring } from './backup/restore-mark.ts';
 import { SqlBlobCatalog } from './blobs/blob-catalog.ts';
 import { BLOB_TIMES } from './blobs/blob-fate.ts';
 import { openBackend } from './blobs/open-backend.ts';
@@ -20,7 +20,6 @@ import { HistoryReader, measureDatabase } from './database/history-reader.ts';
 import type { HistoryRetention } from './database/history-writer.ts';
 import { type Database, type DatabaseOptions, openDatabase } from './database/open-database.ts';
 import { type RetentionSettings, readRetention } from './database/retention-guard.ts';
-import { HistoryError } from './history-error.ts';
 import { HistoryMetrics } from './history-metrics.ts';
 import { HistorySession, type SessionOptions } from './history-session.ts';
 
@@ -155,10 +154,7 @@ class History {
     const { connect, auth, tls, certificate, host = '127.0.0.1', port = 0, advertise = host } = this.#options;
     const { sessionTimeoutMs = SESSION_TIMEOUT_MS } = this.#options;
     const [{ id: databaseId, driver }, logger] = [this.#database, this.#logger];
-    if (await isRestoring(driver)) {
-      const facts = { code: 'database_conflict', advice: 'Wait for "reeve restore" to finish, or repeat it.' } as const;
-      throw new HistoryError(facts, 'A restore into the history database is unfinished');
-    }
+    await refuseWhileRestoring(driver);
     const backend = await openBackend(driver, this.#options.database, this.#options.s3);
     const intercept = this.#blobApi.accept.bind(this.#blobApi);
     this.#server = await listen({ host, port, certificate, logger, intercept }, (request, path) =>

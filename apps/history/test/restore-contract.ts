@@ -21,6 +21,16 @@ async function exportAll(driver: Driver): Promise<ExportedRun[]> {
   return runs;
 }
 
+/** An archiver that was already running must not take over the database, which would end the restore halfway. */
+async function expectRefusedClaim(database: DatabaseOptions): Promise<void> {
+  const { driver } = await openDatabase(database);
+  try {
+    await expect(new HistoryWriter(driver).claim()).rejects.toThrow('restore into the history database is unfinished');
+  } finally {
+    await driver.close();
+  }
+}
+
 /** Restores a namespace into an empty database twice, and exports it again. */
 export async function checkRestore(database: DatabaseOptions): Promise<void> {
   const log = { attempt: 1, state: 'complete', bytes: 900_000, text: 'é'.repeat(450_000) } as const;
@@ -34,6 +44,9 @@ export async function checkRestore(database: DatabaseOptions): Promise<void> {
   const toBlob = (n: number) => ({ namespace: 'shop', id: `${'a'.repeat(12)}/${idOf(n)}.${'b'.repeat(16)}`, bytes: 2 });
   const content = async () => Buffer.from('42');
   const cursor = { zxid: 9, origin: 2, runs: 624, at: START };
+  const begun = await HistoryRestore.open({ database }, 'the-id');
+  await begun.begin().finally(() => begun.close());
+  await expectRefusedClaim(database);
   const restore = await HistoryRestore.open({ database }, 'the-id');
   for (const _ of ['interrupted', 'repeated']) {
     expect(await restore.begin()).toBe('empty');

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import { refuseWhileRestoring } from '../backup/restore-mark.ts';
 import { HistoryError } from '../history-error.ts';
 import { addToAggregates, SPANS_MS } from './aggregates.ts';
 import { type AuditRetention, eraseAudit, pruneAudit } from './audit-table.ts';
@@ -70,9 +71,14 @@ export class HistoryWriter {
     return this.#epoch;
   }
 
-  /** Fences off earlier writers, which could otherwise restore erased rows. */
+  /**
+   * Fences off earlier writers, which could otherwise restore erased rows.
+   *
+   * @throws HistoryError `database_conflict` during a restore, whose mark the claim would overwrite
+   */
   async claim(): Promise<void> {
     await this.#driver.transaction(async (sql) => {
+      await refuseWhileRestoring(sql);
       if ((await this.#readClaim(sql)) !== 'held') this.#epoch += 1;
       await this.#stamp(sql);
     });

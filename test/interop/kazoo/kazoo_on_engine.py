@@ -9,6 +9,7 @@ import gc
 import json
 import os
 import sys
+import threading
 import types
 import unittest.mock
 
@@ -21,6 +22,8 @@ objgraph.count = lambda name, objects=None: sum(
 sys.modules.setdefault("objgraph", objgraph)
 
 import kazoo.testing.harness as harness  # noqa: E402
+from kazoo.client import KazooClient  # noqa: E402
+from kazoo.protocol.connection import ConnectionHandler  # noqa: E402
 
 # pytest captures the standard streams of each test; these are the runner's.
 told = os.fdopen(os.dup(0), "r")
@@ -64,6 +67,33 @@ class Cluster(list):
 
 cluster = Cluster(Server(address) for address in os.environ["KAZOO_ADDRESSES"].split(","))
 harness.get_global_cluster = lambda: cluster
+
+
+def hold_sasl_until_first_request():
+    """Removes a race between kazoo's threads.
+
+    kazoo reports a connection before it authenticates. If the server refuses the login before `start()` has noticed the
+    connection, `start()` raises a timeout instead of the refusal. Its first request shows that it has noticed.
+    """
+    call, authenticate = KazooClient._call, ConnectionHandler._authenticate_with_sasl
+
+    def has_requested(client):
+        return vars(client).setdefault("has_requested", threading.Event())
+
+    def call_and_release(client, *arguments):
+        result = call(client, *arguments)
+        has_requested(client).set()
+        return result
+
+    def authenticate_when_released(connection, host, timeout):
+        has_requested(connection.client).wait(timeout)
+        return authenticate(connection, host, timeout)
+
+    KazooClient._call = call_and_release
+    ConnectionHandler._authenticate_with_sasl = authenticate_when_released
+
+
+hold_sasl_until_first_request()
 
 
 def pytest_collection_modifyitems(config, items):

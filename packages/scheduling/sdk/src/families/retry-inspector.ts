@@ -102,7 +102,7 @@ export interface Inspection {
   readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
-  /** The detached children of those clean-ups that did not succeed. */
+  /** The detached children that those clean-ups submitted, and that ended without success. */
   readonly failedCleanUps: readonly TaskId[];
   /** The input of `findSignals`: the tasks that it has examined, and what they keep and wait for again if they resume. */
   readonly examined: ReadonlyMap<TaskId, Examined>;

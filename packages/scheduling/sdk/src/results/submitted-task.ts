@@ -290,7 +290,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       const warning = [
         found.notUndoneWarning,
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
-        found.failedCleanUps.length > 0 && describeFailedCleanUps(found.failedCleanUps),
+        found.failedCleanUps.length > 0 && describeFailedCleanUps(this.taskId, found.failedCleanUps),
         kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
         awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
         superseded.length > 0 && describeSuperseded(superseded),

@@ -1,6 +1,9 @@
+import { getEventListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { ClientError, type Coordination, type SessionChange, type SessionState } from '@reeve/client';
 import { GroupMember, LeaderElection, TreeMirror } from '../src/index.ts';
+import { retrying } from '../src/recipe/retrying.ts';
 
 const data = Buffer.alloc(0);
 const lost = new ClientError({ code: 'connection_loss', outcome: 'unknown' }, 'lost');
@@ -130,4 +133,15 @@ test('stop() rejects if the server rejects the cleanup', async () => {
   const election = await anElection(service);
   service.onDelete = () => Promise.reject(new ClientError({ code: 'no_auth', outcome: 'failed' }, 'refused'));
   await expect(election.stop()).rejects.toMatchObject({ code: 'no_auth' });
+});
+
+test('retries that share a signal add one listener to it, so Node.js does not warn of a leak', async () => {
+  const stop = new AbortController();
+  const context = { client: new Service().client, path: '/r', stopped: stop.signal };
+  const retries = Array.from({ length: 20 }, () => retrying(context, () => Promise.reject(lost)).catch((e) => e.code));
+  await setImmediate();
+  expect(getEventListeners(stop.signal, 'abort')).toHaveLength(1);
+  stop.abort();
+  expect(new Set(await Promise.all(retries))).toEqual(new Set(['aborted']));
+  expect(getEventListeners(stop.signal, 'abort')).toHaveLength(0);
 });

@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import { setTimeout } from '@reeve/base/timers';
 import { ClientError, type Coordination, isFinal } from '@reeve/client';
 import { recipeError } from './recipe-error.ts';
@@ -59,13 +60,13 @@ function pause(ms: number, client: Coordination, stopped: AbortSignal): Promise<
     const done = () => {
       clearTimeout(timer);
       unsubscribe();
-      stopped.removeEventListener('abort', done);
+      forget();
       resolve();
     };
     const timer = setTimeout(done, ms);
     const unsubscribe = client.onSession(({ to }) => {
       if (isFinal(to)) done();
     });
-    stopped.addEventListener('abort', done);
+    const forget = onAbort(stopped, done);
   });
 }

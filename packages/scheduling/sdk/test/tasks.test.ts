@@ -1,8 +1,8 @@
-import { beforeAll, expect, test } from '@jest/globals';
-import { readCancellation, readChangeZxid } from '@reeve/task-store';
+import { beforeAll, expect, jest, test } from '@jest/globals';
+import { readCancellation, readChangeZxid, TaskChangesStore } from '@reeve/task-store';
 import { decodeCanceller, encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
-import type { FindQuery, Reeve, TaskFilter, TaskRequest } from '../src/index.ts';
+import { type FindQuery, newTaskId, type Reeve, type TaskFilter, type TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -194,4 +194,17 @@ test("queues.get() waits for the primary's counts to include the latest submit",
   await reeve.tasks.count();
   await client.setData(layout.counts, await encode(71));
   expect(await report).toMatchObject({ waiting: 71 });
+});
+
+test('cancel() reaches a task that is submitted during the call', async () => {
+  const id = newTaskId();
+  const spy = jest.spyOn(TaskChangesStore.prototype, 'cancel').mockImplementationOnce(async () => {
+    await reeve.submit('late', null, { id });
+    return [];
+  });
+  await reeve
+    .task(id)
+    .cancel({ reason: 'early' })
+    .finally(() => spy.mockRestore());
+  expect(await readCancellation(stage.client, { layout: stage.layout, taskId: id })).toMatchObject({ reason: 'early' });
 });

@@ -211,13 +211,18 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       ...(force && { force }),
       ...(cascade && { cascade }),
     };
-    const cancelled = await this.#change(
-      (store, request) =>
-        store.cancel([this.taskId], { ...request, ...cancellation, canceller, submittedAt: this.#submittedAt }),
-      options,
-    );
-    if (cancelled.length > 0) return;
+    const cancel = async (): Promise<boolean> => {
+      const cancelled = await this.#change(
+        (store, request) =>
+          store.cancel([this.taskId], { ...request, ...cancellation, canceller, submittedAt: this.#submittedAt }),
+        options,
+      );
+      return cancelled.length > 0;
+    };
+    if (await cancel()) return;
     const { status } = await this.#describe(options);
+    // The task was submitted or retried between the two reads.
+    if (status === undefined && (await cancel())) return;
     throw finished(this.taskId, status, 'Only a waiting or running task can be cancelled.');
   }
 
@@ -510,8 +515,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 }
 
-/** Trims and validates a short text option. Omits it if it is empty. */
-/** @param status undefined when the task was retried since it was seen finished */
+/** @param status undefined if the task was unfinished when it was last read */
 function finished(taskId: TaskId, status: TaskStatus | undefined, advice: string): ReeveError {
   const outcome = status === undefined ? '' : ` (${status.outcome})`;
   return new ReeveError(

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, handler, RetryAfter, type StepContext } from '@reeve/sdk';
 import { findCleanUpSteps, findEarlierRuns, RUN_END_ENTRY, toResumedJournal } from '@reeve/tasks/journal';
 import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
@@ -830,4 +830,32 @@ test('a retry does not ask to reverse a step that it keeps, and that a later fai
   expect([notUndone, service.effects]).toMatchObject([[{ step: 'charge' }], expect.arrayContaining([UNDONE[0]])]);
   expect(warning).toContain('step charge is still in place');
   expect(warning).not.toContain('undoes only the new work');
+}, 60_000);
+
+test('a retry does not promise to undo an interrupted child, whose undo has no result to work with', async () => {
+  const began = deferred<void>();
+  const invoice = handler({
+    name: 'invoice',
+    async run(_: number, { signal }) {
+      began.resolve();
+      await new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
+    },
+  });
+  let payments = 0;
+  const order = durableHandler({
+    async run(_: null, { step, submit }) {
+      const payment = await step('charge', () => ++payments, { undo: () => {} });
+      await (await submit(invoice, payment, { childKey: 'invoice', undo: () => {} })).result();
+    },
+  });
+  const { reeve, stop } = await startReeve({ handlers: { order, invoice } });
+  atTestEnd(stop);
+  const task = await reeve.submit('order');
+  await began.promise;
+  await task.cancel();
+  await task.finished();
+  const { warning } = await task.retry();
+  expect((await task.finished()).error).toMatchObject({ code: 'step_changed', undoFailed: true });
+  expect(warning).toContain('does not undo the earlier work of step "child invoice"');
+  expect(warning).not.toContain('a later failure undoes it');
 }, 60_000);

@@ -214,7 +214,9 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
     if (child?.left === 'interrupted') return [{ step, undo, mayRunAgain: true }];
     const followsUndone = (firstUndone !== -1 && firstUndone < at) || afterUndone.has(entry.order);
-    return [{ step, undo, mayRunAgain: followsUndone, ...(followsUndone && { isKeptIfReached: true }) }];
+    // The `undo` of a child needs its result, so it never reverses an attempt that was interrupted.
+    const isKept = followsUndone && (child?.task?.status?.outcome ?? 'succeeded') === 'succeeded';
+    return [{ step, undo, mayRunAgain: followsUndone, ...(isKept && { isKeptIfReached: true }) }];
   });
 }
 

@@ -199,6 +199,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   task_move_failed: 'If `code` is `no_node`, a znode under the root was deleted: create it again.',
   task_tree_not_followed: CHECK_COORDINATOR,
   task_unreadable: `${FIX_RECORD} An invalid task fails.`,
+  undo_failed: 'See `reason` and `reeve tasks get ID`. Reverse the work yourself, or retry the task.',
   watch_limit_exceeded: 'The client with the most watches was disconnected. Check it for a watch leak.',
   watches_not_restored: "If it repeats, check the server's log.",
   worker_hook_failed: 'Fix the hook that `hook` names. If `onStop` needs more time, raise `--grace`.',

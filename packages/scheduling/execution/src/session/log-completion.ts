@@ -10,6 +10,10 @@ export interface EndedAttempt {
 export function logCompletion(logger: Logger, { attempt, result, completion }: EndedAttempt): void {
   const { workerId, taskId, assignment } = attempt;
   const facts = { workerId, taskId, attempt: assignment.attempt };
+  if (completion.kind === 'final' && completion.status.error?.undoFailed) {
+    const end = { outcome: completion.status.outcome, reason: completion.status.error.message };
+    logger.warn({ event: 'undo_failed', ...facts, ...end }, 'the task has ended with work that was not undone');
+  }
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
   if (result.wake !== undefined && completion.kind === 'retry') return logger.debug(facts, 'task suspended');
   if (result.error.code === 'worker_stopped' && completion.kind === 'retry')

@@ -30,8 +30,7 @@ export function EventRow({ taskId, event, isWait, depth }: Props) {
   const isEntry = kind !== 'wait' && kind !== 'attempt';
   const label = (
     <>
-      {isEntry && kind}
-      {origin}
+      {[isEntry && kind, origin].filter(Boolean).join(' ')}
       {until !== undefined && (
         <>
           {' '}

@@ -81,7 +81,7 @@ test('a cluster with roles is backed up under load, lost, and restored on a new 
   });
 });
 
-test('a restore says how the fleets of another namespace get their releases', async () => {
+test('an agent gets the releases of its own namespace, and of no other', async () => {
   const backups = newDestination();
   const old = await new Site().start();
   await old.succeed('namespaces', 'create', 'shop');
@@ -94,8 +94,22 @@ test('a restore says how the fleets of another namespace get their releases', as
 
   const fresh = new Site();
   expect((await fresh.restore(backups)).stderr).toMatch(/fleets of namespace shop cannot start.*--agent-dir/);
-  const forShop = await run(['restore', '--from', backups, '--agent-dir', join(fresh.directory, 'shop-agent')]);
-  expect(forShop).toMatchObject({ code: 0, stderr: expect.not.stringContaining('cannot start') });
+  const listReleases = (agent: string) =>
+    readdirSync(join(fresh.directory, agent), { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.endsWith('.tar.gz'),
+    );
+  expect(listReleases('agent')).toEqual([]);
+  const forShop = ['restore', '--from', backups, '--agent-dir', join(fresh.directory, 'shop-agent')];
+  for (const wrong of [[], ['-n', 'shpo']])
+    expect(await run([...forShop, ...wrong])).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/releases of: shop/),
+    });
+  expect(await run(['-n', 'shop', ...forShop])).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining('cannot start'),
+  });
+  expect(listReleases('shop-agent')).toHaveLength(1);
   await fresh.start();
   fresh.env.REEVE_NAMESPACE = 'shop';
   await fresh.startAgent(undefined, 'shop-agent');

@@ -101,7 +101,7 @@ export class ClusterCopy {
           progress.advance(page.length);
         }
         for (const release of listReleases(await new FleetStore(this.client, layout.root).fleets())) {
-          await this.#releases.copy(release, source);
+          await this.#releases.copy(release, { namespace, source });
           if (release.isRequired && namespace !== NAMESPACE_DEFAULT) this.#fleetNamespaces.add(namespace);
           progress.advance(1);
         }

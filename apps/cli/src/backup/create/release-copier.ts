@@ -34,6 +34,8 @@ export class ReleaseCopier {
   readonly #signal: AbortSignal;
   readonly #stored: Map<string, StoredFile>;
   readonly #included = new Map<string, StoredFile>();
+  /** The namespaces that have each release. */
+  readonly #owners = new Map<string, Set<string>>();
   readonly #problems = new Map<string, string>();
   /** The agents that have failed, with the reason. A silent one would otherwise cost its timeout for each release. */
   readonly #failed = new Map<string, string>();
@@ -46,14 +48,22 @@ export class ReleaseCopier {
   }
 
   get releases(): Manifest['releases'] {
-    return [...this.#included].map(([digest, archive]) => ({ digest, archive }));
+    return [...this.#included].map(([digest, archive]) => ({
+      digest,
+      archive,
+      namespaces: [...(this.#owners.get(digest) ?? [])],
+    }));
   }
 
   get problems(): readonly string[] {
     return [...this.#problems].flatMap(([digest, problem]) => (this.#included.has(digest) ? [] : [problem]));
   }
 
-  async copy({ digest, fleet, isRequired }: WantedRelease, source: Pick<NamespaceSource, 'listAgents'>): Promise<void> {
+  async copy(
+    { digest, fleet, isRequired }: WantedRelease,
+    { namespace, source }: { readonly namespace: string; readonly source: Pick<NamespaceSource, 'listAgents'> },
+  ): Promise<void> {
+    this.#owners.set(digest, (this.#owners.get(digest) ?? new Set<string>()).add(namespace));
     const reasons: string[] = [];
     const archive = this.#stored.get(digest) ?? (await this.#fetch(digest, await source.listAgents(), reasons));
     if (archive !== undefined) {

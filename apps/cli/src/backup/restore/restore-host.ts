@@ -13,11 +13,16 @@ import { type RestoredHistory, type RestoreSource, restoreHistory } from './rest
 
 const FORCE_ADVICE = 'Pass --force to replace it. The old files are moved aside, not deleted.';
 
+interface AgentTarget {
+  readonly directory: string;
+  readonly namespace: string;
+}
+
 /** What one machine runs. */
 export interface HostTarget {
   readonly coordinator?: RestoreTarget | undefined;
   readonly history?: HistoryTarget | undefined;
-  readonly agentDirectory?: string | undefined;
+  readonly agent?: AgentTarget | undefined;
   /** Whether existing data may be replaced. */
   readonly force: boolean;
 }
@@ -58,8 +63,7 @@ export async function restoreHost(target: HostTarget, source: RestoreSource): Pr
       database = await openHistory();
     }
     const history = database && (await restoreHistory(database, source));
-    const releases =
-      target.agentDirectory === undefined ? undefined : await restoreReleases(target.agentDirectory, source);
+    const releases = target.agent && (await restoreReleases(target.agent, source));
     source.progress.begin("bytes of the coordinators' data", manifest.coordinator.bytes);
     const chunks = withProgress(readFile(repository, manifest.coordinator), source);
     const coordinator = await finishCoordinator(pending, target, { name: `backup ${manifest.id}`, chunks });
@@ -133,10 +137,10 @@ async function moveDatabase(directory: string, aside: string): Promise<string> {
   return join(directory, aside);
 }
 
-/** Other agents fetch the releases from this one. */
-async function restoreReleases(agentDirectory: string, source: RestoreSource): Promise<number> {
-  const { releases } = source.manifest;
-  const store = new ReleaseStore(join(agentDirectory, 'releases'));
+/** Tasks can read their agent's directory, so it gets only the releases of its namespace. Other agents fetch them from it. */
+async function restoreReleases({ directory, namespace }: AgentTarget, source: RestoreSource): Promise<number> {
+  const releases = source.manifest.releases.filter(({ namespaces }) => namespaces?.includes(namespace) ?? true);
+  const store = new ReleaseStore(join(directory, 'releases'));
   const bytes = releases.reduce((sum, { archive }) => sum + archive.bytes, 0);
   source.progress.begin('bytes of releases', bytes);
   for (const { digest, archive } of releases)

@@ -25,6 +25,8 @@ export interface RawRestore extends RawRepository {
   readonly database?: string;
   readonly blobs?: string;
   readonly agentDir?: string;
+  /** The namespace of the agent. */
+  readonly namespace?: string;
   readonly only?: readonly (typeof RESTORED_PARTS)[number][];
   readonly force?: true;
   readonly allowIncomplete?: true;

@@ -55,7 +55,7 @@ export async function verify({ output, signal }: Context, raw: RawRepository): P
   }
   const repository = openRepository(raw.from, '--from');
   const manifest = await findBackup(repository, raw.backup);
-  const progress = new StageProgress(barStream(output));
+  const progress = new StageProgress(barStream(output), output);
   const found = await verifyBackup(repository, manifest, { signal, progress }).finally(() => progress.stop());
   const summary = summarize(manifest);
   const state = found.damaged > 0 ? 'damaged' : summary.state;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCoordinatorFile } from '@reeve/storage';
+import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { listManifests, type Manifest } from '../../backup/repository/manifest.ts';
 import { openRepository } from '../../backup/repository/repository.ts';
 import { findBackup } from '../../backup/repository/verify.ts';
@@ -24,6 +25,7 @@ import { findPlaces, type RestorePlaces } from './restore-places.ts';
 export async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
   const { output, signal } = context;
   const places = await findPlaces(raw);
+  const { releases: directory, namespace = NAMESPACE_DEFAULT } = places;
   const target: HostTarget = {
     coordinator: places.coordinator && {
       ...places.coordinator,
@@ -32,7 +34,7 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
       signal,
     },
     history: places.history,
-    agentDirectory: places.releases,
+    agent: directory === undefined ? undefined : { directory, namespace },
     force: raw.force === true,
   };
   if (isBackupFile(raw)) {
@@ -51,7 +53,8 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     const manifest = await findBackup(repository, raw.backup);
     if (raw.allowIncomplete !== true)
       requireComplete(manifest, listManifests(await repository.listBackups()), Date.now());
-    const progress = new StageProgress(barStream(output));
+    if (raw.agentDir !== undefined && target.agent !== undefined) requireAgentNamespace(manifest, raw.namespace);
+    const progress = new StageProgress(barStream(output), output);
     const work = () => restoreHost(target, { repository, manifest, progress, signal }).finally(() => progress.stop());
     const restored = await asOwner(places, work);
     const { id, at, problems } = manifest;
@@ -59,7 +62,7 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     const heading = `Restored backup ${formatCandidate(manifest, Date.now())} of ${new Date(at).toISOString()}`;
     await output.show({ id, at, ...restored, skipped, problems }, () => `${heading}\n${describe(restored, context)}`);
     for (const problem of problems) output.warn(`The backup is incomplete. ${problem}`);
-    const otherFleets = raw.agentDir === undefined ? describeOtherFleets(manifest) : undefined;
+    const otherFleets = raw.agentDir === undefined ? describeOtherFleets(manifest, target.agent?.namespace) : undefined;
     if (otherFleets !== undefined) output.warn(otherFleets);
     if (skipped.length > 0 && raw.only === undefined)
       output.note(`Not restored here: ${skipped.join(', ')}. Restore backup ${id} on the servers that run them.`);
@@ -72,6 +75,19 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     'At-most-once tasks that may have run since the backup finish as lost; check them, then retry or delete them.',
   );
   return EXIT_CODES.ok;
+}
+
+/** A directory does not show which namespace its agent serves, and a wrong guess would give it another team's code. */
+function requireAgentNamespace({ releases }: Manifest, namespace: string | undefined): void {
+  const known = [...new Set(releases.flatMap(({ namespaces = [] }) => namespaces))];
+  if (known.every((name) => name === (namespace ?? NAMESPACE_DEFAULT))) return;
+  if (namespace !== undefined && known.includes(namespace)) return;
+  throw usageError(
+    namespace === undefined
+      ? '--agent-dir requires --namespace for this backup'
+      : `The backup has no releases of namespace ${namespace}`,
+    `Pass the namespace of the agent. The backup has releases of: ${known.join(', ')}.`,
+  );
 }
 
 /** Runs the restore, gives its files to the users of the services, and explains a failure of the disk. */

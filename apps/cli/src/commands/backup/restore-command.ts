@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { nameOption } from '../../completion/name-kinds.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
@@ -25,6 +26,13 @@ export function addRestore(program: Command, act: Act): void {
     .option('--database <url>', 'PostgreSQL URL of history, instead of SQLite (env: REEVE_HISTORY_DATABASE)')
     .option('--blobs <url>', 'Bucket in which history keeps large values (env: REEVE_HISTORY_BLOBS)')
     .option('--agent-dir <directory>', 'Data directory of an agent (default: agent in --data-dir)')
+    .addOption(
+      nameOption(
+        'namespace',
+        '-n, --namespace <name>',
+        'Namespace of that agent; it gets only the releases of this one',
+      ),
+    )
     .addOption(new Option('--only <parts...>', 'Restore only these parts').choices(RESTORED_PARTS))
     .option('--force', 'Move existing data aside, instead of refusing')
     .option('--allow-incomplete', 'Restore a backup that lacks large values, releases or history')
@@ -41,7 +49,9 @@ export function addRestore(program: Command, act: Act): void {
         'reeve restore --from /var/backups/reeve --data-dir ./reeve-data',
       ),
     )
-    .action((raw: RawRestore, self: Command) =>
-      act(self, async (context) => (await import('./restore-action.ts')).restore(context, raw)),
+    .action((_raw, self: Command) =>
+      act(self, async (context) =>
+        (await import('./restore-action.ts')).restore(context, self.optsWithGlobals<RawRestore>()),
+      ),
     );
 }

@@ -16,6 +16,8 @@ export interface RestorePlaces {
   readonly coordinator?: { readonly dataDirectory: string; readonly logDirectory: string } | undefined;
   readonly history?: HistoryTarget | undefined;
   readonly releases?: string | undefined;
+  /** The namespace of the agent, if the options or the configuration name it. */
+  readonly namespace?: string | undefined;
   /** True if the member's id must be in a `myid` file. */
   readonly needsId?: boolean;
   /** The directory of `reeve serve`, which may contain the others. */
@@ -36,6 +38,8 @@ export async function findPlaces(raw: RawRestore): Promise<RestorePlaces> {
   const conflict = given.find((name) => !isZooCfg || name === 'dataDir' || name === 'logDir');
   if (config !== undefined && conflict !== undefined)
     throw usageError(`--config cannot be combined with ${toFlag(conflict)}`, 'Set it in the file.');
+  if (config !== undefined && !isZooCfg && raw.namespace !== undefined)
+    throw usageError('--config cannot be combined with --namespace', 'Set agent.namespace in the file.');
   const all =
     config === undefined || isZooCfg ? await fromOptions(raw, config) : await fromConfig(await readServeConfig(config));
   const absent = raw.only?.find((part) => all[part] === undefined);
@@ -67,6 +71,7 @@ async function fromConfig(config: ServeConfig): Promise<RestorePlaces> {
         ? undefined
         : toHistoryTarget({ ...history, directory: historyDir }, { ...history.env, ...(history.dataDir && SQLITE) }),
     releases: agent ? agentDir : undefined,
+    namespace: (agent || undefined)?.namespace,
     needsId: zooCfg?.isMember === true && config.id === undefined,
     dataDir,
     user,
@@ -91,6 +96,7 @@ async function fromOptions(raw: RawRestore, zooCfgFile: string | undefined): Pro
       zooCfg ?? (layout && { dataDirectory: layout.dataDir, logDirectory: resolve(logDir ?? layout.dataDir) }),
     history,
     releases: agentDir === undefined ? layout?.agentDir : resolve(agentDir),
+    namespace: raw.namespace,
     needsId: zooCfg?.isMember === true,
   };
 }

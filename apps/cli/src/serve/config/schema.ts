@@ -36,7 +36,9 @@ export function createSchema(surroundings: Surroundings) {
     plain: f.boolean.describe('Allow remote access to history and HTTP without TLS'),
     auth: f.credentials.describe('Credentials of components without their own, such as `sasl:USER:PASSWORD`'),
     logLevel: z.enum(LOG_LEVELS).describe('Log level. Default: `info`.'),
-    tls: tls(f).describe('TLS for clients, between members, for history and for HTTP. Changed files are reloaded.'),
+    tls: tls(f).describe(
+      'TLS for clients and between members, and for history and HTTP unless they listen on a loopback address. Changed files are reloaded.',
+    ),
     roles: roles(f).describe(
       'Identities by [role](../operations/access-control.md), to grant and enforce at start-up. None is revoked.',
     ),

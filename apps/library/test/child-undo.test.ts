@@ -199,13 +199,13 @@ describe('a manual retry', () => {
     expect([await task.result(), ran]).toEqual(['flight for Ada', ['flight for Ada']]);
   });
 
-  test('does not name the undo of a child without a result as a clean-up', async () => {
+  test('names an interrupted child as work that may be repeated, and not as a clean-up', async () => {
     const task = await fail(async ({ submit }) =>
       (await submit('hangs', null, { childKey: 'hotel', timeout: 20, undo: () => note('cancel') })).result(),
     );
     expect((await task.finished()).error?.undoFailed).toBe(true);
     isDown = false;
-    expect((await task.retry()).warning).toBeUndefined();
+    expect(await task.retry()).toMatchObject({ cleanUps: [], notUndone: [{ step: 'child hotel' }] });
     expect([await task.result(), ran]).toEqual(['room', []]);
   });
 

@@ -832,30 +832,37 @@ test('a retry does not ask to reverse a step that it keeps, and that a later fai
   expect(warning).not.toContain('undoes only the new work');
 }, 60_000);
 
-test('a retry does not promise to undo an interrupted child, whose undo has no result to work with', async () => {
-  const began = deferred<void>();
-  const invoice = handler({
-    name: 'invoice',
-    async run(_: number, { signal }) {
-      began.resolve();
-      await new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
-    },
-  });
-  let payments = 0;
-  const order = durableHandler({
-    async run(_: null, { step, submit }) {
-      const payment = await step('charge', () => ++payments, { undo: () => {} });
-      await (await submit(invoice, payment, { childKey: 'invoice', undo: () => {} })).result();
-    },
-  });
-  const { reeve, stop } = await startReeve({ handlers: { order, invoice } });
-  atTestEnd(stop);
-  const task = await reeve.submit('order');
-  await began.promise;
-  await task.cancel();
-  await task.finished();
-  const { warning } = await task.retry();
-  expect((await task.finished()).error).toMatchObject({ code: 'step_changed', undoFailed: true });
-  expect(warning).toContain('does not undo the earlier work of step "child invoice"');
-  expect(warning).not.toContain('a later failure undoes it');
-}, 60_000);
+test.each([false, true])(
+  'a retry names an interrupted child that it may repeat; after an undo: %s',
+  async (hasUndo) => {
+    const began = deferred<void>();
+    let invoices = 0;
+    const invoice = handler({
+      name: 'invoice',
+      async run(_: number, { signal }) {
+        if (++invoices > 1) return;
+        began.resolve();
+        await new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
+      },
+    });
+    let payments = 0;
+    const order = durableHandler({
+      async run(_: null, { step, submit }) {
+        const payment = await step('charge', () => ++payments, hasUndo ? { undo: () => {} } : {});
+        await (await submit(invoice, payment, { childKey: 'invoice', undo: () => {} })).result();
+      },
+    });
+    const { reeve, stop } = await startReeve({ handlers: { order, invoice } });
+    atTestEnd(stop);
+    const task = await reeve.submit('order');
+    await began.promise;
+    await task.cancel();
+    await task.finished();
+    const { warning, notUndone } = await task.retry();
+    expect((await task.finished()).error?.code).toBe(hasUndo ? 'step_changed' : undefined);
+    expect(notUndone).toEqual([{ taskId: task.taskId, step: 'child invoice' }]);
+    expect(warning).toContain('does not undo the earlier work of step "child invoice"');
+    expect(warning).not.toContain('a later failure undoes it,');
+  },
+  60_000,
+);

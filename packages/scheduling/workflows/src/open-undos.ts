@@ -212,11 +212,11 @@ function listOfJournal(records: UndoRecords): readonly OpenUndo[] {
     )
       return [];
     const undo = state === undefined || state === 'succeeded' ? 'not_run' : 'incomplete';
-    if (child?.left === 'interrupted') return [{ step, undo, mayRunAgain: true }];
+    // A child that needs an undo and has no result was interrupted. The retry runs it again.
+    const lacksResult = (child?.task?.status?.outcome ?? 'succeeded') !== 'succeeded';
+    if (lacksResult || child?.left === 'interrupted') return [{ step, undo, mayRunAgain: true }];
     const followsUndone = (firstUndone !== -1 && firstUndone < at) || afterUndone.has(entry.order);
-    // The `undo` of a child needs its result, so it never reverses an attempt that was interrupted.
-    const isKept = followsUndone && (child?.task?.status?.outcome ?? 'succeeded') === 'succeeded';
-    return [{ step, undo, mayRunAgain: followsUndone, ...(isKept && { isKeptIfReached: true }) }];
+    return [{ step, undo, mayRunAgain: followsUndone, ...(followsUndone && { isKeptIfReached: true }) }];
   });
 }
 

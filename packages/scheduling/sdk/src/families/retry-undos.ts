@@ -160,7 +160,7 @@ export function describeNotUndone(root: TaskId, { passed, keptIfReached, earlier
   const kept = toUnreversedSteps(keptIfReached);
   const sentences = [
     left.length > 0 &&
-      `This retry does not undo the earlier work of ${formatSteps(root, left)}, and may repeat it. A later failure undoes only the new work. If the earlier work must not stay, reverse it yourself, but only once you know that the retry has not reused it.`,
+      `This retry does not undo the earlier work of ${formatSteps(root, left)}, and may repeat it. If it does, a later failure undoes only the new work. If the earlier work must not stay, reverse it yourself, but only once you know that the retry has not reused it.`,
     kept.length > 0 &&
       `The earlier work of ${formatSteps(root, kept)} is still in place. If the handler gets there again, a later failure undoes it, so do not reverse it yourself yet. If the handler takes another branch, it stays.`,
   ];

@@ -94,6 +94,10 @@ test('an agent gets the releases of its own namespace, and of no other', async (
 
   const fresh = new Site();
   expect((await fresh.restore(backups)).stderr).toMatch(/fleets of namespace shop cannot start.*--agent-dir/);
+  expect(await fresh.restore(backups, '-n', 'shop')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('requires --agent-dir'),
+  });
   const listReleases = (agent: string) =>
     readdirSync(join(fresh.directory, agent), { recursive: true, encoding: 'utf8' }).filter((name) =>
       name.endsWith('.tar.gz'),

@@ -8,15 +8,10 @@ export function formatCandidate({ id, at }: Candidate, now: number): string {
   return `${id} (${ago(at, now)} old)`;
 }
 
-/**
- * The agents of other namespaces are set up by hand, so a restore cannot know their directories.
- *
- * @param restored the namespace whose releases were restored
- */
-export function describeOtherFleets({ id, fleetNamespaces = [] }: Candidate, restored?: string): string | undefined {
-  const others = fleetNamespaces.filter((name) => name !== restored);
-  if (others.length === 0) return undefined;
-  const names = `${others.length === 1 ? 'namespace' : 'namespaces'} ${others.join(', ')}`;
+/** The agents of other namespaces are set up by hand, so a restore cannot know their directories. */
+export function describeOtherFleets({ id, fleetNamespaces = [] }: Candidate): string | undefined {
+  if (fleetNamespaces.length === 0) return undefined;
+  const names = `${fleetNamespaces.length === 1 ? 'namespace' : 'namespaces'} ${fleetNamespaces.join(', ')}`;
   return `The fleets of ${names} cannot start until an agent there has their releases. For one agent of each, run "reeve restore --from BACKUPS --backup ${id} --only releases --namespace NAME --agent-dir DIRECTORY".`;
 }
 

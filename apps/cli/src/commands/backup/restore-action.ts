@@ -62,7 +62,8 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     const heading = `Restored backup ${formatCandidate(manifest, Date.now())} of ${new Date(at).toISOString()}`;
     await output.show({ id, at, ...restored, skipped, problems }, () => `${heading}\n${describe(restored, context)}`);
     for (const problem of problems) output.warn(`The backup is incomplete. ${problem}`);
-    const otherFleets = raw.agentDir === undefined ? describeOtherFleets(manifest, target.agent?.namespace) : undefined;
+    const fleetNamespaces = listOtherNamespaces(manifest, target);
+    const otherFleets = restored.coordinator && describeOtherFleets({ ...manifest, fleetNamespaces });
     if (otherFleets !== undefined) output.warn(otherFleets);
     if (skipped.length > 0 && raw.only === undefined)
       output.note(`Not restored here: ${skipped.join(', ')}. Restore backup ${id} on the servers that run them.`);
@@ -78,8 +79,8 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
 }
 
 /** A directory does not show which namespace its agent serves, and a wrong guess would give it another team's code. */
-function requireAgentNamespace({ releases }: Manifest, namespace: string | undefined): void {
-  const known = [...new Set(releases.flatMap(({ namespaces = [] }) => namespaces))];
+function requireAgentNamespace(manifest: Manifest, namespace: string | undefined): void {
+  const known = listReleaseNamespaces(manifest);
   if (known.every((name) => name === (namespace ?? NAMESPACE_DEFAULT))) return;
   if (namespace !== undefined && known.includes(namespace)) return;
   throw usageError(
@@ -88,6 +89,15 @@ function requireAgentNamespace({ releases }: Manifest, namespace: string | undef
       : `The backup has no releases of namespace ${namespace}`,
     `Pass the namespace of the agent. The backup has releases of: ${known.join(', ')}.`,
   );
+}
+
+function listReleaseNamespaces({ releases }: Manifest): string[] {
+  return [...new Set(releases.flatMap(({ namespaces = [] }) => namespaces))];
+}
+
+/** The namespaces whose releases this server does not get. One without an agent assumes that another serves the default one. */
+function listOtherNamespaces(manifest: Manifest, { agent }: HostTarget): string[] {
+  return listReleaseNamespaces(manifest).filter((name) => name !== (agent?.namespace ?? NAMESPACE_DEFAULT));
 }
 
 /** Runs the restore, gives its files to the users of the services, and explains a failure of the disk. */

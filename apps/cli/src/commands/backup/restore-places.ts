@@ -38,8 +38,11 @@ export async function findPlaces(raw: RawRestore): Promise<RestorePlaces> {
   const conflict = given.find((name) => !isZooCfg || name === 'dataDir' || name === 'logDir');
   if (config !== undefined && conflict !== undefined)
     throw usageError(`--config cannot be combined with ${toFlag(conflict)}`, 'Set it in the file.');
-  if (config !== undefined && !isZooCfg && raw.namespace !== undefined)
-    throw usageError('--config cannot be combined with --namespace', 'Set agent.namespace in the file.');
+  if (raw.namespace !== undefined && raw.agentDir === undefined)
+    throw usageError(
+      '--namespace requires --agent-dir',
+      'It selects the releases for that agent. The other data is restored for all namespaces.',
+    );
   const all =
     config === undefined || isZooCfg ? await fromOptions(raw, config) : await fromConfig(await readServeConfig(config));
   const absent = raw.only?.find((part) => all[part] === undefined);

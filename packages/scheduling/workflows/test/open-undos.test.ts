@@ -120,12 +120,12 @@ describe('findOpenUndos()', () => {
     ['never began', 'never ran', 'gone', ran()],
     ['only threw', 'never ran', 'gone', ran(THREW, THREW)],
     ['threw in two runs', 'never ran', 'gone', retried(ran(THREW))],
-    ['threw more often than its history holds', 'never ran', 'open', ran(...Array<string>(12).fill(THREW))],
-    ['timed out and then threw', 'never ran', 'open', ran('timed_out', THREW)],
-    ['was stopped and then threw', 'never ran', 'open', ran('worker_stopped', THREW)],
-    ['was interrupted in an earlier run', 'never ran', 'open', { ...ran(THREW), run: 1 }],
-    ['was lost', 'never ran', 'open', ran('worker_lost')],
-    ['crashed', 'never ran', 'open', ran('handler_exited')],
+    ['threw more often than its history holds', 'never ran', 'repeated', ran(...Array<string>(12).fill(THREW))],
+    ['timed out and then threw', 'never ran', 'repeated', ran('timed_out', THREW)],
+    ['was stopped and then threw', 'never ran', 'repeated', ran('worker_stopped', THREW)],
+    ['was interrupted in an earlier run', 'never ran', 'repeated', { ...ran(THREW), run: 1 }],
+    ['was lost', 'never ran', 'repeated', ran('worker_lost')],
+    ['crashed', 'never ran', 'repeated', ran('handler_exited')],
     ['is durable and failed', 'was not needed', 'gone', durable(ran('timed_out'))],
     ['threw again by id', 'was not needed', 'gone', retried(ran(THREW))],
     ['succeeded by id', 'was not needed', 'open', retried(ran('ok'))],
@@ -157,8 +157,8 @@ describe('findOpenUndos()', () => {
 
   test.each<[object, object, Verdict]>([
     [{ exitCode: 7 }, { exitCode: 7 }, 'gone'],
-    [{ exitCode: 7 }, { signal: 'SIGKILL' }, 'open'],
-    [{ message: 'pay exited with code 7' }, { exitCode: 7 }, 'open'],
+    [{ exitCode: 7 }, { signal: 'SIGKILL' }, 'repeated'],
+    [{ message: 'pay exited with code 7' }, { exitCode: 7 }, 'repeated'],
   ])('a command that ended with %j and then %j is %s', (first, last, verdict) => {
     const status = toStatus('command_failed', 'command_failed');
     const history = status.history?.map((one) => ({ ...one, ...first })) ?? [];

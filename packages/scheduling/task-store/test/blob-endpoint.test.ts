@@ -86,3 +86,30 @@ test('BlobEndpoint sends no batch while a process of an earlier release is regis
   const { status } = await endpoint.send({ do: 'putAll', data: Buffer.alloc(1) }, undefined);
   expect([status, send.mock.calls]).toEqual([BLOB_STATUS.unsupported, []]);
 });
+
+test.each([
+  ['has recovered', 10, ['ok', 'ok', 'ok'], 3],
+  ['is silent', 15_000, ['waiting', 'blob_store_unavailable', 'blob_store_unavailable'], 1],
+])('BlobEndpoint lets one call decide for the others whether the store %s', async (_, replyMs, ends, requests) => {
+  jest.useFakeTimers();
+  jest
+    .spyOn(HistoryStore.prototype, 'read')
+    .mockResolvedValue({ servers: [{ address: 'a', blobs: 'files' }] } as never);
+  const send = jest.spyOn(BlobTransport.prototype, 'send').mockRejectedValueOnce(new RangeError('refused'));
+  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
+  await expect(endpoint.send(DOWNLOAD, undefined)).rejects.toMatchObject({ code: 'blob_store_unavailable' });
+  await jest.advanceTimersByTimeAsync(3_600_000);
+  const response = { status: BLOB_STATUS.ok, body: Buffer.alloc(1) };
+  send.mockClear().mockImplementation(() => new Promise((resolve) => setTimeout(resolve, replyMs, response)));
+  const seen = ends.map(() => 'waiting');
+  for (const at of seen.keys())
+    void endpoint
+      .send(DOWNLOAD, undefined)
+      .then(
+        () => 'ok',
+        (error) => error.code,
+      )
+      .then((end) => seen.splice(at, 1, end));
+  await jest.advanceTimersByTimeAsync(1_000);
+  expect([seen, send.mock.calls.length]).toEqual([ends, requests]);
+});

@@ -1,4 +1,4 @@
-import { codeOf, ignoreCodes, messageOf } from '@reeve/base';
+import { codeOf, deferred, ignoreCodes, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
@@ -15,8 +15,10 @@ import {
 import { BlobTransport } from './blob-transport.ts';
 import { hashInSlices } from './slices.ts';
 
-/** After a failure, calls fail at once for this long, and then while one of them tries the store. */
+/** After a failure, calls fail at once for this long. Then one of them probes the store. */
 const REST_MS = 200;
+/** The others wait for the probe, because the store may have recovered long ago. After this long, they fail at once. */
+const PROBE_WAIT_MS_MAX = 500;
 /** The list of processes is read again at this age, so that a call knows those that have joined since. */
 const STATE_FRESH_MS = 1_000;
 /** A call that has an older list does not wait longer for the new one, because it holds a place among the transfers. */
@@ -47,12 +49,20 @@ type Call =
 
 type Direction = 'download' | 'upload';
 
+interface Outage {
+  readonly error: BlobError;
+  /** Calls fail until this time. */
+  until: number;
+  /** Resolves when the latest probe has ended or is overdue. */
+  probe?: Promise<unknown>;
+}
+
 /** Finds a history process that answers, and authenticates requests to it. */
 export class BlobEndpoint {
   readonly #options: BlobEndpointOptions;
   readonly #transport: BlobTransport;
   /** Separate, because a full store still serves downloads. */
-  readonly #outages = new Map<Direction, { readonly error: BlobError; until: number }>();
+  readonly #outages = new Map<Direction, Outage>();
   #state: HistoryState | undefined;
   #stateFreshUntil = 0;
   #refreshing: Promise<void> | undefined;
@@ -70,9 +80,11 @@ export class BlobEndpoint {
   /** Returns a response with the status `ok`, `missing` or `lost`, or `unsupported` for a batch. @throws BlobError */
   async send(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
     const direction = toDirection(call);
+    const { probe } = this.#outages.get(direction) ?? {};
+    if (probe !== undefined) await probe;
     const outage = this.#outages.get(direction);
     if (outage !== undefined && performance.now() < outage.until) throw outage.error;
-    if (outage !== undefined) outage.until = Number.POSITIVE_INFINITY;
+    const endProbe = outage && beginProbe(outage);
     try {
       const response = await this.#tryServers(call, signal);
       this.#outages.delete(direction);
@@ -84,6 +96,8 @@ export class BlobEndpoint {
       const error = toUnavailableError(`The blob store is unavailable: ${messageOf(cause)}`);
       if (signal?.aborted !== true) this.#outages.set(direction, { error, until: performance.now() + REST_MS });
       throw error;
+    } finally {
+      endProbe?.();
     }
   }
 
@@ -189,6 +203,14 @@ export class BlobEndpoint {
     });
     return this.#permit;
   }
+}
+
+/** Returns the function that ends the probe. */
+function beginProbe(outage: Outage): () => void {
+  const { promise, resolve } = deferred<void>();
+  outage.until = Number.POSITIVE_INFINITY;
+  outage.probe = withTimeout(promise, PROBE_WAIT_MS_MAX);
+  return resolve;
 }
 
 function toDirection(call: Call): Direction {

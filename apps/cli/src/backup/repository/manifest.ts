@@ -27,7 +27,7 @@ const manifestSchema = z.object({
   coordinator: file,
   /** `index` has a `BlobLine` per line. `deleted` counts those that the cluster no longer had. */
   blobs: z.object({ count, bytes: count, deleted: count, index: file }),
-  /** `namespaces` are those whose fleets have the release. Without it, the release belongs to all. */
+  /** `namespaces` lists where the release is deployed. If it is absent, every agent gets the release. */
   releases: z.array(z.object({ digest: hash, archive: file, namespaces: z.array(namespaceName).optional() })),
   /** The namespaces other than the default one whose fleets need releases. Absent if there is none. */
   fleetNamespaces: z.array(namespaceName).optional(),

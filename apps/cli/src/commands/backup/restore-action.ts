@@ -95,7 +95,7 @@ function listReleaseNamespaces({ releases }: Manifest): string[] {
   return [...new Set(releases.flatMap(({ namespaces = [] }) => namespaces))];
 }
 
-/** The namespaces whose releases this server does not get. One without an agent assumes that another serves the default one. */
+/** The namespaces whose releases are not restored here. Without an agent, it omits the default namespace. */
 function listOtherNamespaces(manifest: Manifest, { agent }: HostTarget): string[] {
   return listReleaseNamespaces(manifest).filter((name) => name !== (agent?.namespace ?? NAMESPACE_DEFAULT));
 }

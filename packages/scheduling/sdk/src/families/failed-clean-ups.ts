@@ -52,11 +52,11 @@ async function findFailed(
   return [...latest.values()].filter(({ status }) => status !== undefined && !isSettledChild(status));
 }
 
-/** A retry may keep the charge that a refund was to reverse, so the advice must not be to run the refund regardless. */
+/** The advice is conditional: if the retry keeps a charge, retrying its failed refund would refund a valid order. */
 export function describeFailedCleanUps(root: TaskId, taskIds: readonly TaskId[]): string {
   const command = `"reeve tasks retry ${taskIds.slice(0, NAMED_MAX).join(' ')}"`;
   if (taskIds.length === 1)
-    return `A child that a clean-up submitted did not succeed, and this retry does not run it again. Leave it if the task goes on to use the work that it was to reverse. If it is still needed, run ${command}.`;
+    return `A child that a clean-up submitted did not succeed, and this retry does not run it again. Do not retry it if it reverses work that the task still uses. If it is still needed, run ${command}.`;
   const rest = taskIds.length > NAMED_MAX ? `, and find the others with "reeve tasks list --parent ${root}"` : '';
-  return `${taskIds.length} children that clean-ups submitted did not succeed, and this retry does not run them again. Leave them if the task goes on to use the work that they were to reverse. If they are still needed, run ${command}${rest}.`;
+  return `${taskIds.length} children that clean-ups submitted did not succeed, and this retry does not run them again. Do not retry them if they reverse work that the task still uses. If they are still needed, run ${command}${rest}.`;
 }

@@ -17,7 +17,7 @@ import { hashInSlices } from './slices.ts';
 
 /** After a failure, calls fail at once for this long. Then one of them probes the store. */
 const REST_MS = 200;
-/** The others wait for the probe, because the store may have recovered long ago. After this long, they fail at once. */
+/** Other calls wait this long for the probe's result, because the store may have recovered. Then they fail. */
 const PROBE_WAIT_MS_MAX = 500;
 /** The list of processes is read again at this age, so that a call knows those that have joined since. */
 const STATE_FRESH_MS = 1_000;

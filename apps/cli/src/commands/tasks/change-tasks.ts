@@ -71,8 +71,11 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
   if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
   const { to } = raw;
   return changeTasks(context, ids, async (task, reeve) => {
+    const rule = 'only waiting tasks with no attempts can be moved';
+    // The store sees only the attempts that have ended.
+    if ((await task.describe()).state !== 'waiting') throw await wrongStateError(task, rule);
     const moved = await withChangesStore(context, reeve, (store, request) => store.move([task.taskId], to, request));
-    if (moved.length === 0) throw await wrongStateError(task, 'only waiting tasks with no attempts can be moved');
+    if (moved.length === 0) throw await wrongStateError(task, rule);
     return `moved to ${to}`;
   });
 }

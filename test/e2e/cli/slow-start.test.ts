@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, jest, test } from '@jest/globals';
-import { atTestEnd, startFaultProxy, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, freePort, startFaultProxy, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startCoordinator } from '../../../apps/history/test/cluster.ts';
 import { reeve } from '../fleet.ts';
 
@@ -50,4 +50,14 @@ test('every long-running process waits for a coordinator that starts late', asyn
   await proxy.accept();
   await Promise.all(processes.map((one) => one.line(/"pid":\d+}$/m, WAIT_MS)));
   expect(processes.map(({ stdout }) => JSON.parse(stdout).connect)).toEqual(processes.map(() => proxy.address));
+});
+
+test('a relay waits for the first master', async () => {
+  const common = ['--json', '--connect', `127.0.0.1:${(await startCoordinator()).port}`];
+  const database = `postgres://app@127.0.0.1:${await freePort()}/shop`;
+  const relay = new TestProcess(reeve('outbox', 'run', 'shop', '--database', database, ...common), {});
+  await relay.line(/"event":"start_retrying"/, WAIT_MS);
+  const master = new TestProcess(reeve('master', ...common), {});
+  await Promise.all([master, relay].map((one) => one.line(/"pid":\d+}$/m, WAIT_MS)));
+  expect(JSON.parse(relay.stdout)).toMatchObject({ outbox: 'shop' });
 });

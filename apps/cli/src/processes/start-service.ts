@@ -32,7 +32,8 @@ export function startService<T>(
     const log = logger ?? (await createLogger({ name: 'reeve', level: settings.logLevel }));
     log.warn({ event: 'start_retrying', reason: describeFailure(error), waitMs }, 'cannot start yet; retrying');
   };
-  const options = { timeoutMs: startTimeout, signal: stop, transientCodes: ['roles_required'], onRetry };
+  const transientCodes = ['not_initialised', 'roles_required'];
+  const options = { timeoutMs: startTimeout, signal: stop, transientCodes, onRetry };
   return interruptible(
     waitForTurn().then(() => retryStart(() => withConnectionDiagnosis(settings, start), options)),
     stop,

@@ -194,7 +194,9 @@ test('a move by id takes a waiting task, and refuses one in its first attempt', 
   const running = await it.submit('work', { directory: temporaryDirectory(), ms: 600_000 });
   await eventually(async () => (await running.describe()).state === 'running', { what: 'the task runs' });
   const { code, stderr } = await give('move', waiting.taskId, running.taskId, '--to', 'moved-by-id');
-  const queues = await Promise.all([waiting, running].map(async (task) => (await task.describe()).spec.queue ?? 'default'));
+  const queues = await Promise.all(
+    [waiting, running].map(async (task) => (await task.describe()).spec.queue ?? 'default'),
+  );
   await running.cancel();
   expect(queues).toEqual(['moved-by-id', 'default']);
   expect([code, stderr]).toEqual([5, expect.stringContaining(`${running.taskId} is running`)]);

@@ -71,7 +71,7 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
   if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
   const { to } = raw;
   return changeTasks(context, ids, async (task, reeve) => {
-    const rule = 'only waiting tasks with no attempts can be moved';
+    const rule = 'only waiting tasks that have never started can be moved';
     // The store sees only the attempts that have ended.
     if ((await task.describe()).state !== 'waiting') throw await wrongStateError(task, rule);
     const moved = await withChangesStore(context, reeve, (store, request) => store.move([task.taskId], to, request));

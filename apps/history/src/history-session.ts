@@ -3,7 +3,7 @@ import { type Clock, ignoreCodes, type Logger, messageOf, SingleFlight } from '@
 import { setInterval } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, isFinal } from '@reeve/client';
 import { LeaderElection } from '@reeve/recipes';
-import { initialise, readAll } from '@reeve/task-store';
+import { createRoot, initialise, readAll } from '@reeve/task-store';
 import {
   decodeHistoryRecord,
   encodeHistoryRecord,
@@ -134,8 +134,10 @@ export class HistorySession {
     const { root, record } = this.#options;
     const paths = new HistoryLayout(root);
     await client.connected();
+    const layout = new Layout(root);
+    await createRoot(client, layout);
     await this.#access.follow(client, root);
-    if ((await client.exists(new Layout(root).primary)) === undefined) await initialise(client, new Layout(root));
+    if ((await client.exists(layout.primary)) === undefined) await initialise(client, layout);
     for (const folder of [paths.servers, paths.archivers]) await this.#checkOthers(folder);
     await this.#checkFirst();
     await client.watch(namespacesFolder(root), 'persistent', () => this.#reconcileSoon());

@@ -31,7 +31,7 @@ export function authOf(role: string): string {
   return `digest:${role}:${role}-secret`;
 }
 
-function identityOf(role: string): string {
+export function identityOf(role: string): string {
   return `digest:${role}:${createHash('sha1').update(`${role}:${role}-secret`).digest('base64')}`;
 }
 

@@ -1,9 +1,20 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { freePort, startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { AccessStore } from '@reeve/access';
+import { connect as openSession } from '@reeve/client';
+import {
+  atTestEnd,
+  freePort,
+  startProcess,
+  startReeveCoordinator,
+  TestProcess,
+  temporaryDirectory,
+} from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
-import { authOf } from './stage.ts';
+import { authInfo, authOf, identityOf } from './stage.ts';
 
 test('under roles, a worker and an agent that start before the first master wait for it', async () => {
   const { address } = await startReeveCoordinator({ tickMs: 500 });
@@ -49,3 +60,55 @@ test('with reeve.requireAclAt, processes that start before the roles wait, and o
   expect(await run('submitter', 'submit', '--wait', '--', 'true').exited).toMatchObject({ code: 0 });
   expect(await stranger.exited).toMatchObject({ code: 5 });
 }, 180_000);
+
+/** Starts a proxy that runs `work` before it forwards the first multi. Returns its address. */
+async function beforeFirstMulti(port, work) {
+  const MULTI = 14;
+  let done: Promise<unknown> | undefined;
+  const server = createServer(async (client) => {
+    const upstream = connect(port, '127.0.0.1');
+    for (const socket of [client, upstream]) socket.on('error', () => {}).on('close', () => client.destroy());
+    upstream.pipe(client);
+    let unsent = Buffer.alloc(0);
+    try {
+      for await (const chunk of client) {
+        unsent = Buffer.concat([unsent, chunk]);
+        while (unsent.length >= 4 && unsent.length >= 4 + unsent.readInt32BE(0)) {
+          const frame = unsent.subarray(0, 4 + unsent.readInt32BE(0));
+          unsent = unsent.subarray(frame.length);
+          if (frame.readInt32BE(8) === MULTI) done ??= work();
+          await done;
+          upstream.write(frame);
+        }
+      }
+    } catch {
+      // The process was killed at the end of the test.
+    }
+    upstream.destroy();
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  atTestEnd(() => void server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test.each([
+  ['master', () => []],
+  ['worker', () => ['--commands']],
+  ['history', () => ['--data-dir', temporaryDirectory(), '--port', '0']],
+])(
+  '%s creates no open znode if the roles are applied while it starts',
+  async (command, listFlags) => {
+    const { address, port } = await startReeveCoordinator({ tickMs: 500 });
+    const operator = await openSession({ servers: address, auth: authInfo('operator') });
+    atTestEnd(() => operator.close());
+    const store = new AccessStore(operator, '/reeve');
+    const proxy = await beforeFirstMulti(port, () => store.create({ operator: [identityOf('operator')] }));
+
+    const words = [command, ...listFlags(), '--json', '--connect', proxy, '--auth', authOf('operator')];
+    await startProcess(reeve(...words), { ready: /"pid":\d+}$/m });
+
+    expect(await store.read()).toMatchObject({ state: 'in effect' });
+    expect(await store.openness(10_000)).toMatchObject({ open: 0, isSample: false });
+  },
+  180_000,
+);

@@ -13,6 +13,7 @@ import {
   addPlainFolders,
   BatchStore,
   CascadeStore,
+  createRoot,
   initialise,
   PrimaryStore,
   readBatches,
@@ -222,6 +223,7 @@ export class MasterSession {
   /** Connects, loads the tree and joins the election. Resolves once the candidate znode exists. */
   async start(): Promise<void> {
     await this.#client.connected();
+    await createRoot(this.#client, this.#layout);
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);

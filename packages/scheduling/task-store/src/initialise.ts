@@ -1,7 +1,19 @@
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
 import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
+
+/**
+ * Creates the root znode, unless it exists. Call this before you load the roles: until the root exists, an operator can
+ * create it with roles, and the folders would get the open ACLs of a cluster that has none.
+ *
+ * @throws TaskStoreError `roles_required` until an operator has created a root that must not be open
+ */
+export async function createRoot(client: Coordination, layout: Layout): Promise<void> {
+  const isAbsent = await client.exists(layout.root).then((stat) => stat === undefined, ignoreCodes('no_auth'));
+  if (isAbsent) await createWithRoot(client, layout, []);
+}
 
 /**
  * Creates the missing folders below the root. Idempotent, and safe for concurrent masters.
@@ -15,9 +27,18 @@ export async function initialise(client: Coordination, layout: Layout, options?:
     const { progress, batches, outboxes, sensitive } = layout;
     return addPlainFolders(client, [progress, batches, outboxes, sensitive, ...listFamilyFolders(layout)]);
   }
+  await createWithRoot(client, layout, listRequiredFolders(layout), options);
+}
+
+async function createWithRoot(
+  client: Coordination,
+  layout: Layout,
+  folders: readonly string[],
+  options?: RequestOptions,
+): Promise<void> {
   await refuseLostNamespace(client, layout, options);
   try {
-    await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
+    await createMissing(client, [...ancestors(layout.root), ...folders], options);
   } catch (error) {
     const facts = error instanceof TaskStoreError ? error.facts : undefined;
     if (facts?.code !== 'not_initialisable' || facts.reason !== 'invalid_acl' || facts.path !== layout.root)

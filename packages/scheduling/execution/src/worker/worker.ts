@@ -4,7 +4,7 @@ import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
-import { BlobWaits, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { BlobWaits, createRoot, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
@@ -148,8 +148,9 @@ class Worker implements RunningWorker {
     this.#client = client;
     try {
       await client.connected();
-      await access.follow(client, root);
       const layout = new Layout(root);
+      await createRoot(client, layout);
+      await access.follow(client, root);
       await initialiseForWorker(client, layout);
       await requireRoomForWorker(client, layout);
       await requirePinningMasters(client, this.#settings, this.#pool);

@@ -2,7 +2,7 @@
 #   docker build --tag reeve --file deploy/docker/Dockerfile .
 #   docker run --volume reeve:/data --publish 127.0.0.1:7338:7338 reeve
 #   docker run reeve --help
-ARG NODE=24
+ARG NODE=26
 
 FROM node:${NODE}-slim AS build
 WORKDIR /opt/reeve

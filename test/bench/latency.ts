@@ -20,7 +20,7 @@ export async function latency(fleet: Fleet, load: { perSecond: number; seconds: 
     taken.push(performance.now() - started);
   };
   const started = performance.now();
-  for (let sent = 0; sent < load.perSecond * load.seconds; ) {
+  for (let sent = 0; sent < load.perSecond * load.seconds;) {
     const due = ((performance.now() - started) / 1000) * load.perSecond;
     for (; sent < due; sent += 1) pending.push(one());
     await sleep(1);

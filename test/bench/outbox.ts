@@ -13,8 +13,7 @@ import { median } from './median.ts';
 import { servePostgres } from './workloads/postgres-server.ts';
 import { ProcessGroup } from './workloads/process-group.ts';
 
-/** The last version that runs on Node.js 20. */
-const PG_BOSS = 'pg-boss@10';
+const PG_BOSS = 'pg-boss@12';
 const COMMITS = 60;
 /** Not a divisor of any polling interval, so that the commits are spread evenly over it. */
 const COMMIT_EVERY_MS = 37;

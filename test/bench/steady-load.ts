@@ -31,7 +31,7 @@ export class SteadyLoad {
   async #run(perSecond: number): Promise<void> {
     const pending: Promise<void>[] = [];
     const startedMs = performance.now();
-    for (let sent = 0; this.#state === 'running'; ) {
+    for (let sent = 0; this.#state === 'running';) {
       const due = ((performance.now() - startedMs) / 1000) * perSecond;
       for (; sent < due; sent += 1) pending.push(this.#one(sent));
       await sleep(1);

@@ -16,7 +16,7 @@ import {
   PERMISSIONS,
   WATCHER_TYPES,
 } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Requests per history. Each history starts from the znodes of the previous one. */
 const STEPS = 150;
@@ -258,7 +258,7 @@ describe.each(settings)('Reeve and Apache ZooKeeper, $title,', ({ config, steps,
     'return the same replies, zxids and events for the random requests of seed %i',
     async (seed) => {
       const subjects = await Promise.all(engines.map(Subject.of));
-      for (const [who, asked] of fc.sample(steps, { seed, numRuns: STEPS })) {
+      for (const [who, asked] of await fc.sample(steps, { seed, numRuns: STEPS })) {
         const heard = await Promise.all(subjects.map((subject) => subject.sendAndCollect(who, asked)));
         expect({ asked, heard: heard[1] }).toEqual({ asked, heard: heard[0] });
       }

@@ -5,7 +5,7 @@ import vm from 'node:vm';
 /** V8's compiled code, by file. It holds only for the same text, and until a test changes a flag of V8. */
 const compiled = new Map();
 
-/** On Node 20, cached code loses the callback that `import()` needs. */
+/** Cached code can lose the callback that `import()` needs. */
 const canCache = (text) => !text.includes('import(');
 
 function findCode(file, text) {

@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { devNull } from 'node:os';
 import vm, { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
@@ -23,14 +22,6 @@ Object.assign(process.env, {
   AWS_SHARED_CREDENTIALS_FILE: devNull,
 });
 
-/** On Node 20, every storage that was ever used slows down each later promise, and Jest creates one for each test file. */
-const usedStorages = new Set();
-const { run } = AsyncLocalStorage.prototype;
-AsyncLocalStorage.prototype.run = function (...args) {
-  usedStorages.add(this);
-  return run.apply(this, args);
-};
-
 /**
  * The durable engine looks here for the text of a compiled module. Otherwise it asks the inspector, which first lists every
  * script that this Jest worker has ever loaded, and can block for longer than a session lasts.
@@ -52,7 +43,7 @@ vm.SourceTextModule = class extends vm.SourceTextModule {
 export default class PlainGlobalEnvironment {
   /** @param {{ projectConfig: import('jest').Config }} config */
   constructor({ projectConfig }) {
-    // Node 20 parses these certificates at startup, which takes longer than the rest of its startup.
+    // Parsing these certificates would slow down every process that a test starts.
     if (!ONLINE_PROJECTS.includes(projectConfig.displayName?.name)) delete process.env.NODE_EXTRA_CA_CERTS;
     else if (NODE_EXTRA_CA_CERTS !== undefined) process.env.NODE_EXTRA_CA_CERTS = NODE_EXTRA_CA_CERTS;
     const global = createContext(constants.DONT_CONTEXTIFY);
@@ -62,8 +53,6 @@ export default class PlainGlobalEnvironment {
     for (const name of SHARED_CONSTRUCTORS) global[name] = globalThis[name];
     global.global = global;
     global[COMPILED_SCRIPTS] = new Map();
-    global.Symbol.dispose ??= Symbol.dispose;
-    global.Symbol.asyncDispose ??= Symbol.asyncDispose;
     installCommonGlobals(global, projectConfig.globals, 'off');
     this.global = global;
     this.context = global;
@@ -75,8 +64,6 @@ export default class PlainGlobalEnvironment {
   async setup() {}
 
   async teardown() {
-    for (const storage of usedStorages) storage.disable();
-    usedStorages.clear();
     this.fakeTimersModern?.dispose();
     this.fakeTimersModern = null;
     this.context = null;

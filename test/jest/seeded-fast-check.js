@@ -1,5 +1,5 @@
 // Jest resolves `fast-check` to this module, so that every property test is seeded, and runs longer before a release.
-import original from '../../node_modules/fast-check/lib/fast-check.js';
+import * as original from '../../node_modules/fast-check/lib/fast-check.js';
 
 export * from '../../node_modules/fast-check/lib/fast-check.js';
 
@@ -11,5 +11,3 @@ original.configureGlobal({ seed: Number(process.env.REEVE_SEED) });
 /** @type {typeof original.assert} */
 export const assert = (property, parameters = {}) =>
   original.assert(property, { ...parameters, numRuns: (parameters.numRuns ?? DEFAULT_RUNS) * runsFactor });
-
-export default { ...original, assert };

@@ -45,7 +45,7 @@ test.each([
   // Without require() of ES modules, as under Jest, the application gets Reeve's CommonJS copy.
   { nest: '10.4.22', module: 'commonjs', flags: ['--no-experimental-require-module'] },
   { nest: '11.1.6', module: 'commonjs', flags: ['--no-experimental-require-module'] },
-  { nest: '12.6.3', module: 'preserve', flags: [] },
+  { nest: '12.9.0', module: 'preserve', flags: [] },
 ])(
   'a NestJS $nest application with module $module finishes its task before it shuts down',
   async ({ nest, module, flags }) => {

@@ -9,7 +9,7 @@ import { INSTALL_MS_MAX, Installation, ROOT } from './installation.ts';
 jest.setTimeout(INSTALL_MS_MAX);
 
 const npm = ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'];
-const pnpm = ['npx', '-y', 'pnpm@10.34.9', 'add', '--prefer-offline'];
+const pnpm = ['npx', '-y', 'pnpm@12.31.0', 'add', '--prefer-offline'];
 
 async function sayHello(user: Installation): Promise<string> {
   await user.up();
@@ -47,8 +47,8 @@ describe('from a git URL', () => {
     const refused = await user.run(...pnpm, url);
     expect(refused.code).not.toBe(0);
     // pnpm's error shows the entry that allows the build.
-    const allowed = /- "(reeve@[^"]+)"/.exec(refused.stdout + refused.stderr)?.[1] ?? '';
-    user.write('pnpm-workspace.yaml', `onlyBuiltDependencies:\n  - "${allowed}"\n`);
+    const allowed = /"(reeve@[^"]+)": true/.exec(refused.stdout + refused.stderr)?.[1] ?? '';
+    user.write('pnpm-workspace.yaml', `allowBuilds:\n  "${allowed}": true\n`);
     await user.succeed(...pnpm, url);
     expect(await sayHello(user)).toContain('hello');
   });

@@ -25,7 +25,7 @@ describe('the tarball, installed by npm into an empty directory,', () => {
   const user = new Installation();
 
   beforeAll(async () => {
-    const compilers = ['typescript@7.0.2', 'typescript-5@npm:typescript@5.9.3'];
+    const compilers = ['typescript@7.1.2', 'typescript-5@npm:typescript@5.9.3'];
     await user.succeed('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', await pack(), ...compilers);
     user.write(
       'handlers.ts',
@@ -48,7 +48,19 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
     expect(await user.succeed('npx', 'reeve', 'submit', '--wait', '--', 'echo', 'hello')).toContain('hello');
   });
 
-  test('opens a SQLite database, which needs the WebAssembly file', async () => {
+  test('refuses an old Node.js', async () => {
+    const pretend = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '24.9.0' })";
+    const { code, stderr } = await user.run(
+      'node',
+      '--import',
+      pretend,
+      'node_modules/reeve/bin/reeve.js',
+      '--version',
+    );
+    expect([code, stderr]).toEqual([1, 'reeve: Node.js 24.9.0 is too old. Install Node.js 26 or newer.\n']);
+  });
+
+  test('opens a SQLite database', async () => {
     // The command creates the database before it connects, so it needs no coordinator.
     const connect = `127.0.0.1:${await freePort()}`;
     const words = ['history', '--data-dir', 'own-history', '--port', '0', '--connect', connect];

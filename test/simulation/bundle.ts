@@ -86,7 +86,7 @@ export async function bundle(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     conditions: ['source'],
     alias: { uuid: './test/simulation/runtime/uuid.ts' },
     // Loaded lazily, and never in a simulation.

@@ -61,7 +61,7 @@ export async function shrink(plan: Plan, fails: Fails): Promise<Plan> {
     return false;
   }
 
-  for (let before = Number.POSITIVE_INFINITY; smallest.steps.length < before; ) {
+  for (let before = Number.POSITIVE_INFINITY; smallest.steps.length < before;) {
     before = smallest.steps.length;
     await removeSteps();
   }

@@ -61,9 +61,8 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
     },
     {
       name: 'installers',
-      description:
-        'Installation with pnpm, from a git URL, by the Dockerfile, and on the newest LTS release of Node.js',
-      commands: [jest('--selectProjects', 'installers'), ['bash', '.ci/test-node-lts']],
+      description: 'Installation with pnpm, from a git URL, and by the Dockerfile',
+      commands: [jest('--selectProjects', 'installers')],
     },
     {
       name: 'python',

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { LIBRARY, OUT, PORTABLE, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
@@ -23,17 +23,6 @@ const REQUIRE =
 
 /** The CommonJS replacement for `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";
-
-/** SQLite's loader reads its WebAssembly file from `__dirname`, which an ES module lacks. The file goes beside its chunk. */
-const SQLITE_WASM: Plugin = {
-  name: 'sqlite-wasm',
-  setup({ onLoad }) {
-    onLoad({ filter: /node-sqlite3-wasm\.js$/ }, ({ path }) => {
-      cpSync(path.replace(/\.js$/, '.wasm'), `${OUT}/chunks/node-sqlite3-wasm.wasm`);
-      return { contents: readFileSync(path, 'utf8').replaceAll('__dirname', '$chunkDirectory') };
-    });
-  },
-};
 
 /** Zod's namespace keeps all of its translations alive, which doubles its size. Reeve's messages are in English. */
 const ZOD_IN_ENGLISH: Plugin = {
@@ -100,7 +89,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
     outdir: OUT,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     tsconfig: PROJECT,
     external: dependencies(),
     plugins: [ZOD_IN_ENGLISH],
@@ -125,8 +114,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ...modules,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [...common.plugins, SQLITE_WASM, LAZY_STRING_WIDTH, WITHOUT_SCHEMA_COMPILERS],
-      define: { $chunkDirectory: 'import.meta.dirname' },
+      plugins: [...common.plugins, LAZY_STRING_WIDTH, WITHOUT_SCHEMA_COMPILERS],
       chunkNames: 'chunks/[name]-[hash]',
     }),
     ...Object.entries(RUNNERS).map(([name, source]) =>

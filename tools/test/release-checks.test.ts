@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { type Progress, resume, runChecks } from '../package/release-checks.ts';
 
-const RELEASE = { commit: 'abc', node: 'v20.19.0', seed: 7 };
+const RELEASE = { commit: 'abc', node: 'v26.0.0', seed: 7 };
 const LONG_TEST = ['first', 'second', 'third'].map((name) => ({ name, description: '', commands: [[name]] }));
 
 /** Runs a release in which one command may fail. It returns the stages that it ran, and the progress that it saved last. */

@@ -28,7 +28,7 @@ for await (const line of createInterface({ input: process.stdin })) {
 
 if (!exitedCleanly && watched !== undefined && resources !== undefined) {
   const { pid, connect: servers, auth, tls } = watched;
-  for (let owner = identifyProcess(pid); owner !== undefined && isAlive(owner); ) await sleep(POLL_MS);
+  for (let owner = identifyProcess(pid); owner !== undefined && isAlive(owner);) await sleep(POLL_MS);
   const identities = auth.map(({ scheme, auth: text }) => ({ scheme, auth: Buffer.from(text, 'base64') }));
   await expireSession(resources, { servers, auth: identities, ...clientTls(tls) });
 }

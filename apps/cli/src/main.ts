@@ -20,8 +20,7 @@ exitWhenFlushed(process, stop);
 
 /** Imports the program lazily, so that `--version` stays fast. */
 async function main(): Promise<number> {
-  const code = process.pid === 1 ? await (await import('./processes/pid1.ts')).runBelowReaper() : undefined;
-  if (code !== undefined) return code;
+  if (process.pid === 1) (await import('./processes/pid1.ts')).moveBelowReaper();
   const { run } = await import('./program.ts');
   return run(argv, { version, stop });
 }

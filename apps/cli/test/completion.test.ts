@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bashReplies, readBashLine } from '../src/completion/bash-line.ts';
 import { completionReply } from '../src/completion/complete.ts';
 
@@ -87,9 +87,9 @@ describe('bashReplies()', () => {
     expect(bashReplies(readBashLine(line, BREAKS), names)).toEqual(replies);
   });
 
-  test('round-trips any name from any cursor position', () => {
+  test('round-trips any name from any cursor position', async () => {
     const names = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !/\p{Cc}/u.test(text));
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.nat(), (text, at) => {
         const typed = text.slice(0, at % text.length);
         const [start = ''] = bashReplies(readBashLine('reeve ', BREAKS), [typed]);

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { readJson } from '@reeve/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseAssignments } from '../src/commands/config/assignments.ts';
 
 describe('readJson()', () => {
@@ -26,8 +26,8 @@ describe('readJson()', () => {
     expect(readJson(json)).toMatchObject({ problem: expect.stringContaining(problem) });
   });
 
-  test('accepts any output of JSON.stringify()', () => {
-    fc.assert(
+  test('accepts any output of JSON.stringify()', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const json = JSON.stringify(value);
         expect(readJson(json)).toEqual({ value: JSON.parse(json) });

@@ -27,7 +27,8 @@ test.each([
   const one = showTaskProgress(stream);
   one.show({ fraction: 0.4, note: 'page 12\u001b[2J of 30', at: 0 });
   one.stop();
-  const drawn = String((stderr as unknown as PassThrough).read() ?? '');
+  const written = stderr as unknown as PassThrough;
+  const drawn = String(written.read(written.readableLength) ?? '');
   if (!isShown) expect(drawn).toBe('');
   else {
     expect(drawn).toMatch(/50% {2}5 of 10 submitted/);

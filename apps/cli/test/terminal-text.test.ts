@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { colorsFor } from '../src/output/colors.ts';
 import { LogPrinter } from '../src/output/log-printer.ts';
 import { Output } from '../src/output/output.ts';
@@ -9,13 +9,15 @@ import { plainText, terminalJson } from '../src/output/terminal-text.ts';
 const CONTROL = /(?![\n\t])\p{Cc}/u;
 const colors = colorsFor({ isTTY: true, env: {} });
 
+const readAll = (stream: PassThrough) => String(stream.read(stream.readableLength) ?? '');
+
 /** An output with accessors for what it has written. */
 function outputTo(reader: 'terminal' | 'program') {
   const isTTY = reader === 'terminal';
   const stdout = Object.assign(new PassThrough(), { isTTY });
   const stderr = Object.assign(new PassThrough(), { isTTY });
   const output = new Output({ stdout, stderr, format: 'text', colors, columns: undefined });
-  return { output, readStdout: () => String(stdout.read() ?? ''), readStderr: () => String(stderr.read() ?? '') };
+  return { output, readStdout: () => readAll(stdout), readStderr: () => readAll(stderr) };
 }
 
 describe('untrusted text', () => {
@@ -39,9 +41,9 @@ describe('untrusted text', () => {
     expect(readStderr()).toBe('\\u001b]0;title\\u0007\n');
   });
 
-  test('keeps its value in JSON', () => {
+  test('keeps its value in JSON', async () => {
     const binary = fc.string({ unit: 'binary' });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(binary, binary), (value) => {
         const json = terminalJson(JSON.stringify(value));
         expect(json).not.toMatch(CONTROL);

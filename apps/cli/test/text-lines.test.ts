@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { textLines } from '../src/input/text-lines.ts';
 
 async function readLines(...chunks: readonly Buffer[]): Promise<readonly string[]> {
@@ -36,7 +36,7 @@ describe('textLines()', () => {
   test('round-trips any lines', async () => {
     const line = fc.string({ unit: 'binary' }).map((text) => text.replaceAll(/[\r\n\0\uFEFF]/g, ''));
     await fc.assert(
-      fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 9 }), async (lines, size) => {
+      fc.property(fc.array(line), fc.integer({ min: 1, max: 9 }), async (lines, size) => {
         const bytes = Buffer.from(lines.map((text) => `${text}\n`).join(''));
         const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
           bytes.subarray(at * size, (at + 1) * size),

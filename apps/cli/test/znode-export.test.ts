@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseAcl } from '../src/input/access-list.ts';
 import { dataLine, fromDataText, toDataText } from '../src/znodes/data-text.ts';
 import { endLine, headLine, readExport, znodeLine } from '../src/znodes/export-format.ts';
@@ -12,11 +12,11 @@ async function* linesOf(...lines: readonly string[]) {
 
 const read = (...lines: readonly string[]) => readExport(linesOf(...lines), 'shop.jsonl');
 
-test('znode data round-trips through JSON, and text stays readable', () => {
+test('znode data round-trips through JSON, and text stays readable', async () => {
   const roundTrip = (data: Buffer | null) => fromDataText(JSON.parse(JSON.stringify(toDataText(data))));
   const comesBack = (data: Buffer) => roundTrip(data)?.equals(data) === true;
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => comesBack(Buffer.from(bytes))));
-  fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => comesBack(Buffer.from(text))));
+  await fc.assert(fc.property(fc.uint8Array(), (bytes) => comesBack(Buffer.from(bytes))));
+  await fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => comesBack(Buffer.from(text))));
   expect(roundTrip(null)).toBeNull();
   expect([toDataText(Buffer.from('schön\n')), toDataText(Buffer.from([0xff]))]).toEqual([
     { data: 'schön\n' },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findPatterns } from '../src/data/name-patterns.ts';
 import { foldLoops, type Item, listLines, type Part, searchSteps, summarize } from '../src/data/step-folds.ts';
 
@@ -64,8 +64,8 @@ describe('foldLoops()', () => {
   });
 });
 
-test('findPatterns() accepts any name', () => {
-  fc.assert(
+test('findPatterns() accepts any name', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: fc.constantFrom(...'ab1 :/_-.*\n') })), (names) => {
       for (const [at, { scopes }] of findPatterns(names).entries())
         for (const scope of scopes) expect(names[at]?.startsWith(scope)).toBe(true);
@@ -98,8 +98,8 @@ describe('listLines()', () => {
       line.kind === 'item' ? line.item.key : [],
     );
 
-  test('shows every step once when all folds are open', () => {
-    fc.assert(
+  test('shows every step once when all folds are open', async () => {
+    await fc.assert(
       fc.property(runs, (items) => {
         const keys = listKeys(foldLoops(items));
         expect(new Set(keys).size).toBe(keys.length);
@@ -108,9 +108,9 @@ describe('listLines()', () => {
     );
   });
 
-  test('never hides a failed, running or waiting step, or an attempt', () => {
-    fc.assert(
-      fc.property(runs, fc.infiniteStream(fc.boolean()), (items, isOpen) => {
+  test('never hides a failed, running or waiting step, or an attempt', async () => {
+    await fc.assert(
+      fc.property(runs, fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY }), (items, isOpen) => {
         const shown = new Set(
           listShown(
             items,

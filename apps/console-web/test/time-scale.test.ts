@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildScale, listTicks, locate } from '../src/data/time-scale.ts';
 
 const DAYS = 3 * 86_400_000;
@@ -23,9 +23,9 @@ test.each([
   expect(buildScale({ from: 0, to: DAYS }, { work, marks: [] }).cuts).toEqual([]);
 });
 
-test('locate() keeps the order of times, fills the axis, and draws all work at one scale that no cut makes smaller', () => {
+test('locate() keeps the order of times, fills the axis, and draws all work at one scale that no cut makes smaller', async () => {
   const length = fc.oneof(fc.nat(300), fc.nat(20_000), fc.nat(DAYS));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(length, fc.nat(10_000)), { maxLength: 60 }), (rounds) => {
       let end = 1;
       const work = rounds.map(([waitMs, workMs]) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LINK_MS, type LinkKey, newLinkKey, redeemLink, withLinks } from '../src/auth/links/links.ts';
 
 const key = newLinkKey('operate');
@@ -22,9 +22,9 @@ describe('a sign-in link', () => {
     expect(open(withLinks(used, [key], 5), 'second').opened).toEqual({ is: 'used' });
   });
 
-  test('is redeemed at most once, and the number of stored links is bounded', () => {
+  test('is redeemed at most once, and the number of stored links is bounded', async () => {
     const steps = fc.array(fc.oneof(fc.constant('make' as const), fc.nat(300)), { maxLength: 600 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const made: LinkKey[] = [];
         const entered: string[] = [];

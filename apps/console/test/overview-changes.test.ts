@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Overview, QueueSummary } from '@reeve/console/answers';
 import { diffOverviews, longestFirst, withChanges } from '@reeve/console/overview-changes';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const count = fc.nat(3);
 const queue = fc.record({ queue: fc.constantFrom('a', 'b', 'c', 'd'), waiting: count, running: count, limit: count });
@@ -15,8 +15,8 @@ const overview = fc
   )
   .map((all) => all as unknown as Overview);
 
-test('withChanges() restores the overview that diffOverviews() compared', () => {
-  fc.assert(
+test('withChanges() restores the overview that diffOverviews() compared', async () => {
+  await fc.assert(
     fc.property(overview, overview, (before, after) => {
       const changes = diffOverviews(before, after);
       expect(changes === undefined ? { ...before, at: after.at } : withChanges(before, changes)).toEqual(after);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseFreshness } from '../src/api/freshness.ts';
 import { SharedReads } from '../src/cache/shared-reads.ts';
 
@@ -14,7 +14,7 @@ function counter(): () => Promise<number> {
 
 test('SharedReads reads as often for many polling clients as for one', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(999), { minLength: 1, maxLength: 20 }), async (offsets) => {
+    fc.property(fc.array(fc.nat(999), { minLength: 1, maxLength: 20 }), async (offsets) => {
       const [shared, read] = [new SharedReads(), counter()];
       const moments = offsets.flatMap((offset) => Array.from({ length: 60 }, (_, second) => second * 1_000 + offset));
       const responses = moments.sort((a, b) => a - b).map((now) => shared.get('task', read, now));

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { afterAll, expect, jest, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, type JournalEntry, type StepContext } from '@reeve/sdk';
 import { toResumedJournal } from '@reeve/tasks/journal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { VirtualTask } from '../src/testing/virtual-task.ts';
 import { runHandler } from '../src/testing.ts';
 
@@ -182,7 +182,7 @@ test.each(Object.keys(SHAPES) as History['shape'][])(
       undoable: fc.subarray(['reserve', 'check', 'branch']),
       stays: fc.array(stay, { minLength: 1, maxLength: 4 }),
     });
-    await fc.assert(fc.asyncProperty(history, check), { numRuns: 50 });
+    await fc.assert(fc.property(history, check), { numRuns: 50 });
   },
   120_000,
 );

@@ -112,7 +112,9 @@ test.each([
       [decorate(Slow, Processor(), { slow: Process() })],
       [global, ReeveModule.forRoot({ connect })],
     );
-    if (isForward) (Reflect.get(app, '_moduleRefsForHooksByDistance') as unknown[]).reverse();
+    // NestJS 10 orders the modules by their distance alone.
+    const modules: { distance: number }[] = Reflect.get(app, '_moduleRefsForHooksByDistance');
+    if (isForward) modules.sort((a, b) => b.distance - a.distance).reverse();
     const task = await app.get(Reeve).submit('slow');
     await started.promise;
     const closed = app.close();

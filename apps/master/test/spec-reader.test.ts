@@ -37,7 +37,7 @@ test('readTasks() stops after about 1 MiB, and the next call continues there', a
 
 test('a spec that was read before is read again only if it has been written since', async () => {
   const { client, layout, taskIds, reader } = await withBacklog('/rewritten');
-  for (let read = 0; read < taskIds.length; )
+  for (let read = 0; read < taskIds.length;)
     read += (await reader.readTasks(taskIds.slice(read).map(toUnread))).filter(({ spec }) => spec).length;
   const [moved, resubmitted, deleted] = taskIds.map((taskId) => layout.task(taskId)) as [string, string, string];
   await client.setData(moved, encodeLarge('new'));

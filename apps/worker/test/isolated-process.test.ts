@@ -58,7 +58,7 @@ async function fallBehind(resultLength: number) {
   const [blocking, last] = [push('blocking', 'block'), push('last')];
   isolated.process.flush();
   const blocks = () => existsSync(log) && readFileSync(log, 'utf8').includes('blocking');
-  for (const end = performance.now() + TEST_MS / 2; !blocks() && performance.now() < end; );
+  for (const end = performance.now() + TEST_MS / 2; !blocks() && performance.now() < end;);
   /** Sweeps, as the supervisor does, until these attempts have finished. Returns their results. */
   const endsOf = async (specs: readonly AttemptSpec[]) => {
     const haveEnded = () => {

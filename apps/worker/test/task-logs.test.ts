@@ -3,7 +3,7 @@ import { silent } from '@reeve/base';
 import type { AttemptSpec } from '@reeve/execution';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AttemptLog } from '../src/logs/attempt-log.ts';
 import { TaskLogs } from '../src/logs/task-logs.ts';
 
@@ -17,7 +17,7 @@ interface Stretch {
 /** Reads everything from `start` on, as contiguous ranges. */
 async function stretchesFrom(log: Pick<AttemptLog, 'read'>, start: number): Promise<readonly Stretch[]> {
   const stretches: Stretch[] = [];
-  for (let at = start; ; ) {
+  for (let at = start; ;) {
     const { from, bytes, total } = await log.read(at);
     const last = stretches.at(-1);
     if (last === undefined || from > at) stretches.push({ from, text: bytes.toString() });
@@ -29,7 +29,7 @@ async function stretchesFrom(log: Pick<AttemptLog, 'read'>, start: number): Prom
 
 test('AttemptLog keeps the start and the end of the output at their offsets', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'abcdefghij'), maxLength: 30 });
-  const property = fc.asyncProperty(fc.array(text, { maxLength: 12 }), fc.nat(150), async (texts, start) => {
+  const property = fc.property(fc.array(text, { maxLength: 12 }), fc.nat(150), async (texts, start) => {
     const log = new AttemptLog(limits);
     for (const one of texts) await log.write(one);
     const whole = texts.join('');

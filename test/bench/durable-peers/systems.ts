@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { deferred } from '@reeve/base';
 import { freePort } from '@reeve/testkit';
 import { CHECKOUT, loadBundle } from '../bundle.ts';
 import { servePostgres } from '../workloads/postgres-server.ts';
@@ -102,8 +101,6 @@ async function startRestate(group: ProcessGroup, directory: string): Promise<Flo
   };
   group.spawn('server', [binary, '--base-dir', group.directory, '--log-filter', 'error', ...flags.split(' ')], { env });
   Object.assign(process.env, { RESTATE_LOGGING: 'ERROR' });
-  // Restate's SDK expects Node.js 22.
-  if (!('withResolvers' in Promise)) Object.assign(Promise, { withResolvers: deferred });
   const restate = load<Restate>(directory, '@restatedev/restate-sdk');
   const flow = (context: { run: Step }, steps: number) => runSteps(steps, (name, run) => context.run(name, run));
   const service = restate.service({ name: 'bench', handlers: { flow } });

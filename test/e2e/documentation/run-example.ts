@@ -50,7 +50,7 @@ async function prepare({ language, source, files }: Example, directory: string):
   return [process.execPath, join(directory, 'example.mjs')];
 }
 
-/** An example may import the TypeScript files of its page, which Node.js 20 cannot load. */
+/** An example may use decorators, which Node.js cannot load, and import the TypeScript files of its page. */
 async function compile(source: string): Promise<string> {
   const { code } = await transform(source, {
     filename: 'example.ts',

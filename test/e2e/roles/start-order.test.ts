@@ -62,7 +62,7 @@ test('with reeve.requireAclAt, processes that start before the roles wait, and o
 }, 180_000);
 
 /** Starts a proxy that runs `work` before it forwards the first multi. Returns its address. */
-async function beforeFirstMulti(port, work) {
+async function beforeFirstMulti(port: number, work: () => Promise<unknown>) {
   const MULTI = 14;
   let done: Promise<unknown> | undefined;
   const server = createServer(async (client) => {

@@ -96,7 +96,7 @@ export class SignalSender {
           recorder.report({ rule: 'call-failed', taskId, message: `events(): ${inspect(error)}` });
       })
       .finally(() => stop.abort());
-    for (let isOver = false; !isOver && !stop.signal.aborted; ) {
+    for (let isOver = false; !isOver && !stop.signal.aborted;) {
       isOver = recorder.ledger.journals.hasSucceeded(taskId, wait);
       const start = recorder.now();
       await sleep(EVENT_DELAY_MS);

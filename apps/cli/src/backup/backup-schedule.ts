@@ -89,7 +89,7 @@ export class BackupSchedule {
   async #run(): Promise<void> {
     const { everyMs } = this.#options;
     const { signal } = this.#stopping;
-    for (let waitMs = 0; ; ) {
+    for (let waitMs = 0; ;) {
       await sleep(waitMs + Math.random() * Math.min(JITTER_MS_MAX, everyMs / 10), { signal }).catch(() => undefined);
       if (signal.aborted) return;
       waitMs = await this.#backUpIfDue().catch((error: unknown) => (signal.aborted ? 0 : this.#fail(error)));

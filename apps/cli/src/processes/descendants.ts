@@ -20,7 +20,7 @@ export function parseDescendants(list: string, pid: number): readonly number[] {
     else siblings.push(child);
   }
   const found: number[] = [];
-  for (let next: readonly number[] = [pid]; next.length > 0; ) {
+  for (let next: readonly number[] = [pid]; next.length > 0;) {
     next = next.flatMap((parent) => childrenOf.get(parent) ?? []);
     found.push(...next);
   }

@@ -18,9 +18,7 @@ export type ToParent =
 
 /** An IPC message from the parent to a child. */
 export type FromParent =
-  | { readonly kind: 'stop' }
-  | { readonly kind: 'start' }
-  | { readonly kind: 'probe'; readonly topic: keyof Probe };
+  { readonly kind: 'stop' } | { readonly kind: 'start' } | { readonly kind: 'probe'; readonly topic: keyof Probe };
 
 /** The result of a health check. The reason is shown without authentication. */
 export type Health = { readonly status: 'ok' } | { readonly status: 'unavailable'; readonly reason: string };

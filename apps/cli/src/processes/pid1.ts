@@ -1,6 +1,4 @@
-import { spawn } from 'node:child_process';
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { constants } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTemporaryDirectory } from '@reeve/worker/temporary-directory';
 
@@ -26,75 +24,24 @@ wait $child; late=$?
 [ $late = 127 ] || code=$late
 exit $code`;
 
-/** The number of the prctl system call by architecture. PR_SET_CHILD_SUBREAPER is from linux/prctl.h. */
-const PRCTL: Partial<Record<NodeJS.Architecture, number>> = {
-  x64: 157,
-  arm64: 167,
-  riscv64: 167,
-  ppc64: 171,
-  s390x: 172,
-};
-const SET_CHILD_SUBREAPER = 36;
-
-const PERL_SCRIPT = `
-syscall(shift, ${SET_CHILD_SUBREAPER}, 1, 0, 0, 0);
-my $child = fork;
-exec { $ARGV[0] } @ARGV if !$child;
-for my $name (qw(${FORWARDED_SIGNALS.join(' ')})) { $SIG{$name} = sub { kill $name, $child } }
-while ((my $pid = wait) > 0) { exit($? & 127 ? 128 + ($? & 127) : $? >> 8) if $pid == $child }`;
-
 /** Reads the credentials from a temporary directory, deletes it, and runs the command. */
 const READ_AUTH_SCRIPT = 'REEVE_AUTH=$(cat "$0/auth"); rm -r "$0"; export REEVE_AUTH; exec "$@"';
 
-/** `process.execve` exists since Node.js 22.15. */
-type ProcessWithExecve = NodeJS.Process & {
-  readonly execve?: (file: string, argv: readonly string[], env: NodeJS.ProcessEnv) => never;
-};
+/** Replaces this process with a reaper that runs the same command. Returns only if there is no shell. */
+export function moveBelowReaper(): void {
+  if (!existsSync(SHELL)) return;
+  const { REEVE_AUTH, ...env } = process.env;
+  const prefix = REEVE_AUTH === undefined ? [] : passAuthInFile(REEVE_AUTH);
+  const command = [...prefix, process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  process.execve?.(SHELL, [SHELL, '-c', SHELL_SCRIPT, SHELL, ...command], env);
+}
 
 /**
- * Runs this command again below a reaper. Resolves with its exit code, or with undefined if neither a shell nor Perl is
- * available.
+ * Tasks could read the reaper's environment for as long as it lives, so credentials bypass it in a file. Returns the
+ * words that go before the command.
  */
-export async function runBelowReaper(): Promise<number | undefined> {
-  const { command, env, discard } = withoutAuthInEnvironment([
-    process.execPath,
-    ...process.execArgv,
-    ...process.argv.slice(1),
-  ]);
-  const { execve } = process as ProcessWithExecve;
-  if (execve !== undefined && existsSync(SHELL)) {
-    execve.call(process, SHELL, [SHELL, '-c', SHELL_SCRIPT, SHELL, ...command], env);
-  }
-  const prctl = PRCTL[process.arch];
-  const code = prctl && (await runBelowPerl(['-e', PERL_SCRIPT, String(prctl), ...command], env));
-  if (code === undefined) discard();
-  return code;
-}
-
-/** The command and environment for the reaper to run. */
-interface ReaperCommand {
-  readonly command: readonly string[];
-  readonly env: NodeJS.ProcessEnv;
-  /** Cleans up if no reaper could be started. */
-  discard(): void;
-}
-
-/** Tasks could read the reaper's environment for as long as it lives, so credentials bypass it in a file. */
-function withoutAuthInEnvironment(command: readonly string[]): ReaperCommand {
-  const { REEVE_AUTH, ...env } = process.env;
-  if (REEVE_AUTH === undefined || !existsSync(SHELL)) return { command, env: process.env, discard: () => {} };
+function passAuthInFile(auth: string): readonly string[] {
   const directory = makeTemporaryDirectory('reeve-');
-  writeFileSync(join(directory, 'auth'), REEVE_AUTH, { mode: 0o600 });
-  const discard = () => rmSync(directory, { recursive: true });
-  return { command: [SHELL, '-c', READ_AUTH_SCRIPT, directory, ...command], env, discard };
-}
-
-function runBelowPerl(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number | undefined> {
-  const perl = spawn('perl', argv, { stdio: 'inherit', env });
-  for (const name of FORWARDED_SIGNALS) process.on(`SIG${name}`, () => perl.kill(`SIG${name}`));
-  return new Promise((resolve) => {
-    // Perl is not installed.
-    perl.once('error', () => resolve(undefined));
-    perl.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
-  });
+  writeFileSync(join(directory, 'auth'), auth, { mode: 0o600 });
+  return [SHELL, '-c', READ_AUTH_SCRIPT, directory];
 }

@@ -38,7 +38,7 @@ export function redactSecrets(): void {
 export function findSecrets(shown: Buffer): readonly { readonly start: number; readonly end: number }[] {
   const found: { start: number; end: number }[] = [];
   let isValue = false;
-  for (let at = 0; at < shown.length; ) {
+  for (let at = 0; at < shown.length;) {
     const end = shown.indexOf(0, at) < 0 ? shown.length : shown.indexOf(0, at);
     const text = shown.toString('latin1', at, end);
     const isOption = SECRET_OPTION.test(text);

@@ -67,7 +67,7 @@ export class TaskReader {
   /** Reads until `signal` fires. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', () => this.wake(), { once: true });
-    for (let failures = 1; !signal.aborted; ) {
+    for (let failures = 1; !signal.aborted;) {
       await this.#wake.promise;
       this.#wake = deferred();
       await sleep(BATCH_DELAY_MS, { signal }).catch(() => {});
@@ -109,7 +109,7 @@ export class TaskReader {
     const index = this.#index;
     // Wait for the sensitive paths, so that no payload enters the index unmasked.
     await this.#sensitive.current();
-    for (let at = 0; at < unread.length; ) {
+    for (let at = 0; at < unread.length;) {
       const readNext = async (client: Coordination, request: RequestOptions) => {
         const some = unread.slice(at, at + countTasksPerRead(client, layout.tasks, layout.statuses));
         await readUnread(client, { index, unread: some, layout, request, isSearched: true });

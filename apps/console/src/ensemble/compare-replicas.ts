@@ -44,7 +44,7 @@ export async function compareReplicas(
   { tls, signal }: CompareOptions,
 ): Promise<Comparison | 'leader_changed'> {
   const first = parseAnswer(await sendWord('cmpr', leader, tls));
-  for (let answer = first; answer?.isLeader && answer.epoch === first?.epoch; ) {
+  for (let answer = first; answer?.isLeader && answer.epoch === first?.epoch;) {
     const { result } = answer;
     if (result !== undefined && result.round > first.rounds) return { zxid: result.zxid, members: result.members };
     await sleep(POLL_MS, { signal });

@@ -116,7 +116,7 @@ class Transfer {
   }
 
   async *receive(): AsyncIterable<Buffer> {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       this.#expectClient();
       const { done, value } = await this.deadline.race(
         this.#body.next().catch(() => Promise.reject(toAbandonedError('has closed the connection'))),

@@ -125,7 +125,7 @@ export class SqlBlobCatalog implements BlobCatalog {
   async *listAll(): AsyncIterable<readonly NeededBlob[]> {
     const text = `${NEEDED} WHERE (task_id, namespace, id) > (?, ?, ?) AND given_up IS NULL
       ORDER BY task_id, namespace, id LIMIT ${ROWS_PER_PAGE}`;
-    for (let after = ['', '', '']; ; ) {
+    for (let after = ['', '', '']; ;) {
       const page = await this.#driver.query<NeededBlob>(text, after);
       yield page;
       const last = page[ROWS_PER_PAGE - 1];

@@ -54,7 +54,7 @@ export class BlobCollector {
   async #repeat(step: () => Promise<'more' | undefined>): Promise<void> {
     const { client, logger } = this.#context;
     const { signal } = this.#stopping;
-    for (let waitMs = 0; !signal.aborted; ) {
+    for (let waitMs = 0; !signal.aborted;) {
       try {
         waitMs = (await step()) === 'more' ? BUSY_MS : IDLE_MS;
       } catch (error) {

@@ -63,7 +63,7 @@ export class PostgresBackend implements BlobBackend {
   async *list(folder: string): AsyncIterable<readonly ListedBlob[]> {
     const text = `SELECT key, sum(octet_length(data)) AS bytes FROM reeve_blob_chunks WHERE key > ? AND key < ?
       GROUP BY key ORDER BY key LIMIT ${PAGE_MAX}`;
-    for (let after: string | undefined = `${folder}/`; after !== undefined; ) {
+    for (let after: string | undefined = `${folder}/`; after !== undefined;) {
       const page: ListedBlob[] = await this.#query(text, [after, `${folder}/~`]);
       yield page;
       after = page[PAGE_MAX - 1]?.key;

@@ -125,7 +125,7 @@ export class S3Client {
 /** Reads whole chunks until they have `bytes` or end, and leaves the rest to be read. */
 async function readUpTo(chunks: AsyncIterator<Buffer, void>, bytes: number): Promise<Buffer> {
   const all: Buffer[] = [];
-  for (let left = bytes; left > 0; ) {
+  for (let left = bytes; left > 0;) {
     const { done, value } = await chunks.next();
     if (done === true) break;
     all.push(value);

@@ -129,7 +129,7 @@ async function* scanSums(
   const filters = names.flatMap((name) => (request[name] ? `AND ${name} || '' IN ${toList(request[name])}` : []));
   const values = names.flatMap((name) => request[name]?.map(toIndexed) ?? []);
   const rows = 'FROM reeve_aggregates WHERE namespace = ? AND span_ms = ?';
-  for (let { from } = request; from < to; ) {
+  for (let { from } = request; from < to;) {
     const [cut] = await sql.query<{ starts_at: number }>(
       `SELECT starts_at ${rows} AND starts_at > ? AND starts_at < ? ORDER BY starts_at LIMIT 1 OFFSET ${ROWS_PER_READ}`,
       [namespace, spanMs, from, to],

@@ -80,7 +80,7 @@ export async function readRetention(sql: Sql): Promise<RetentionRecord> {
 
 /** Counts the runs that finished before a time, in short steps. It may miss a few that share a millisecond. */
 async function countBefore(sql: Sql, namespace: string, before: number): Promise<number> {
-  for (let [total, after] = [0, -1]; ; ) {
+  for (let [total, after] = [0, -1]; ;) {
     const [step] = await sql.query<{ runs: number; latest: number }>(
       `SELECT count(*) AS runs, max(finished_at) AS latest FROM (SELECT finished_at FROM reeve_runs
         WHERE namespace = ? AND finished_at > ? AND finished_at < ? ORDER BY finished_at LIMIT ${COUNTED_PER_STEP}) AS step`,

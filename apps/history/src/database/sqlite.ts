@@ -1,15 +1,15 @@
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import { codeOf, MEBIBYTE, messageOf } from '@reeve/base';
 import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
-import sqlite from 'node-sqlite3-wasm';
 import { HistoryError } from '../history-error.ts';
 import type { Driver, Sql, SqlValue } from './driver.ts';
 
 /** Unused pages up to this number are kept for new rows. */
 const FREE_PAGES_MAX = 8_192;
 
-/** Without shared memory, WAL needs the exclusive lock. In other journal modes, this build does not survive a crash. */
+/** With the exclusive lock, WAL needs no shared memory, so earlier releases can open the files after a rollback. */
 const PRAGMAS = `
   PRAGMA locking_mode = EXCLUSIVE;
   PRAGMA auto_vacuum = INCREMENTAL;
@@ -30,13 +30,13 @@ export interface SqliteOptions {
 export async function openSqlite(options: SqliteOptions): Promise<Driver> {
   const file = join(options.directory, 'history.db');
   let lock: DirectoryLock | undefined;
-  let database: sqlite.Database | undefined;
+  let database: DatabaseSync | undefined;
   try {
     await mkdir(options.directory, { recursive: true, mode: 0o700 });
     lock = await lockDirectory(options.directory);
-    // The directory lock proves that the process that left SQLite's own lock is dead.
+    // A crash of an earlier release leaves this lock behind. The directory lock proves that its owner is dead.
     await rm(`${file}.lock`, { recursive: true, force: true });
-    database = new sqlite.Database(file);
+    database = new DatabaseSync(file);
     database.exec(PRAGMAS);
     return new SqliteDriver(database, lock, options);
   } catch (cause) {
@@ -54,18 +54,18 @@ export async function openSqlite(options: SqliteOptions): Promise<Driver> {
 
 class SqliteDriver implements Driver {
   readonly kind = 'sqlite';
-  readonly #database: sqlite.Database;
+  readonly #database: DatabaseSync;
   readonly #lock: DirectoryLock;
   readonly #options: SqliteOptions;
   readonly #sql: Sql;
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(database: sqlite.Database, lock: DirectoryLock, options: SqliteOptions) {
+  constructor(database: DatabaseSync, lock: DirectoryLock, options: SqliteOptions) {
     this.#database = database;
     this.#lock = lock;
     this.#options = options;
     this.#sql = {
-      query: async <Row>(text: string, values: readonly SqlValue[] = []) => database.all(text, [...values]) as Row[],
+      query: async <Row>(text: string, values: readonly SqlValue[] = []) => selectRows<Row>(database, text, values),
       insert: async (table, rows) => insertRows(database, table, rows),
     };
   }
@@ -86,7 +86,7 @@ class SqliteDriver implements Driver {
         this.#database.exec('COMMIT');
         return result;
       } finally {
-        if (this.#database.inTransaction) this.#database.exec('ROLLBACK');
+        if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
       }
     });
   }
@@ -129,7 +129,7 @@ class SqliteDriver implements Driver {
   }
 
   #pragma(name: string): number {
-    return Number(this.#database.all(`PRAGMA ${name}`)[0]?.[name]);
+    return Number(selectRows<Record<string, number>>(this.#database, `PRAGMA ${name}`, [])[0]?.[name]);
   }
 
   /**
@@ -143,13 +143,29 @@ class SqliteDriver implements Driver {
   }
 }
 
-function insertRows(database: sqlite.Database, table: string, rows: readonly object[]): void {
+function selectRows<Row>(database: DatabaseSync, text: string, values: readonly SqlValue[]): Row[] {
+  return withStatement(database, text, (statement) => statement.all(...values.map(toParameter)) as Row[]);
+}
+
+function insertRows(database: DatabaseSync, table: string, rows: readonly object[]): void {
   if (rows[0] === undefined) return;
   const columns = Object.keys(rows[0]);
-  const statement = database.prepare(`INSERT INTO ${table} (${columns}) VALUES (${columns.map(() => '?')})`);
+  withStatement(database, `INSERT INTO ${table} (${columns}) VALUES (${columns.map(() => '?')})`, (statement) => {
+    for (const row of rows) statement.run(...Object.values(row).map(toParameter));
+  });
+}
+
+/** Frees the statement and its parameters at once. Early releases of Node.js 26 leave that to the garbage collector. */
+function withStatement<T>(database: DatabaseSync, text: string, use: (statement: StatementSync) => T): T {
+  const statement: StatementSync & Partial<Disposable> = database.prepare(text);
   try {
-    for (const row of rows) statement.run(Object.values(row));
+    return use(statement);
   } finally {
-    statement.finalize();
+    statement[Symbol.dispose]?.();
   }
+}
+
+/** Node.js binds every number as a float, which would change the result of an integer division. */
+function toParameter(value: SqlValue): SQLInputValue {
+  return typeof value === 'number' && Number.isSafeInteger(value) ? BigInt(value) : value;
 }

@@ -10,8 +10,7 @@ export interface TurnEntry {
 }
 
 export type TurnEnd =
-  | { readonly kind: 'succeeded' | 'cancelled' }
-  | { readonly kind: 'failed'; readonly error: unknown };
+  { readonly kind: 'succeeded' | 'cancelled' } | { readonly kind: 'failed'; readonly error: unknown };
 
 interface ChatTurnOptions {
   readonly task: BrowserTask;

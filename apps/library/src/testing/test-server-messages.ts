@@ -6,5 +6,4 @@ export interface TestServerOptions {
 }
 
 export type FromTestServer =
-  | { readonly kind: 'ready'; readonly connect: string }
-  | { readonly kind: 'failed'; readonly message: string };
+  { readonly kind: 'ready'; readonly connect: string } | { readonly kind: 'failed'; readonly message: string };

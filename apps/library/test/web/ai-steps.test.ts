@@ -320,8 +320,8 @@ test("a step and a handler can return the AI SDK's messages", async () => {
     async run(_: null, { step }) {
       const ask = async () =>
         (await streamText({ model: createModel(() => [...say('Hi'), finish()]), prompt: 'Hi' }).response).messages;
-      const messages: ModelMessage[] = await step('ask', ask);
-      const shown: UIMessage[] = await step('show', (): UIMessage[] => []);
+      const messages = (await step('ask', ask)) as ModelMessage[];
+      const shown = (await step('show', (): UIMessage[] => [])) as UIMessage[];
       const value: AsJson<JSONValue> = await step('value', (): JSONValue => [[1]]);
       return { messages, shown, value };
     },
@@ -335,7 +335,12 @@ test('a handler fails if the toolApproval setting of AI SDK 7 has left a call un
   const agent = durableHandler({
     run: async (_: null, context) => {
       // Version 7 calls nothing else of a tool whose approval it requests.
-      await durableTools({ refund }, context).refund.onInputAvailable?.({ input: {}, toolCallId: 'a', messages: [] });
+      await durableTools({ refund }, context).refund.onInputAvailable?.({
+        input: {},
+        toolCallId: 'a',
+        messages: [],
+        context: {},
+      });
       return 'Refunded';
     },
   });

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { codeOf, deferred } from '@reeve/base';
 import { convertToModelMessages, type UIMessage, validateUIMessages } from 'ai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ChatLookup, ChatRequest } from '../../src/ai.ts';
 import { FakeConsole, toRefusal, toTaskId, toToken, toWaits } from './fake-console.ts';
 import { openChat } from './open-chat.ts';
@@ -168,8 +168,9 @@ test.each(INTERRUPTIONS)(
       outcome: fc.constantFrom('cancelled', 'failed'),
     });
     const seed = INTERRUPTIONS.indexOf(interruption);
-    const moments = fc.sample(answers, { seed, numRuns: 1 }).flat().flatMap(toMoments);
-    for (const [seen, { ahead, ...choice }] of fc.sample(choices, { seed, numRuns: moments.length + 1 }).entries())
+    const moments = (await fc.sample(answers, { seed, numRuns: 1 })).flat().flatMap(toMoments);
+    const chosen = await fc.sample(choices, { seed, numRuns: moments.length + 1 });
+    for (const [seen, { ahead, ...choice }] of chosen.entries())
       await check({ moments, seen, written: seen + ahead, interruption, ...choice });
   },
   60_000,

@@ -89,7 +89,7 @@ export class CountsController implements Controller {
     this.#zxid = await this.#readZxid();
     if (this.#isStopped) return;
     const round = state.census.beginRound(clock.now());
-    for (let at = 0; at < round.uncounted.length; ) {
+    for (let at = 0; at < round.uncounted.length;) {
       const count = Math.min(TASKS_PER_READ, countTasksPerRead(client, layout.tasks, layout.statuses));
       const tasks = round.uncounted.slice(at, at + count);
       at += count;

@@ -180,7 +180,7 @@ export class SqlTable implements OutboxTable {
   ): Promise<readonly string[]> {
     const chosen = selection === 'all' ? '' : `AND id IN (${selection.map(this.#quote).join()})`;
     const ids: string[] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const found = await this.#select(
         `seq, id FROM ${this.#rows} WHERE ${IS_INVALID} ${chosen} ${after} ORDER BY seq LIMIT ${this.#driver.targetRowsMax}`,
       );

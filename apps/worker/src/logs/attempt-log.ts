@@ -135,7 +135,7 @@ export class AttemptLog {
   }
 
   async #put(bytes: Buffer): Promise<void> {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const { at, room } = this.#locate(this.#stored + done);
       const length = Math.min(room, bytes.length - done);
       const { bytesWritten } = (await this.#file?.write(bytes, done, length, at)) ?? { bytesWritten: length };

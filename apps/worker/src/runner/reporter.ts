@@ -83,7 +83,7 @@ export class Reporter {
 function writeAll(descriptor: number, text: string): void {
   const bytes = Buffer.from(text);
   try {
-    for (let written = 0; written < bytes.length; ) written += writeSync(descriptor, bytes, written);
+    for (let written = 0; written < bytes.length;) written += writeSync(descriptor, bytes, written);
   } catch (error) {
     // EPIPE means that the worker is gone.
     if (codeOf(error) !== 'EPIPE') throw error;

@@ -112,7 +112,7 @@ export class Connection {
     socket.on('lookup', waitForAnswer);
     socket.on('connect', () => addresses.markTried(socket.remoteAddress ?? ''));
     socket.on(tls === undefined ? 'connect' : 'secureConnect', () => this.#sendHello(settings.hello));
-    socket.on('data', (chunk) => this.#receive(chunk));
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('drain', () => this.#handler.drained());
     socket.on('error', (error) => this.#end(tls === undefined ? messageOf(error) : tlsReason(error)));
     socket.on('end', () => this.#end('the server closed the connection', 'server'));

@@ -241,7 +241,7 @@ test('a response that arrived during an event loop stall does not time out', asy
   const { client, server } = await open({ request: (received, { reply }) => reply(received, { stat }) });
   await client.exists('/a');
   const reading = client.exists('/b', { timeoutMs: 100 });
-  for (const until = Date.now() + 300; Date.now() < until; );
+  for (const until = Date.now() + 300; Date.now() < until;);
   await expect(reading).resolves.toMatchObject({ version: 0 });
   expect(count(server, 'exists')).toBe(2);
 });

@@ -88,7 +88,7 @@ export class ScriptedServer {
     const splitter = new FrameSplitter();
     const reader = new Reader();
     let conversation: Conversation | undefined;
-    socket.on('data', (chunk) =>
+    socket.on('data', (chunk: Buffer) =>
       splitter.push(chunk, (bytes, start, end) => {
         reader.reset(bytes, start, end);
         if (conversation === undefined) conversation = this.#welcome(socket, connectRequest.decode(reader));

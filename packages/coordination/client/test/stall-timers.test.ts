@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { StallDetector, waitPatiently } from '../src/stall-timers.ts';
 
 function holdUp(ms: number): void {
-  for (const until = performance.now() + ms; performance.now() < until; );
+  for (const until = performance.now() + ms; performance.now() < until;);
 }
 
 test('waitPatiently() extends the timeout after a stall', async () => {

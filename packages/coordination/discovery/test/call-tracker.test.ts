@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CallTracker } from '../src/picker/call-tracker.ts';
 
 const backoff = { baseMs: 1_000, factor: 2, ceilingMs: 8_000, jitter: 0 };
@@ -73,9 +73,9 @@ describe('CallTracker', () => {
     ]);
   });
 
-  test('never reports a negative number of calls in flight', () => {
+  test('never reports a negative number of calls in flight', async () => {
     const step = fc.constantFrom('call', 'ok', 'failed', 'unknown', 'forget');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const ledger = new CallTracker();
         for (const [now, what] of steps.entries()) {

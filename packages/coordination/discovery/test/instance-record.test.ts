@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeInstance, encodeInstance } from '../src/instance/instance-record.ts';
 import type { ServiceInstance } from '../src/instance/service-instance.ts';
 import { instanceOf } from './instances.ts';
@@ -26,7 +26,7 @@ describe('instance records', () => {
     });
   });
 
-  test('an instance survives a round trip', () => {
+  test('an instance survives a round trip', async () => {
     const arbitrary: fc.Arbitrary<ServiceInstance> = fc.record({
       service: fc.constant('api'),
       id: fc.constant('i1'),
@@ -42,7 +42,7 @@ describe('instance records', () => {
       uriSpec: fc.option(fc.constantFrom('{scheme}://{address}:{port}/x', 'plain', '{[}{name}{]}'), { nil: undefined }),
       serviceType: fc.constantFrom('DYNAMIC', 'STATIC', 'PERMANENT'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (instance) => {
         expect(decodeInstance(place, encodeInstance(instance))).toEqual({ ok: true, instance });
       }),
@@ -73,8 +73,8 @@ describe('instance records', () => {
     expect(read(text)).toEqual({ ok: false, reason: expect.stringContaining(reason) });
   });
 
-  test('decodeInstance() never throws', () => {
+  test('decodeInstance() never throws', async () => {
     const text = fc.oneof(fc.json(), fc.string());
-    fc.assert(fc.property(text, (some) => expect(typeof read(some).ok).toBe('boolean')));
+    await fc.assert(fc.property(text, (some) => expect(typeof read(some).ok).toBe('boolean')));
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { seededRandom, TEST_SEED } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ConsistentHash } from '../src/policy/consistent-hash.ts';
 import { LeastLoad } from '../src/policy/least-load.ts';
 import { Locality } from '../src/policy/locality.ts';
@@ -32,9 +32,9 @@ const anyCandidates = fc
   .map((all) => all.map(([id, weight, inFlight]) => candidateOf(id, { weight, inFlight })));
 
 describe.each(policyNames)('the policy %s', (name) => {
-  test('picks one of the candidates, or undefined if there are none', () => {
+  test('picks one of the candidates, or undefined if there are none', async () => {
     const query = fc.record({ key: fc.option(fc.string(), { nil: undefined }) });
-    fc.assert(
+    await fc.assert(
       fc.property(anyCandidates, query, (candidates, asked) => {
         const one = policyOf(name).choose(candidates, asked);
         if (candidates.length === 0) expect(one).toBeUndefined();
@@ -57,8 +57,8 @@ describe('round robin', () => {
     expect([1, 2, 3, 4, 5, 6, 7].map(() => chosen(policy, uneven)).join('')).toBe('aabacaa');
   });
 
-  test('picks each instance as often as its weight per round', () => {
-    fc.assert(
+  test('picks each instance as often as its weight per round', async () => {
+    await fc.assert(
       fc.property(anyCandidates, (candidates) => {
         const total = candidates.reduce((sum, { instance }) => sum + instance.weight, 0);
         const expected = Object.fromEntries(candidates.map(({ instance }) => [instance.id, instance.weight]));
@@ -142,8 +142,8 @@ describe('consistent hash', () => {
     new Map(keys.map((key) => [key, chosen(policy, candidates, { key })]));
   const some = (count: number) => Array.from({ length: count }, (_, i) => candidateOf(`instance-${i}`));
 
-  test('routes a key to the same instance regardless of candidate order', () => {
-    fc.assert(
+  test('routes a key to the same instance regardless of candidate order', async () => {
+    await fc.assert(
       fc.property(anyCandidates, fc.string(), (candidates, key) => {
         const one = chosen(new ConsistentHash(), candidates, { key });
         expect(chosen(new ConsistentHash(), [...candidates].reverse(), { key })).toBe(one);
@@ -151,8 +151,8 @@ describe('consistent hash', () => {
     );
   });
 
-  test('moves only the keys of a removed instance', () => {
-    fc.assert(
+  test('moves only the keys of a removed instance', async () => {
+    await fc.assert(
       fc.property(anyCandidates, fc.string(), fc.nat(), (candidates, key, nth) => {
         const one = chosen(new ConsistentHash(), candidates, { key });
         const left = candidates.filter((_, i) => i !== nth % Math.max(1, candidates.length));

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Random } from '@reeve/base';
 import { seededRandom, TEST_SEED } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Contender, type ContenderEvent } from '../src/contenders/contender.ts';
 import { ModelClient, SESSION_MS } from './model/model-client.ts';
 import { ModelService } from './model/model-service.ts';
@@ -271,7 +271,7 @@ describe.each([
       action: fc.constantFrom('join', 'join', 'leave', 'cut', 'cut', 'reconnect', 'close', 'delete'),
       ms: fc.oneof(fc.nat({ max: 40 }), fc.nat({ max: 7_000 })),
     });
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
+    const property = fc.property(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
       service = new ModelService();
       random = seededRandom(seed + 1);
       const participants = Array.from({ length: 4 }, (): Participant => ({ client: createClient(), turns: 0 }));

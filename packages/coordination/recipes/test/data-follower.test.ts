@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { ClientError, type Coordination, type Stat, type Znode } from '@reeve/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DataFollower } from '../src/mirrors/data-follower.ts';
 import { PathSet } from '../src/mirrors/path-set.ts';
 
@@ -127,7 +127,7 @@ const action = fc.oneof(
 
 test('DataFollower emits consistent events and converges on the server state', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(action, { maxLength: 120 }), async (actions) => {
+    fc.property(fc.array(action, { maxLength: 120 }), async (actions) => {
       const wire = new Wire();
       for (const each of actions) {
         if (each.kind === 'write') wire.write(each.path);
@@ -145,28 +145,24 @@ test('DataFollower emits consistent events and converges on the server state', a
 
 test('DataFollower converges when events are lost with a connection', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(action, { maxLength: 60 }),
-      fc.array(action, { maxLength: 60 }),
-      async (first, second) => {
-        const wire = new Wire();
-        const play = async (actions: typeof first) => {
-          for (const each of actions) {
-            if (each.kind === 'write') wire.write(each.path);
-            else if (each.kind === 'serve') wire.serve();
-            else await wire.arrive();
-          }
-        };
-        await play(first);
-        wire.cut();
-        await play(second);
-        await wire.settle();
-        expect(wire.wrong).toEqual([]);
-        expect(wire.listed).toBe(1);
-        expect([...wire.events].sort()).toEqual([...wire.tree.keys()].sort());
-        for (const [path, { data }] of wire.tree) expect(wire.follower.get(path)?.data).toEqual(data);
-      },
-    ),
+    fc.property(fc.array(action, { maxLength: 60 }), fc.array(action, { maxLength: 60 }), async (first, second) => {
+      const wire = new Wire();
+      const play = async (actions: typeof first) => {
+        for (const each of actions) {
+          if (each.kind === 'write') wire.write(each.path);
+          else if (each.kind === 'serve') wire.serve();
+          else await wire.arrive();
+        }
+      };
+      await play(first);
+      wire.cut();
+      await play(second);
+      await wire.settle();
+      expect(wire.wrong).toEqual([]);
+      expect(wire.listed).toBe(1);
+      expect([...wire.events].sort()).toEqual([...wire.tree.keys()].sort());
+      for (const [path, { data }] of wire.tree) expect(wire.follower.get(path)?.data).toEqual(data);
+    }),
     {
       numRuns: 300,
       examples: [[[write('/r'), { kind: 'arrive' }, { kind: 'serve' }, write('/r')], []]],

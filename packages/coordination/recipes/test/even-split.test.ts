@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { evenSplit } from '../src/membership/even-split.ts';
 
 const names = fc.uniqueArray(fc.string({ minLength: 1 }), { maxLength: 60 });
@@ -8,8 +8,8 @@ const members = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxL
 const ownersIn = (split: ReadonlyMap<string, readonly string[]>) =>
   new Map([...split].flatMap(([member, owned]) => owned.map((name) => [name, member] as const)));
 
-test('evenSplit() assigns each name once, with counts that differ by at most one', () => {
-  fc.assert(
+test('evenSplit() assigns each name once, with counts that differ by at most one', async () => {
+  await fc.assert(
     fc.property(names, members, (given, living) => {
       const split = evenSplit(given, living);
       expect([...split.values()].flat().sort()).toEqual([...given].sort());
@@ -19,8 +19,8 @@ test('evenSplit() assigns each name once, with counts that differ by at most one
   );
 });
 
-test('evenSplit() does not depend on input order', () => {
-  fc.assert(
+test('evenSplit() does not depend on input order', async () => {
+  await fc.assert(
     fc.property(names, members, (given, living) => {
       const sorted = (split: ReadonlyMap<string, readonly string[]>) =>
         [...split].map(([member, owned]) => [member, [...owned].sort()]).sort();

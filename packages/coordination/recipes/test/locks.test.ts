@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import type { Random } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { seededRandom } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Lease, MultiLock, Mutex, ReadWriteLock, Semaphore, type WaitOptions } from '../src/index.ts';
 import { ModelClient } from './model/model-client.ts';
 import { ModelService } from './model/model-service.ts';
@@ -156,7 +156,7 @@ const script = fc.array(
 
 describe.each(Object.entries(scenarios))('%s', (_, { requests, allowed }) => {
   test('stays safe under any order of disconnects, expiries and aborts, and leaves no znodes or watches', async () => {
-    const property = fc.asyncProperty(script, fc.nat(), async (steps, seed) => {
+    const property = fc.property(script, fc.nat(), async (steps, seed) => {
       service = new ModelService();
       random = seededRandom(seed + 1);
       const participants = requests.map((request) => new Participant(request, () => new ModelClient(service, random)));

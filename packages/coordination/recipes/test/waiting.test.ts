@@ -29,6 +29,6 @@ test('an abort without a timeout is reported as aborted', () => {
 test('a result that arrived during an event loop stall does not time out', async () => {
   const wanted = toAbortSignal({ timeoutMs: 50 });
   const work = new Promise<void>((resolve) => setTimeout(() => setTimeout(resolve, 10), 20));
-  for (const until = Date.now() + 300; Date.now() < until; );
+  for (const until = Date.now() + 300; Date.now() < until;);
   await expect(raceWithAbort(wanted, '/w', work)).resolves.toBeUndefined();
 });

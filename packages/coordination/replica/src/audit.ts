@@ -13,12 +13,7 @@ import type { Forwarded, Proposal } from './connection.ts';
 
 /** Audited operations, named as in ZooKeeper's AuditConstants. */
 export type AuditedOperation =
-  | 'create'
-  | 'delete'
-  | 'setData'
-  | 'setAcl'
-  | 'multiOperation'
-  | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
+  'create' | 'delete' | 'setData' | 'setAcl' | 'multiOperation' | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
 
 /** An audit record of a successful or rejected change. */
 export interface AuditNote {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { type Entry, Replica } from '@reeve/replica';
 import { CREATE_FLAGS, OPEN_ACL, type OpName, opName, type RequestOf } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Arrival, TestClient } from './test-client.ts';
 import { TestReplica, type Turn, testOptions } from './test-replica.ts';
 
@@ -118,8 +118,8 @@ function bytesOf(replica: Replica): string {
 const history = fc.array(happening, { maxLength: 80 });
 
 describe('under random events', () => {
-  test('each request is answered at most once, in order, and nothing throws', () => {
-    fc.assert(
+  test('each request is answered at most once, in order, and nothing throws', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const chaos = new Chaos();
         for (const what of happenings) chaos.play(what);
@@ -138,8 +138,8 @@ describe('under random events', () => {
     );
   });
 
-  test('a connection that stays open gets a reply to every request', () => {
-    fc.assert(
+  test('a connection that stays open gets a reply to every request', async () => {
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
         const world = new TestReplica();
         const requester = world.connect();
@@ -151,8 +151,8 @@ describe('under random events', () => {
     );
   });
 
-  test('a restart from the log restores the same state', () => {
-    fc.assert(
+  test('a restart from the log restores the same state', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const chaos = new Chaos();
         for (const what of happenings) chaos.play(what);
@@ -166,8 +166,8 @@ describe('under random events', () => {
     );
   });
 
-  test('a restart from a fuzzy snapshot and the later log restores the same state', () => {
-    fc.assert(
+  test('a restart from a fuzzy snapshot and the later log restores the same state', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const chaos = new Chaos();
         for (const what of happenings) chaos.play(what);
@@ -187,8 +187,8 @@ describe('under random events', () => {
     );
   });
 
-  test('the same events produce the same bytes', () => {
-    fc.assert(
+  test('the same events produce the same bytes', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const runs = [new Chaos(), new Chaos()].map((chaos) => {
           for (const what of happenings) chaos.play(what);
@@ -202,8 +202,8 @@ describe('under random events', () => {
 });
 
 describe('arbitrary bytes', () => {
-  test('as a request get a reply or close the connection', () => {
-    fc.assert(
+  test('as a request get a reply or close the connection', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const world = new TestReplica();
         const requester = world.connect();
@@ -216,7 +216,7 @@ describe('arbitrary bytes', () => {
     );
   });
 
-  test('as a request body do not affect other clients', () => {
+  test('as a request body do not affect other clients', async () => {
     const ops: OpName[] = [
       'create',
       'multi',
@@ -228,7 +228,7 @@ describe('arbitrary bytes', () => {
       'addWatch',
       'sasl',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...ops), fc.uint8Array({ maxLength: 60 }), (op, body) => {
         const world = new TestReplica();
         const requester = world.connect();
@@ -240,8 +240,8 @@ describe('arbitrary bytes', () => {
     );
   });
 
-  test('as a connect request do not affect other clients', () => {
-    fc.assert(
+  test('as a connect request do not affect other clients', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const world = new TestReplica();
         world.frame(world.open(), Buffer.from(bytes));

@@ -93,7 +93,7 @@ export class TestClient {
   /** Decodes the server's output. */
   read(bytes: Buffer): Arrival[] {
     const arrivals: Arrival[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 4 + bytes.readInt32BE(at);
       arrivals.push(this.#arrival(reader.reset(bytes, at + 4, end)));
       at = end;

@@ -195,7 +195,7 @@ export class TestEnsemble {
   }
 
   #hand(member: TestMember, link: LinkId, bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 4 + bytes.readInt32BE(at);
       const other = member.links.get(link);
       if (other === undefined) return;

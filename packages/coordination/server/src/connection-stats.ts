@@ -58,7 +58,7 @@ export class ConnectionStats {
   recordResponses(bytes: Buffer): void {
     let last = 0;
     let frames = 0;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = bytes.readInt32BE(at);
       if (bytes.readInt32BE(at + FRAME_HEAD_BYTES) !== SPECIAL_XIDS.notification) this.#responses += 1;
       this.#totals.replied(length);

@@ -161,7 +161,7 @@ describe.each(Object.entries(damages))('%s', (what, damage) => {
     async (ending) => {
       const random = seededRandom(TEST_SEED);
       const counts = { recovered: 0, shortened: 0, refused: 0 };
-      for (let round = 0; round < damageRounds; ) {
+      for (let round = 0; round < damageRounds;) {
         const before = await past(ending, random);
         for (let copy = 0; copy < COPIES_OF_EACH && round < damageRounds; copy += 1, round += 1) {
           const directory = copied(before.directory);

@@ -66,7 +66,7 @@ export class FuzzClient {
 
 function* pieces(bytes: Buffer, random: () => number): Generator<Buffer> {
   const most = random() < 0.3 ? 20 : 20_000;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 1 + Math.floor(random() * most);
     yield bytes.subarray(at, end);
     at = end;

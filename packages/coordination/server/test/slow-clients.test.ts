@@ -51,7 +51,7 @@ function passTime(bytes: number): void {
 
 /** Lets time pass while the link is idle. */
 async function idle(ms: number): Promise<void> {
-  for (const end = Date.now() + ms; Date.now() < end; ) {
+  for (const end = Date.now() + ms; Date.now() < end;) {
     hasMoved = false;
     for (let turn = 0; turn < 3; turn += 1) await new Promise(setImmediate);
     if (!hasMoved) jest.advanceTimersByTime(25);

@@ -4,7 +4,7 @@ import { Outbox } from '@reeve/replica';
 import { eventually, seededRandom, slowSocketPair, TEST_SEED } from '@reeve/testkit';
 import type { Writer } from '@reeve/wire';
 import { REVISIONS, type ZabEvent } from '@reeve/zab';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Checksums, type Framing, NO_CHECKSUMS } from '../src/peers/checksums.ts';
 import { Links } from '../src/peers/links.ts';
 import { RateLimitedLog } from '../src/rate-limited-log.ts';
@@ -75,7 +75,7 @@ const seeds = fc.noShrink(fc.nat());
 
 describe('a link over a slow socket', () => {
   test.each(Object.entries(REVISIONS))('delivers messages and snapshots intact in revision %s', async (_, revision) => {
-    const property = fc.asyncProperty(seeds, async (seed) => {
+    const property = fc.property(seeds, async (seed) => {
       const random = seededRandom(seed);
       const { leader, learner } = link(random, revision, 100_000);
       const [down, up]: [Buffer[], Buffer[]] = [[], []];
@@ -100,7 +100,7 @@ describe('a link over a slow socket', () => {
 
   test('closes at a flipped bit, and delivers no corrupt message', async () => {
     const offsets = fc.oneof(fc.nat(12), fc.nat(70_000));
-    const property = fc.asyncProperty(seeds, offsets, fc.nat(7), async (seed, flipped, bit) => {
+    const property = fc.property(seeds, offsets, fc.nat(7), async (seed, flipped, bit) => {
       const random = seededRandom(seed);
       const { leader, learner, leaderSocket } = link(random, REVISIONS.verified, 50_000);
       leaderSocket.tamper = (bytes, offset) => {

@@ -207,7 +207,7 @@ function nextBatch(bytes: Buffer, from: number, nonce: number): number | undefin
 
 /** Disks write whole sectors, so an all-zero sector was never written. */
 function hasZeroSector(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const sectorEnd = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
     if (isZero(bytes, at, sectorEnd)) return true;
     at = sectorEnd;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry } from '../src/batch.ts';
 import { segmentHeaderBytes } from '../src/segment.ts';
 import { DIRECTORY, type Opened, opened, settingsOf } from './fixtures.ts';
@@ -54,7 +54,7 @@ describe('a crash', () => {
   test('at any byte, by power cut or kill, loses nothing acknowledged and invents nothing', async () => {
     const cut = fc.integer({ min: 1, max: 12_000 });
     await fc.assert(
-      fc.asyncProperty(steps, cut, async (todo, bytesUntilPowerCut) => {
+      fc.property(steps, cut, async (todo, bytesUntilPowerCut) => {
         const disk = new MemoryDisk();
         disk.bytesUntilPowerCut = bytesUntilPowerCut;
         const { appended, acknowledged } = await perform(disk, todo);
@@ -72,7 +72,7 @@ describe('a crash', () => {
   test('that persisted only some sectors of the last write is not treated as corruption', async () => {
     const sectors = fc.array(fc.boolean(), { minLength: 24, maxLength: 24 });
     await fc.assert(
-      fc.asyncProperty(steps, fc.string({ minLength: 600, maxLength: 6000 }), sectors, async (todo, last, kept) => {
+      fc.property(steps, fc.string({ minLength: 600, maxLength: 6000 }), sectors, async (todo, last, kept) => {
         const disk = new MemoryDisk();
         const { appended } = await perform(disk, todo);
         const before = sizes(disk);
@@ -96,7 +96,7 @@ test('does not resurrect an empty segment that recovery deleted', async () => {
 describe('a corrupted byte', () => {
   test('at any position fails recovery with a coded error, or loses at most the last write', async () => {
     await fc.assert(
-      fc.asyncProperty(steps, fc.nat(), fc.integer({ min: 1, max: 255 }), async (todo, location, change) => {
+      fc.property(steps, fc.nat(), fc.integer({ min: 1, max: 255 }), async (todo, location, change) => {
         const disk = new MemoryDisk();
         const { appended } = await perform(disk, todo);
         corrupt(disk, location, change);

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readEpochs, writeEpochs } from '../src/epochs.ts';
 import { MemoryEpochDisk } from './memory-epoch-disk.ts';
 
@@ -46,7 +46,7 @@ describe('the epochs of a member', () => {
     expect(readEpochs('/data', disk.afterPowerCut())).toEqual(second);
   });
 
-  test('are rejected if a byte is changed, removed or added', () => {
+  test('are rejected if a byte is changed, removed or added', async () => {
     const text = written().files.get(FILE) ?? '';
     const location = fc.nat({ max: text.length - 1 });
     const changes = fc.oneof(
@@ -57,7 +57,7 @@ describe('the epochs of a member', () => {
       location.map((length) => text.slice(0, length)),
       fc.string({ minLength: 1 }).map((more) => text + more),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (changed) => {
         const disk = new MemoryEpochDisk();
         disk.files.set(FILE, changed);

@@ -1,6 +1,6 @@
 import { test } from '@jest/globals';
 import { codeOf, invariant } from '@reeve/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry } from '../src/batch.ts';
 import { type Opened, opened, settingsOf } from './fixtures.ts';
 import { MemoryDisk } from './memory-disk.ts';
@@ -221,7 +221,7 @@ function texts(content: readonly Remembered[]): string {
 
 test('the storage matches its model under random appends, truncations, installations and crashes', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (todo) => {
+    fc.property(steps, async (todo) => {
       const history = new History();
       await history.begin();
       for (const step of todo) await history.step(step);

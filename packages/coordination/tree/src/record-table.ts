@@ -55,7 +55,7 @@ export class RecordTable {
   #grow(): void {
     const larger = emptyBuckets(this.#buckets.length * 4);
     for (const first of this.#buckets) {
-      for (let at = first; at !== undefined; ) {
+      for (let at = first; at !== undefined;) {
         const { next } = at;
         push(larger, at);
         at = next;

@@ -138,7 +138,7 @@ export class Watches {
 
   /** Removes up to `pairsMax` watches of closed connections. */
   sweep(pairsMax: number): void {
-    for (let left = pairsMax; left > 0; ) {
+    for (let left = pairsMax; left > 0;) {
       const closed = this.#closedWatchers.at(-1);
       if (closed === undefined) return;
       const next = closed.paths.next();

@@ -1,5 +1,5 @@
 import { CREATE_FLAGS, OPEN_ACL, type SessionId } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { only, sessionNumber, type Write } from './requests.ts';
 
 /** Few paths, so that requests conflict. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Span } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openList } from '../src/access-list.ts';
 import { addChild } from '../src/store/paths.ts';
 import { ROOT, type ZnodeId, ZnodeStore } from '../src/store/znode-store.ts';
@@ -65,12 +65,12 @@ describe('evacuation', () => {
     expect(checked.findDamaged()).toEqual([]);
   });
 
-  test('keeps all data when writes interleave with it', () => {
+  test('keeps all data when writes interleave with it', async () => {
     const step = fc.record({
       do: fc.constantFrom('fill', 'fill', 'thin', 'replace', 'begin', 'move'),
       length: fc.integer({ min: 4000, max: 70_000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), (steps) => {
         const checked = new CheckedStore();
         const { store } = checked;

@@ -1,7 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { SnapshotLoader, Tree, takeSnapshot, type Znode } from '@reeve/tree';
 import { type SessionId, Span } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readOnlyList } from '../src/access-list.ts';
 import { ZnodeStore } from '../src/store/znode-store.ts';
 import { anyWrite, type Step, step } from './arbitrary.ts';
@@ -45,8 +45,8 @@ function damageMemory(tree: Tree): void {
 }
 
 describe('TreeDigest', () => {
-  test('describes the tree at its zxid, whatever changes while it is computed', () => {
-    fc.assert(
+  test('describes the tree at its zxid, whatever changes while it is computed', async () => {
+    await fc.assert(
       fc.property(steps, steps, fc.array(fc.nat({ max: 5 }), { maxLength: 40 }), (before, during, pace) => {
         const bench = new Workbench();
         for (const what of before) play(bench, what);
@@ -76,9 +76,9 @@ describe('TreeDigest', () => {
     expect(running.advance(Number.POSITIVE_INFINITY)).toBe(expected);
   });
 
-  test('changes with any one bit of the data', () => {
+  test('changes with any one bit of the data', async () => {
     const length = fc.oneof(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 60_000, max: 70_000 }));
-    fc.assert(
+    await fc.assert(
       fc.property(length, fc.nat(), (bytes, bit) => {
         const flipped = Buffer.alloc(bytes, 'x');
         flipped[(bit >>> 3) % bytes] = 0x78 ^ (1 << (bit & 7));
@@ -93,8 +93,8 @@ describe('TreeDigest', () => {
     expect(digestOf(copyOf(tree))).not.toBe(digestOf(tree));
   });
 
-  test('tells damaged memory from any sequence of writes', () => {
-    fc.assert(
+  test('tells damaged memory from any sequence of writes', async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const bench = new Workbench();
         for (const what of all) play(bench, what);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Tree } from '@reeve/tree';
 import { CREATE_FLAGS, childPath, NO_SESSION, OPEN_ACL, PERMISSIONS } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { modelledWrite, type Step, step } from './arbitrary.ts';
 import { NaiveTree } from './naive-tree.ts';
 import { create, only, outcome, remove, sessionNumber, setAcl, setData, Workbench, type Write } from './requests.ts';
@@ -42,8 +42,8 @@ function modelled(model: NaiveTree): object {
 }
 
 describe('Tree', () => {
-  test('matches a naive model however far prepare runs ahead of apply', () => {
-    fc.assert(
+  test('matches a naive model however far prepare runs ahead of apply', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const bench = new Workbench();
         const model = new NaiveTree();
@@ -58,8 +58,8 @@ describe('Tree', () => {
     );
   });
 
-  test('leaves the overlay empty once everything is applied', () => {
-    fc.assert(
+  test('leaves the overlay empty once everything is applied', async () => {
+    await fc.assert(
       fc.property(history, (happenings) => {
         const bench = new Workbench();
         const model = new NaiveTree();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { NO_SESSION } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openList } from '../src/access-list.ts';
 import { PendingByPath } from '../src/pending-by-path.ts';
 import { PendingZnode } from '../src/pending-znode.ts';
@@ -8,9 +8,9 @@ import { PendingZnode } from '../src/pending-znode.ts';
 const born = { acl: openList, lifetime: 'persistent', owner: NO_SESSION } as const;
 
 describe('PendingByPath', () => {
-  test('behaves like a Map', () => {
+  test('behaves like a Map', async () => {
     const step = fc.record({ kind: fc.constantFrom('add', 'add', 'remove'), number: fc.nat({ max: 400 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 300, maxLength: 1000 }), (steps) => {
         const pending = new PendingByPath();
         const expected = new Map<string, PendingZnode>();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { Pending, prepare, type QuotaExcess, QuotaGuard, type Tree } from '@reeve/tree';
 import { CREATE_FLAGS, childPath } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyWrite, step } from './arbitrary.ts';
 import { anybody, create, outcome, remove, rules, sessionNumber, setData, Workbench, type Write } from './requests.ts';
 
@@ -111,8 +111,8 @@ describe('quota', () => {
     expect(enforce(bench, create('/q/a/c')).outcome).toBe('quota_exceeded');
   });
 
-  test('matches the tree after any history', () => {
-    fc.assert(
+  test('matches the tree after any history', async () => {
+    await fc.assert(
       fc.property(fc.array(step(anyWrite), { maxLength: 60 }), (history) => {
         const bench = new Workbench();
         for (const root of ['/a', '/a/x', '/b']) setQuota(bench, root, '');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentPaths } from '../src/store/recent-paths.ts';
 
 /** Some share a slot, because only the last characters are hashed. */
@@ -7,8 +7,8 @@ const paths = fc.constantFrom('/a', '/b', '/a/0000000001', '/b/0000000001', '/b/
 const deed = fc.record({ what: fc.constantFrom('note', 'forget', 'clear'), path: paths, id: fc.integer({ min: 1 }) });
 
 describe('RecentPaths', () => {
-  test('returns the last cached id or a miss', () => {
-    fc.assert(
+  test('returns the last cached id or a miss', async () => {
+    await fc.assert(
       fc.property(fc.array(deed, { maxLength: 60 }), (deeds) => {
         const recent = new RecentPaths();
         const all = new Map<string, number>();

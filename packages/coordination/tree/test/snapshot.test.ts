@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { SnapshotLoader, Tree, takeSnapshot } from '@reeve/tree';
 import { Writer } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyWrite, type Step, step } from './arbitrary.ts';
 import { contents, create, replay, setData, Workbench } from './requests.ts';
 
@@ -29,8 +29,8 @@ function load(slices: Iterable<Buffer>): Tree {
 }
 
 describe('snapshot', () => {
-  test('of an idle tree contains all of it', () => {
-    fc.assert(
+  test('of an idle tree contains all of it', async () => {
+    await fc.assert(
       fc.property(happenings(40), (history) => {
         const bench = new Workbench();
         for (const what of history) play(bench, what);
@@ -52,8 +52,8 @@ describe('snapshot', () => {
     expect([...(loaded.get('/p')?.childNames() ?? [])]).toEqual(['b', 'c', 'd']);
   });
 
-  test('of a changing tree matches that tree after the log is replayed', () => {
-    fc.assert(
+  test('of a changing tree matches that tree after the log is replayed', async () => {
+    await fc.assert(
       fc.property(
         happenings(30),
         happenings(30),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Span } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openList, readOnlyList } from '../src/access-list.ts';
 import { OctetHeap } from '../src/store/octet-heap.ts';
 import { addChild, buildPath, findChild, findParent } from '../src/store/paths.ts';
@@ -26,9 +26,9 @@ const blockLength = fc.oneof(
 );
 
 describe('OctetHeap', () => {
-  test('never hands out overlapping blocks', () => {
+  test('never hands out overlapping blocks', async () => {
     const step = fc.record({ length: blockLength, gone: fc.nat({ max: 20 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const heap = new OctetHeap();
         const blocks: { address: number; length: number; mark: number }[] = [];

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { decodeTxn, encodeTxn, openList, Tree, type Txn } from '@reeve/tree';
 import { Reader, Span, WireError, Writer } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyWrite, step } from './arbitrary.ts';
 import { contents, replay, sessionNumber, Workbench } from './requests.ts';
 
@@ -56,10 +56,10 @@ describe('transaction codec', () => {
     expect(() => decodeTxn(new Reader().reset(bytes))).toThrow(/format 2/);
   });
 
-  test('throws only WireError on arbitrary bytes', () => {
+  test('throws only WireError on arbitrary bytes', async () => {
     const head = Buffer.alloc(24);
     head.writeInt32BE(1, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 11 }), fc.uint8Array({ maxLength: 60 }), (kind, rest) => {
         const bytes = Buffer.concat([head, Buffer.from([0, 0, 0, kind]), rest]);
         try {
@@ -71,8 +71,8 @@ describe('transaction codec', () => {
     );
   });
 
-  test('replaying a log any number of times yields the same tree', () => {
-    fc.assert(
+  test('replaying a log any number of times yields the same tree', async () => {
+    await fc.assert(
       fc.property(fc.array(step(anyWrite), { maxLength: 50 }), fc.nat(), (history, seed) => {
         const bench = new Workbench();
         for (const what of history) {
@@ -88,8 +88,8 @@ describe('transaction codec', () => {
     );
   });
 
-  test('applying a transaction twice is idempotent', () => {
-    fc.assert(
+  test('applying a transaction twice is idempotent', async () => {
+    await fc.assert(
       fc.property(fc.array(step(anyWrite), { maxLength: 50 }), (history) => {
         const bench = new Workbench();
         for (const what of history) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type ChangeType, Watches, type WatchKind } from '@reeve/tree';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 type Arming = 'data' | 'children' | 'persistent' | 'persistent_recursive';
 
@@ -172,8 +172,8 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('leave' as const), watcher }),
 );
 
-test('Watches matches a naive list model', () => {
-  fc.assert(
+test('Watches matches a naive list model', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const watches = new Watches();
       const naive = new NaiveWatches();

@@ -58,7 +58,7 @@ export function saslDirectives(message: Buffer): ReadonlyMap<string, string> | u
   if (message.length > SASL_MESSAGE_BYTES_MAX) return undefined;
   const text = message.toString('latin1');
   const directives = new Map<string, string>();
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     DIRECTIVE.lastIndex = at;
     const match = DIRECTIVE.exec(text);
     if (match === null) return undefined;

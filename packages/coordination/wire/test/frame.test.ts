@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { FrameSplitter, Writer } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 function framed(bodies: readonly Uint8Array[]): Buffer {
   const writer = new Writer(16);
@@ -22,8 +22,8 @@ function split(chunks: readonly Uint8Array[], bytesMax?: number): string[] {
 }
 
 describe('FrameSplitter', () => {
-  test('yields the same frames for any chunking', () => {
-    fc.assert(
+  test('yields the same frames for any chunking', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 40 }),

@@ -16,7 +16,7 @@ import {
   vector,
   Writer,
 } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 function encode<T>(codec: Codec<T>, value: T): Buffer {
   const writer = new Writer(4);
@@ -46,7 +46,7 @@ describe('jute primitives', () => {
     expect(roundTrip(codec, value as never)).toEqual(value);
   });
 
-  test('every value survives a round trip', () => {
+  test('every value survives a round trip', async () => {
     const everything = record({ i: int, l: long, b: bool, s: ustring, d: buffer, v: vector(ustring) });
     const value = fc.record({
       i: fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }),
@@ -56,13 +56,13 @@ describe('jute primitives', () => {
       d: fc.option(fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes))),
       v: fc.array(fc.string({ maxLength: 60 }), { maxLength: 5 }),
     });
-    fc.assert(fc.property(value, (it) => expect(roundTrip(everything, it)).toEqual(it)));
+    await fc.assert(fc.property(value, (it) => expect(roundTrip(everything, it)).toEqual(it)));
   });
 
-  test('request data is decoded as a span, whether it was encoded from a buffer or a span', () => {
+  test('request data is decoded as a span, whether it was encoded from a buffer or a span', async () => {
     const { request } = ops.setData;
     const bytes = fc.option(fc.uint8Array({ maxLength: 300 }).map((it) => Buffer.from(it)));
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (data) => {
         const read = roundTrip(request, { path: '/a', data, version: -1 });
         expect(read.data instanceof Span ? read.data.octets() : read.data).toEqual(data?.toString('latin1') ?? null);
@@ -71,9 +71,9 @@ describe('jute primitives', () => {
     );
   });
 
-  test('every session id survives a round trip', () => {
+  test('every session id survives a round trip', async () => {
     const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((n) => n.toString(16).padStart(16, '0') as SessionId);
-    fc.assert(fc.property(id, (it) => expect(roundTrip(sessionId, it)).toBe(it)));
+    await fc.assert(fc.property(id, (it) => expect(roundTrip(sessionId, it)).toBe(it)));
   });
 });
 
@@ -98,9 +98,9 @@ describe('Reader', () => {
 });
 
 describe('Writer', () => {
-  test('take() returns bytes that later writes leave alone, at any size and capacity', () => {
+  test('take() returns bytes that later writes leave alone, at any size and capacity', async () => {
     const size = fc.oneof(fc.nat(40), fc.nat(5_000), fc.constant(1_100_000));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5_000 }), fc.array(size, { maxLength: 8 }), (capacity, sizes) => {
         const writer = new Writer(capacity);
         const taken = sizes.map((bytes, index) => {

@@ -7,7 +7,7 @@ import {
   validatePath,
   validateSequentialPath,
 } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 describe('validatePath()', () => {
   test.each(['/', '/a', '/a/b.c', '/...', '/.a', '/a..', '/ä/日本', '/a b'])('%s is valid', (path) => {
@@ -30,10 +30,10 @@ describe('validatePath()', () => {
     expect(validatePath(path)).toBe(fault);
   });
 
-  test('agrees with validateLastSegment() if the parent is valid', () => {
+  test('agrees with validateLastSegment() if the parent is valid', async () => {
     const name = fc.string({ unit: fc.constantFrom('a', '.', '\u0000', '\ud800', 'ä'), maxLength: 3 });
     const parent = fc.constantFrom('', '/', '/a', '/a/..b');
-    fc.assert(
+    await fc.assert(
       fc.property(parent, name, (above, below) => {
         const path = `${above}/${below}`;
         expect(validateLastSegment(path) === undefined).toBe(validatePath(path) === undefined);

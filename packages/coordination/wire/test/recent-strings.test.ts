@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentStrings } from '../src/recent-strings.ts';
 
 const paths = fc.constantFrom(
@@ -16,8 +16,8 @@ const octets = fc.oneof(
 );
 
 describe('RecentStrings', () => {
-  test('matches native UTF-8 decoding, whatever is cached', () => {
-    fc.assert(
+  test('matches native UTF-8 decoding, whatever is cached', async () => {
+    await fc.assert(
       fc.property(fc.array(octets, { maxLength: 40 }), (asked) => {
         const strings = new RecentStrings();
         for (const bytes of [...asked, ...asked, ...asked]) {

@@ -15,7 +15,7 @@ import {
   Writer,
   watchEvent,
 } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 interface Recorded {
   readonly name: string;
@@ -127,9 +127,9 @@ describe('frames recorded from real peers', () => {
     }
   });
 
-  test('yield a coded error or a valid value when any byte is changed', () => {
+  test('yield a coded error or a valid value when any byte is changed', async () => {
     const frame = fc.constantFrom(...whole);
-    fc.assert(
+    await fc.assert(
       fc.property(frame, fc.nat(), fc.integer({ min: 1, max: 255 }), (it, at, change) => {
         const bytes = Buffer.from(it.hex, 'hex');
         const offset = at % bytes.length;
@@ -151,8 +151,8 @@ test('are rejected with a coded error if they were malformed on purpose', () => 
   for (const frame of refused) expect(() => decodeRequest(Buffer.from(frame.hex, 'hex'))).toThrow(WireError);
 });
 
-test('random bytes yield a coded error or a valid value', () => {
-  fc.assert(
+test('random bytes yield a coded error or a valid value', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.values(ops)), fc.uint8Array({ maxLength: 200 }), (row, bytes) => {
       expectCoded(() => row.request.decode(new Reader().reset(Buffer.from(bytes))));
       expectCoded(() => row.reply.decode(new Reader().reset(Buffer.from(bytes))));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Acl, aclList, type Codec, Reader, recurringAcl, WireError, Writer } from '../src/index.ts';
 
 const identities = fc.record({ scheme: fc.constantFrom('world', 'digest', 'x509'), id: fc.string({ unit: 'binary' }) });
@@ -27,8 +27,8 @@ function listOf(id: string): Acl[] {
 }
 
 describe('recurringAcl', () => {
-  test('decodes like aclList, whatever is cached, also with a changed byte or a missing end', () => {
-    fc.assert(
+  test('decodes like aclList, whatever is cached, also with a changed byte or a missing end', async () => {
+    await fc.assert(
       fc.property(lists, fc.nat(), fc.nat(255), (list, at, byte) => {
         const whole = Buffer.concat([encode(aclList, list), Buffer.from('rest')]);
         const changed = Buffer.from(whole).fill(byte, at % whole.length, (at % whole.length) + 1);

@@ -420,7 +420,7 @@ export class TestNetwork {
 
 function framesOf(bytes: Buffer): InFlight[] {
   const frames: InFlight[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 4 + bytes.readInt32BE(at);
     frames.push({ kind: 'frame', bytes: Buffer.from(bytes.subarray(at, end)) });
     at = end;

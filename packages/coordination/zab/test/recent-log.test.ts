@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Reader } from '@reeve/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../src/host.ts';
 import { RecentLog } from '../src/recent-log.ts';
 
@@ -105,8 +105,8 @@ class Model {
 }
 
 describe('RecentLog', () => {
-  test('retains the right entries as it wraps around and grows', () => {
-    fc.assert(
+  test('retains the right entries as it wraps around and grows', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 8, maxLength: 24 }), (changes) => {
         const model = new Model();
         for (const one of changes) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { invariant } from '@reeve/base';
 import type { EnsembleMember, MemberId } from '@reeve/zab';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type TestMember, TestNetwork } from './network.ts';
 import { type HostObserver, type TestHost, zxidText } from './test-host.ts';
 
@@ -182,14 +182,14 @@ describe('Zab safety under message loss, delay, partitions and crashes', () => {
     [1, 1],
   ])(
     '%i participants and %i observers commit one order, lose nothing and find a leader again',
-    (participants, observers) => {
-      fc.assert(
+    async (participants, observers) => {
+      await fc.assert(
         fc.property(fc.array(step, { minLength: 40, maxLength: 160, size: 'max' }), (happenings) => {
           const trial = new Trial(participants, observers);
           for (const what of happenings) trial.play(what);
           trial.conclude();
         }),
-        { numRuns: runs, interruptAfterTimeLimit: 60_000 },
+        { numRuns: runs, plugins: [fc.interruptAfterTimeLimit(60_000)] },
       );
     },
     120_000,

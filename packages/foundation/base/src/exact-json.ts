@@ -3,8 +3,7 @@ import { jsonProblem } from './secrets.ts';
 
 /** The parsed value, or a problem phrased to follow the name of the input. */
 export type JsonReading =
-  | { readonly value: unknown }
-  | { readonly problem: string; readonly kind: 'syntax' | 'changed' | 'nested' };
+  { readonly value: unknown } | { readonly problem: string; readonly kind: 'syntax' | 'changed' | 'nested' };
 
 /** Matches numbers that may lose precision: more than 15 digits, or an exponent. */
 const SUSPICIOUS = /[\d.]{16}|\d[eE]/;

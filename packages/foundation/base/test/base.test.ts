@@ -9,7 +9,7 @@ import {
   invariant,
   messageOf,
 } from '@reeve/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 describe('BoundedQueue', () => {
   test('is FIFO and rejects items beyond its limit', () => {
@@ -18,13 +18,13 @@ describe('BoundedQueue', () => {
     expect([queue.peek(), queue.take(), queue.take(), queue.take()]).toEqual([1, 1, 2, undefined]);
   });
 
-  test('matches an array under any sequence of offers and takes', () => {
+  test('matches an array under any sequence of offers and takes', async () => {
     const anyStep = fc.oneof(
       { arbitrary: fc.integer(), weight: 20 },
       { arbitrary: fc.constantFrom('take', 'takeLast', 'toArray'), weight: 15 },
       { arbitrary: fc.constant('takeAll'), weight: 1 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 500, size: 'max' }), (steps) => {
         const queue = new BoundedQueue<number>(20);
         const model: number[] = [];
@@ -85,7 +85,7 @@ describe('eachLimited', () => {
   test('processes every element once, in order, within the concurrency limit', async () => {
     const lengths = fc.record({ count: fc.nat({ max: 40 }), inFlightMax: fc.integer({ min: 1, max: 9 }) });
     await fc.assert(
-      fc.asyncProperty(lengths, async ({ count, inFlightMax }) => {
+      fc.property(lengths, async ({ count, inFlightMax }) => {
         const elements = Array.from({ length: count }, (_, i) => i);
         const begun: number[] = [];
         let [running, most] = [0, 0];

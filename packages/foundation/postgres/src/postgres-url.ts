@@ -120,10 +120,9 @@ function toTlsOptions(parameters: Parameters, mode: string, host: string): tls.C
   };
 }
 
-/** Before 22.15, Node.js cannot read the system's store, and uses its own list with `NODE_EXTRA_CA_CERTS`. */
-function listSystemAuthorities(): string[] | undefined {
-  const { getCACertificates: list } = tls as { getCACertificates?: (store: 'default' | 'system') => string[] };
-  return list && [...list('default'), ...list('system')];
+/** The default list has the authorities of Node.js and of `NODE_EXTRA_CA_CERTS`. */
+function listSystemAuthorities(): string[] {
+  return [...tls.getCACertificates('default'), ...tls.getCACertificates('system')];
 }
 
 function invalidUrl(reason: string, advice: string): PostgresError {

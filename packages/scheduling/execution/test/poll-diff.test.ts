@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { diffPoll, type PollDiff, type PollState } from '../src/remote/poll-diff.ts';
 
 const nothing = { foreign: [], dropped: [], redeliver: [], next: [] };
@@ -89,13 +89,13 @@ class Model {
   }
 }
 
-test('each task starts once and finishes, whichever messages are lost and whichever console responds', () => {
+test('each task starts once and finishes, whichever messages are lost and whichever console responds', async () => {
   const game = fc.record({
     tasks: fc.integer({ min: 1, max: 12 }),
     slots: fc.integer({ min: 1, max: 4 }),
     turns: fc.array(turn),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(game, ({ tasks, slots, turns }) => {
       const model = new Model(tasks, slots);
       const calm = Array.from(

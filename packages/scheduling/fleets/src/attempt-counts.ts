@@ -1,6 +1,5 @@
 /* The counts of attempts by which `failuresMax` judges a revision. */
 import type { AttemptCounts, AttemptGroup, AttemptSummary } from './fleet.ts';
-import { groupBy } from './group-by.ts';
 
 /** Fewer attempts say little about a release. */
 const ATTEMPTS_MIN = 20;
@@ -11,7 +10,7 @@ const GROWTH = 1.1;
 
 /** Adds up the attempts of several workers or processes. */
 export function sumAttempts(summaries: readonly AttemptSummary[]): Required<AttemptSummary> {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     summaries.flatMap(({ durable = [] }) => durable),
     toKey,
   );

@@ -1,7 +1,6 @@
 /* Finds the revisions whose workers the pinned tasks need. */
 import type { PinCount } from '@reeve/tasks';
 import { type FleetRecord, type FleetState, latestRevision, type PinnedRevision } from './fleet.ts';
-import { groupBy } from './group-by.ts';
 import { findReleaseName } from './placement.ts';
 import { findRevision } from './worker-kind.ts';
 
@@ -25,18 +24,18 @@ export function findPinnedRevisions(
   fleets: readonly Fleet[],
   pins: readonly PinCount[],
 ): ReadonlyMap<string, readonly PinnedRevision[]> {
-  const byRelease = groupBy(pins.length === 0 ? [] : fleets.flatMap(listCandidates), ({ release }) => release);
+  const byRelease = Map.groupBy(pins.length === 0 ? [] : fleets.flatMap(listCandidates), ({ release }) => release);
   const counts = new Map<Candidate, number>();
   for (const { release, queue, tasks } of pins) {
     const all = byRelease.get(release) ?? [];
     const listing = all.filter(({ queues }) => queues?.includes(queue) ?? true);
     // A queue that no fleet lists was added by a live setting.
-    for (const [best] of groupBy(listing.length > 0 ? listing : all, ({ fleet }) => fleet).values())
+    for (const [best] of Map.groupBy(listing.length > 0 ? listing : all, ({ fleet }) => fleet).values())
       if (best !== undefined) counts.set(best, (counts.get(best) ?? 0) + tasks);
   }
   const needed = [...counts].toSorted(([a], [b]) => b.revision - a.revision);
   return new Map(
-    [...groupBy(needed, ([{ fleet }]) => fleet)].map(([fleet, own]) => [
+    [...Map.groupBy(needed, ([{ fleet }]) => fleet)].map(([fleet, own]) => [
       fleet,
       own.map(([{ release, revision }, tasks]) => ({ release, revision, tasks })),
     ]),

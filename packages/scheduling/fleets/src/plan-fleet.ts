@@ -1,7 +1,6 @@
 import { formatResources } from '@reeve/tasks';
 import { type FleetRevision, type FleetState, latestRevision } from './fleet.ts';
 import type { FleetView, Hosts, PlannedMember } from './fleet-view.ts';
-import { groupBy } from './group-by.ts';
 import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
 import { fits, fitsWithout, type HostCapacity, placeWorkers } from './placement.ts';
 import { planReleaseCheck } from './release-check.ts';
@@ -36,7 +35,7 @@ export function planFleet(given: FleetView, { agents, capacities }: Hosts): Flee
   const step = new PlanStep(view, { agents, capacities: open });
   if (spec.per === 'fleet') step.plan(open, view.members);
   else {
-    const onHost = groupBy(view.members, ({ host }) => host);
+    const onHost = Map.groupBy(view.members, ({ host }) => host);
     for (const capacity of open) step.plan([capacity], onHost.get(capacity.agent.host) ?? []);
     // Workers keep running while their agent is offline. Workers on hosts that no longer match are not replaced.
     step.keep(view.members.filter(({ host }) => !agents.has(host)));
@@ -207,7 +206,7 @@ class PlanStep {
     if (isMoving || this.#hasFailed || kept.length >= wanted || needed.length < leaving.length) return needed;
     const { spec } = this.#latest;
     if (spec.roll.surge === 0) return needed.slice(0, -spec.roll.parallel);
-    const onHost = groupBy(needed, ({ host }) => host);
+    const onHost = Map.groupBy(needed, ({ host }) => host);
     const place = without(failing, capacities).find((capacity) =>
       this.#fitsWithout(capacity, onHost.get(capacity.agent.host) ?? []),
     );

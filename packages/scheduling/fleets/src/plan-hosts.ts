@@ -14,7 +14,6 @@ import {
   type WorkerProcess,
 } from './fleet.ts';
 import type { FleetView, Hosts, PlannedMember, Workload } from './fleet-view.ts';
-import { groupBy } from './group-by.ts';
 import type { Member } from './member.ts';
 import { findPinnedRevisions } from './pinned-revisions.ts';
 import type { HostCapacity } from './placement.ts';
@@ -57,8 +56,8 @@ export interface FleetSteps {
 export function planHosts(world: FleetWorld): FleetSteps {
   const members = listMembers(world);
   const capacities = computeCapacities(world, members);
-  const byFleet = groupBy(members, ({ fleet }) => fleet);
-  const stopping = groupBy(listStopping(world), ({ fleet }) => fleet);
+  const byFleet = Map.groupBy(members, ({ fleet }) => fleet);
+  const stopping = Map.groupBy(listStopping(world), ({ fleet }) => fleet);
   const planned: PlannedMember[] = [];
   const states = new Map<string, FleetState>();
   const back = new Map<string, FleetRevision>();
@@ -139,7 +138,7 @@ function computeCapacities(world: FleetWorld, members: readonly Member[]): reado
     if (record === undefined) return [];
     return [(findRevision(record, revision) ?? latestRevision(record)).spec];
   };
-  const onHost = groupBy(members, ({ host }) => host);
+  const onHost = Map.groupBy(members, ({ host }) => host);
   return [...world.agents.values()]
     .filter(({ host }) => !world.drained.has(host))
     .map((agent) => {
@@ -168,7 +167,7 @@ function changedPlans(
   { planned, checks: allChecks, releases, hosts }: Wanted,
 ): ReadonlyMap<string, HostPlan> {
   const changed = new Map<string, HostPlan>();
-  const onHost = groupBy(planned, ({ host }) => host);
+  const onHost = Map.groupBy(planned, ({ host }) => host);
   for (const host of hosts) {
     const workers = (onHost.get(host) ?? [])
       .map(({ name, fleet, revision, pinnedOnly }) => ({ name, fleet, revision, ...(pinnedOnly && { pinnedOnly }) }))

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { FleetSpec } from '@reeve/fleets';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FakeCluster, fleetSpec } from './fake-cluster.ts';
 
 const hosts = ['h1', 'h2', 'h3'];
@@ -141,14 +141,14 @@ test('a release is not kept if the files on the hosts are those of its successor
   expect(cluster.stateOf('f').problem).toMatch(/same files/);
 });
 
-test('after any events, the rollout completes and exactly the needed releases have a worker', () => {
+test('after any events, the rollout completes and exactly the needed releases have a worker', async () => {
   const release = fc.constantFrom('v1', 'v2', 'v3', 'never healthy');
   const event = fc.oneof(
     fc.record({ kind: fc.constant('apply' as const), release, count: fc.nat(3), memoryMb: fc.constantFrom(200, 900) }),
     fc.record({ kind: fc.constantFrom('pin' as const, 'finish' as const), release }),
     fc.record({ kind: fc.constantFrom('away' as const, 'drained' as const), host: fc.constantFrom(...hosts) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(event, fc.nat(12)), { maxLength: 9 }), (events) => {
       const cluster = new FakeCluster(hosts, 1_800);
       deploy(cluster, 'v1');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FakeCluster, fleetSpec, type Release } from './fake-cluster.ts';
 
 const hosts = ['h1', 'h2', 'h3', 'h4'];
@@ -157,7 +157,7 @@ describe('a rollout', () => {
   });
 });
 
-test('planHosts() converges after any sequence of events', () => {
+test('planHosts() converges after any sequence of events', async () => {
   const event = fc.oneof(
     fc.record({
       kind: fc.constant('apply' as const),
@@ -170,7 +170,7 @@ test('planHosts() converges after any sequence of events', () => {
     }),
   );
   const run = fc.array(fc.tuple(event, fc.nat(12)), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(run, (events) => {
       const cluster = running(2);
       for (const [happens, steps] of events) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import type { Decision } from '@reeve/scheduler';
 import { offers, type TaskSpec, toRequirements, type WorkerRecord } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf, specOf, workerOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 import { BURST, LimitsModel, type ModelTask, TOKEN_MS } from './limits-model.ts';
@@ -211,7 +211,7 @@ class Stage {
   drain(): void {
     for (const [name, limit] of this.#model.limits) if (limit === 0) this.limit(name, 1);
     this.join('last', {});
-    for (let idleSince = this.#model.now; this.#model.tasks.size > 0; ) {
+    for (let idleSince = this.#model.now; this.#model.tasks.size > 0;) {
       this.wait(2_000);
       if (this.#model.running.length > 0) idleSince = this.#model.now;
       assert(this.#model.now - idleSince < 20_000, 'tasks wait although nothing runs');
@@ -307,7 +307,7 @@ function ofKind<T>(all: ReadonlyMap<string, T>, kind: string): ReadonlyMap<strin
   );
 }
 
-test('with all limits together, none is exceeded, no startable task waits, and every task finishes', () => {
+test('with all limits together, none is exceeded, no startable task waits, and every task finishes', async () => {
   const scenes = fc.record({
     limited: fc.subarray(NAMES),
     rated: fc.subarray(NAMES, { maxLength: 3 }),
@@ -315,7 +315,7 @@ test('with all limits together, none is exceeded, no startable task waits, and e
     slots: fc.constantFrom(2, 4, 20),
     script: fc.array(steps, { maxLength: 60, size: 'max' }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(scenes, ({ limited, rated, specs, slots, script }) => {
       const stage = new Stage();
       stage.kinds = specs;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { ClusterState, type Folder, type Phase } from '@reeve/scheduler';
 import { Layout, type TaskId } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 
 const layout = new Layout('/reeve');
@@ -145,8 +145,8 @@ function shown(cluster: ClusterState): unknown {
 describe('from any previous state', () => {
   const sets = fc.subarray(places).map((paths) => new Set(paths));
 
-  test('listing all folders makes the state match their contents', () => {
-    fc.assert(
+  test('listing all folders makes the state match their contents', async () => {
+    await fc.assert(
       fc.property(sets, sets, (before, after) => {
         const cluster = clusterOf(...before);
         for (const { folder, names } of listings(after)) cluster.list(folder, names as TaskId[]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { type PendingTask, surveyTenants } from '@reeve/scheduler';
 import type { TaskId, TaskSpec, Weights } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { precedes } from '../src/fairness/start-order.ts';
 import { FakeTree, limits } from './fake-tree.ts';
@@ -245,9 +245,9 @@ function listAllowed(cluster: Cluster, waiting: ReadonlySet<TaskId>): readonly T
   return least(oldest, held);
 }
 
-test('each assignment agrees with a reference model, through cancellations and failovers', () => {
+test('each assignment agrees with a reference model, through cancellations and failovers', async () => {
   const scene = fc.record({ slots: fc.integer({ min: 1, max: 6 }), commands: fc.array(command, { size: 'medium' }) });
-  fc.assert(
+  await fc.assert(
     fc.property(scene, ({ slots, commands }) => {
       const cluster = new Cluster(slots);
       const waiting = new Set<TaskId>();

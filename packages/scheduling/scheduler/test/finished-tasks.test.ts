@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { Retention, TaskView } from '@reeve/scheduler';
 import type { RecordResult, TaskId, TaskStatus } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
@@ -56,7 +56,7 @@ function sweep(now: number, bytesOf: (taskId: string) => number = () => 1): read
   const { finishedTasks } = tree.state;
   for (const task of finishedTasks.takeUnmeasured()) finishedTasks.learnBytes(task, bytesOf(task.view.taskId));
   const deleted: number[] = [];
-  for (let taken = finishedTasks.take(now, retention, 2); taken.length > 0; ) {
+  for (let taken = finishedTasks.take(now, retention, 2); taken.length > 0;) {
     const ancestors = taken.flatMap(({ view }) => finishedTasks.listFinishedAncestors(statusOf(view)));
     const parents = new Map(
       ancestors.map((view) => [
@@ -307,7 +307,7 @@ describe('the family of a task that a retry would resume', () => {
   });
 });
 
-test('under random events, no child is deleted while its parent needs it, and none is kept forever', () => {
+test('under random events, no child is deleted while its parent needs it, and none is kept forever', async () => {
   const parentOf = (n: number) => (n > 2 ? idOf(Math.floor((n - 1) / 2)) : undefined);
   const ids = Array.from({ length: 12 }, (_, i) => idOf(i + 1));
   const actions = fc.constantFrom('end', 'end', 'run again', 'delete', 'sweep', 'take over');
@@ -320,7 +320,7 @@ test('under random events, no child is deleted while its parent needs it, and no
       if (ends.get(parentOf(n) ?? '')?.isResumable) expect(phaseOf(parentOf(n))).toBeUndefined();
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(story, outcomes, (steps, came) => {
       tree = new FakeTree();
       ends = new Map();

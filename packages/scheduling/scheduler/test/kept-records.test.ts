@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { PendingTask, StandbyState } from '@reeve/scheduler';
 import type { RetryRecord, TaskSpec } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { ADOPTED_PER_PASS, LATER_ADOPTED_PER_PASS, NEWEST_ADOPTED } from '../src/standby/preloaded-records.ts';
 import { SCANNED_PER_SLICE } from '../src/standby/standby-state.ts';
@@ -95,8 +95,8 @@ function observe(tree: FakeTree): unknown[] {
 }
 
 describe('the next term of a master', () => {
-  test('reads nothing, and decides as one that has read every task', () => {
-    fc.assert(
+  test('reads nothing, and decides as one that has read every task', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(specs, retries), { maxLength: 12 }), fc.nat(2), (tasks, earlierTerms) => {
         const [kept, read] = [new FakeTree(), new FakeTree()];
         for (const tree of [kept, read]) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Heap } from '@reeve/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NearlySortedQueue } from '../src/backlog/nearly-sorted-queue.ts';
 
 type Item = { readonly key: number; readonly nth: number };
@@ -34,8 +34,8 @@ describe.each([
   ['a heap', () => new Heap(before)],
   ['a nearly sorted queue', () => new NearlySortedQueue(before)],
 ])('%s', (_, create) => {
-  test('pops in priority order for any insertion order', () => {
-    fc.assert(
+  test('pops in priority order for any insertion order', async () => {
+    await fc.assert(
       fc.property(steps, (sequence) => {
         const { taken, expected } = run(create(), sequence);
         expect(taken).toEqual(expected);

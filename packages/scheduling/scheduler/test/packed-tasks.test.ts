@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { expect, test } from '@jest/globals';
 import { BUCKETS, bucketIndexOf, newTaskId, type TaskId, type TaskRequirements, toRequirements } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import type { PackedTask } from '../src/backlog/pending-task.ts';
 import { hashIdWords, ID_WORDS, readIdWords, writeIdWords } from '../src/cluster/id-words.ts';
@@ -18,10 +18,10 @@ function packedOf(n: number, taskId = idOf(n)): PackedTask {
   return { taskId, requirements, tenant, arrivedAs: 2 ** 33 + n, priority: (n % 2_001) - 1_000, ...times };
 }
 
-test('readIdWords() returns the id that writeIdWords() wrote', () => {
+test('readIdWords() returns the id that writeIdWords() wrote', async () => {
   const ids = fc.tuple(fc.nat(2 ** 31 - 1), fc.uint8Array({ minLength: 10, maxLength: 10 }));
   const words = new Int32Array(1 + ID_WORDS);
-  fc.assert(
+  await fc.assert(
     fc.property(ids, ([time, random]) => {
       const taskId = newTaskId(time * 131_071, random);
       writeIdWords(taskId, words, 1);
@@ -31,7 +31,7 @@ test('readIdWords() returns the id that writeIdWords() wrote', () => {
   );
 });
 
-test('PackedTasks returns each task once and unchanged: by id, by due time or by bucket', () => {
+test('PackedTasks returns each task once and unchanged: by id, by due time or by bucket', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'take', 'due', 'bucket'), fc.nat(3_000), fc.nat(1_500));
   const check = (steps: readonly (readonly [string, number, number])[]) => {
     const table = new PackedTasks();
@@ -61,7 +61,7 @@ test('PackedTasks returns each task once and unchanged: by id, by due time or by
       assert.deepEqual(listed.sort(), [...model.keys()].sort());
     }
   };
-  fc.assert(fc.property(fc.array(step, { minLength: 6 }), check), { seed: 1, numRuns: 6 });
+  await fc.assert(fc.property(fc.array(step, { minLength: 6 }), check), { seed: 1, numRuns: 6 });
 });
 
 test('PackedTasks neither stores nor finds a malformed id', () => {

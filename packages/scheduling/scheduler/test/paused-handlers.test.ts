@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { HANDLER_PAUSES, parseHandlerPauses, type TaskSpec, toPauseKey } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
@@ -47,9 +47,9 @@ describe('a paused handler', () => {
   });
 });
 
-test('a handler with any name can be paused', () => {
+test('a handler with any name can be paused', async () => {
   const pause = { since: 1 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 50 }), (handler) => {
       const key = toPauseKey(handler);
       expect(key).toMatch(/^handler-pauses\/(?!__proto__$)[A-Za-z0-9_][A-Za-z0-9._-]*$/);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, type TaskId, type TaskSpec, type WorkerRecord } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -351,8 +351,8 @@ const offersTo = (record: WorkerRecord, task: TaskSpec) =>
   (task.on?.zone ?? record.labels.zone) === record.labels.zone;
 
 describe('plan() with random tasks and workers', () => {
-  test('never exceeds slots plus prefetch, or slots for an at-most-once task', () => {
-    fc.assert(
+  test('never exceeds slots plus prefetch, or slots for an at-most-once task', async () => {
+    await fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
         // Read first, because a full worker's prefetch drops to 0 until it needs a refill.
@@ -371,8 +371,8 @@ describe('plan() with random tasks and workers', () => {
     );
   });
 
-  test('assigns each task at most once, when due, to an eligible worker', () => {
-    fc.assert(
+  test('assigns each task at most once, when due, to an eligible worker', async () => {
+    await fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
         const given = Object.entries(tree.plan(NOW)).flatMap(([workerId, ids]) => ids.map((id) => ({ workerId, id })));
@@ -386,8 +386,8 @@ describe('plan() with random tasks and workers', () => {
     );
   });
 
-  test('leaves no assignable task waiting, and respects priorities', () => {
-    fc.assert(
+  test('leaves no assignable task waiting, and respects priorities', async () => {
+    await fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
         const given = new Set(Object.values(tree.plan(NOW)).flat());
@@ -404,8 +404,8 @@ describe('plan() with random tasks and workers', () => {
     );
   });
 
-  test('is deterministic', () => {
-    fc.assert(fc.property(scenes, (scene) => expect(laid(scene).plan(NOW)).toEqual(laid(scene).plan(NOW))));
+  test('is deterministic', async () => {
+    await fc.assert(fc.property(scenes, (scene) => expect(laid(scene).plan(NOW)).toEqual(laid(scene).plan(NOW))));
   });
 
   test('respects decisionsMax', () => {

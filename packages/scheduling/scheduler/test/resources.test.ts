@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Resources, TaskId, WorkerRecord } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
 
@@ -57,13 +57,13 @@ class Cluster {
   }
 }
 
-test('no worker is oversubscribed and no task waits beside free resources, across failovers', () => {
+test('no worker is oversubscribed and no task waits beside free resources, across failovers', async () => {
   const needs = fc.record(
     { cpu: fc.constantFrom(0.5, 1, 3, 8), gpu: fc.constantFrom(1, 2) },
     { requiredKeys: ['cpu'] },
   );
   const step = fc.oneof({ weight: 4, arbitrary: needs }, { weight: 3, arbitrary: fc.nat() }, fc.constant('fail over'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
       const cluster = new Cluster({ a: { resources: { cpu: 8, gpu: 2 } }, b: { resources: { cpu: 4 } }, c: {} });
       const workerIds = ['a', 'b', 'c'];

@@ -56,7 +56,7 @@ function withoutDays({ except = [], timeZone: zone }: ScheduleRule, next: NextTi
   const days = new Set(except);
   const offsetAt = timeZone(zone);
   return (after) => {
-    for (let tick = next(after); ; ) {
+    for (let tick = next(after); ;) {
       const wall = tick === undefined ? 0 : tick + offsetAt(tick);
       if (tick === undefined || !days.has(new Date(wall).toISOString().slice(0, 10))) return tick;
       const midnight = toInstant((Math.floor(wall / DAY_MS) + 1) * DAY_MS, offsetAt).tick;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { readCrontab, ticksBetween } from '@reeve/schedules';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const MINUTE = 60_000;
 const DAY = 1_440 * MINUTE;
@@ -71,10 +71,10 @@ function fieldText({ low, high, names }: Field): fc.Arbitrary<string> {
   );
 }
 
-test('an imported crontab entry fires at the same times as in a cron daemon', () => {
+test('an imported crontab entry fires at the same times as in a cron daemon', async () => {
   let accepted = 0;
   const expression = fc.tuple(...FIELDS.map(fieldText)).map((fields) => fields.join(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(expression, fc.integer({ min: 0, max: 1_000 }), (cron, day) => {
       const from = Date.UTC(2026, 0) + day * DAY;
       const minutes = Array.from({ length: DAY / MINUTE }, (_, at) => from + at * MINUTE);

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { parseCron } from '@reeve/schedules';
 import { CronExpressionParser } from 'cron-parser';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Values of a field: all, a step, a list or a range. */
 function field(min: number, max: number): fc.Arbitrary<string> {
@@ -18,9 +18,9 @@ const days = fc.oneof(field(1, 28), fc.constantFrom('L', '29', '30,L', '31'));
 const weekdays = fc.oneof(field(0, 6), fc.constantFrom('5L', '1L,3', '7', '1#5', '0#1', '7#2', '7L'));
 const fields = fc.tuple(field(0, 59), field(0, 59), field(0, 23), days, field(1, 12), weekdays);
 
-test('the matcher agrees with the parser library', () => {
+test('the matcher agrees with the parser library', async () => {
   const wall = fc.integer({ min: Date.UTC(1970, 0), max: Date.UTC(2110, 0) });
-  fc.assert(
+  await fc.assert(
     fc.property(fields, wall, (words, from) => {
       const text = words.join(' ');
       let reads: ReturnType<typeof parseCron>;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type CrontabSchedule, readCrontab } from '@reeve/schedules';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const TIME_ZONE = 'Europe/Berlin';
 const lines = (...some: readonly string[]) => some.join('\n');
@@ -180,7 +180,7 @@ test.each([
   ]);
 });
 
-test('readCrontab() handles any text and produces valid, unique names', () => {
+test('readCrontab() handles any text and produces valid, unique names', async () => {
   const piece = fc.constantFrom(
     '0 5 * * * ',
     '@daily ',
@@ -200,7 +200,7 @@ test('readCrontab() handles any text and produces valid, unique names', () => {
     'ü',
     '-',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(piece, fc.string({ unit: 'binary', maxLength: 5 })), { maxLength: 40 }), (pieces) => {
       const text = pieces.join('');
       const { schedules, leftOut, wrong } = read(text);

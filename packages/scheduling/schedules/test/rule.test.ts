@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { compileRule, nextCronTick, parseCron, timeZone } from '@reeve/schedules';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
 const HOUR = 3_600_000;
@@ -13,7 +13,7 @@ describe('the next tick of a rule does not depend on earlier lookups', () => {
     ['30 2 * * *', 'Europe/Berlin'],
     ['0 */2 * * *', 'Australia/Lord_Howe'],
     ['15,45 1-2 * * *', 'Australia/Lord_Howe'],
-  ])('%s in %s', (cron, zone) => {
+  ])('%s in %s', async (cron, zone) => {
     const next = compileRule(new TrackedSchedule({ cron: [cron], timeZone: zone }, START).schedule);
     const moments = fc.array(fc.integer({ min: START, max: START + 10 * 24 * HOUR }), { maxLength: 20 });
     const isSame = fc.property(moments, (asked) => {
@@ -21,6 +21,6 @@ describe('the next tick of a rule does not depend on earlier lookups', () => {
       for (const after of asked.flatMap((at) => [at, next(at) ?? at, at - HOUR]))
         expect(next(after)).toBe(nextCronTick(expression, offsetAt, after));
     });
-    fc.assert(isSame, { numRuns: 10 });
+    await fc.assert(isSame, { numRuns: 10 });
   });
 });

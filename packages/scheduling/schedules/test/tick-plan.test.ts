@@ -12,7 +12,7 @@ import {
   type TakenKey,
 } from '@reeve/schedules';
 import type { Outcome, TaskId, TaskStatus } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
 const MINUTE = 60_000;
@@ -165,14 +165,14 @@ test('"from", "until" and "times" bound the ticks', () => {
   expect(new TrackedSchedule({ ...bounds, times: 2 }, at('02:00')).plan(at('09:00'))).toHaveLength(2);
 });
 
-test('each tick is counted once, for any timing of plans and task completions', () => {
+test('each tick is counted once, for any timing of plans and task completions', async () => {
   const run = fc.record({
     overlap: fc.constantFrom('skip', 'wait', 'allow', 'replace'),
     missed: fc.constantFrom('latest', 'all'),
     lateMs: fc.option(fc.integer({ min: 0, max: 20_000 }), { nil: undefined }),
     steps: fc.array(fc.record({ wait: fc.integer({ min: 0, max: 30_000 }), ends: fc.boolean() }), { maxLength: 20 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(run, ({ overlap, missed, lateMs, steps }) => {
       const rule = { cron: [], everyMs: 1_000, overlap, missed, ...(lateMs !== undefined && { lateMs }) } as const;
       const tracked = new TrackedSchedule(rule, 0);

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { type Schedule, ticksBetween } from '@reeve/schedules';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
 const HOUR = 3_600_000;
@@ -21,13 +21,13 @@ const event = fc.record({
   ends: fc.boolean(),
 });
 
-test('each tick has exactly one outcome over a year of failovers and clock jumps', () => {
+test('each tick has exactly one outcome over a year of failovers and clock jumps', async () => {
   const run = fc.record({
     rule: fc.constantFrom(...RULES),
     overlap: fc.constantFrom('skip', 'wait', 'allow'),
     events: fc.array(event, { minLength: 60, maxLength: 120 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(run, ({ rule, overlap, events }) => {
       const tracked = new TrackedSchedule({ ...rule, overlap }, BEGIN);
       const made: number[] = [];

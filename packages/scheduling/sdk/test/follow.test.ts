@@ -52,7 +52,7 @@ describe('result() and finished()', () => {
     const task = await reeve.submit('resize');
     const result = task.result({ timeoutMs: 200 });
     const finishing = stage.finish([task.taskId], { result: 7 });
-    for (const until = Date.now() + 600; Date.now() < until; );
+    for (const until = Date.now() + 600; Date.now() < until;);
     await finishing;
     expect(await result).toBe(7);
   });

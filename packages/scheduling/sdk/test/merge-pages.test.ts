@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { TaskId } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mergePages } from '../src/history/merge-pages.ts';
 
 const toId = (number: number) => `${number}`.padStart(3, '0') as TaskId;
@@ -11,7 +11,7 @@ const source = fc.record({
 });
 const matches = (taskId: TaskId) => Number(taskId) % 3 !== 0;
 
-test('mergePages() pages through every task once, newest first, and prefers the first source', () => {
+test('mergePages() pages through every task once, newest first, and prefers the first source', async () => {
   const property = fc.property(source, source, fc.integer({ min: 1, max: 10 }), (tree, history, limit) => {
     const listed: { readonly taskId: TaskId; readonly from: number }[] = [];
     let before: TaskId | undefined;
@@ -35,5 +35,5 @@ test('mergePages() pages through every task once, newest first, and prefers the 
     const all = [...new Set([...tree.ids, ...history.ids])].filter(matches).sort().reverse();
     expect(listed).toEqual(all.map((taskId) => ({ taskId, from: tree.ids.includes(taskId) ? 0 : 1 })));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

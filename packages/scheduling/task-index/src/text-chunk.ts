@@ -58,7 +58,7 @@ export class TextChunk {
   /** Marks with 1 the rows whose text contains `part`, starting at offset `from`. */
   search(part: Buffer, from: number, marks: Uint8Array): void {
     const texts = this.#bytes.subarray(0, this.#end);
-    for (let place = from; place < this.#end; ) {
+    for (let place = from; place < this.#end;) {
       const hit = texts.indexOf(part, place);
       if (hit < 0) return;
       const last = this.#offsetContaining(Math.min(hit + WINDOW_BYTES, this.#end - 1));
@@ -121,7 +121,7 @@ function markIn(texts: Buffer, part: Buffer, marks: Uint8Array): void {
   const letters = part.toString('latin1');
   // Payloads of one handler are similar, so first try the offset of the previous match.
   let offset = HEADER_BYTES;
-  for (let place = 0; place < window.length; ) {
+  for (let place = 0; place < window.length;) {
     const guess = place + offset;
     const isGuessed = guess + part.length <= nextOffset(texts, place) && matchesAt(texts, guess, part);
     const hit = isGuessed ? guess : window.indexOf(letters, place + HEADER_BYTES);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RowTexts } from '../src/row-texts.ts';
 import { CHUNK_BYTES, TEXT_BYTES_MAX } from '../src/text-chunk.ts';
 
@@ -19,8 +19,8 @@ describe('RowTexts', () => {
     fc.constant('renumbered' as const),
   );
 
-  test('matches a naive list under random adds and removes', () => {
-    fc.assert(
+  test('matches a naive list under random adds and removes', async () => {
+    await fc.assert(
       fc.property(fc.array(deed, { maxLength: 100 }), (deeds) => {
         const texts = new RowTexts(CHUNK_BYTES);
         let list = new Map<number, string>();
@@ -45,12 +45,12 @@ describe('RowTexts', () => {
     );
   });
 
-  test('finds sparse and adjacent matches among thousands of short and long texts', () => {
+  test('finds sparse and adjacent matches among thousands of short and long texts', async () => {
     const text = fc.record({
       gap: fc.oneof(fc.nat(8), fc.nat(1_500)),
       end: fc.constantFrom('', '', '', '', 'ab', 'ba'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text, { minLength: 1_000, maxLength: 2_000 }), (made) => {
         const texts = new RowTexts(CHUNK_BYTES);
         const all = made.map(({ gap, end }) => `${'a'.repeat(gap)}${end}`);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskSpec, type TaskStatus } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildTimeSeries, chooseIntervals, MinuteAggregates, type SeriesRequest, TaskIndex } from '../src/index.ts';
 import { createHistogram, estimateQuantile, mergeHistogram, recordDuration } from '../src/statistics/histogram.ts';
 
@@ -31,8 +31,8 @@ function query({ statistics }: TaskIndex, request: Partial<SeriesRequest> = {}, 
 describe('Histogram', () => {
   const durations = fc.array(fc.integer({ min: 0, max: 1e9 }), { maxLength: 100 });
 
-  test('estimates a quantile within 9 % of the exact value', () => {
-    fc.assert(
+  test('estimates a quantile within 9 % of the exact value', async () => {
+    await fc.assert(
       fc.property(durations, fc.constantFrom(0.5, 0.95, 0.99), (all, quantile) => {
         const exact = all.toSorted((a, b) => a - b)[Math.ceil(quantile * all.length) - 1];
         const estimate = estimateQuantile(toHistogram(all), quantile);
@@ -42,8 +42,8 @@ describe('Histogram', () => {
     );
   });
 
-  test('merges to the histogram of all durations', () => {
-    fc.assert(
+  test('merges to the histogram of all durations', async () => {
+    await fc.assert(
       fc.property(durations, durations, (some, more) => {
         const merged = toHistogram(some);
         mergeHistogram(merged, toHistogram(more));
@@ -63,8 +63,8 @@ describe('TaskIndex.statistics', () => {
     stage: fc.constantFrom('waiting', 'running', 'spec first', 'status first'),
   });
 
-  test('reports the backlog at the end of each interval, for finished and unfinished tasks', () => {
-    fc.assert(
+  test('reports the backlog at the end of each interval, for finished and unfinished tasks', async () => {
+    await fc.assert(
       fc.property(fc.array(task, { maxLength: 30 }), fc.constantFrom(12, 20, 200), (tasks, minutes) => {
         const index = new TaskIndex();
         const spans = tasks.map(({ submitMs, delayMs, waitMs, runMs, stage }, number) => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DenseNumbers } from '../src/dense-numbers.ts';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks, surveyRows, TaskIndex } from '../src/index.ts';
 import { NO_CELL, TaskCells } from '../src/task-cells.ts';
@@ -95,7 +95,7 @@ describe('index counts', () => {
     return [...groups.values()].sort((a, b) => b.tasks - a.tasks);
   }
 
-  test('match a naive list under random events', () => {
+  test('match a naive list under random events', async () => {
     const deeds = fc.array(deed, { minLength: 1_000, maxLength: 1_500 });
     const keys = fc.array(fc.shuffledSubarray([...GROUP_KEYS], { maxLength: 3 }), { minLength: 8, maxLength: 8 });
     const agrees = fc.property(deeds, deeds, keys, (earlier, later, groupings) => {
@@ -122,6 +122,6 @@ describe('index counts', () => {
       const failures = failuresSince(index.rows, { since: NOW, now: NOW + 1 });
       expect(failures.reduce((sum, { tasks }) => sum + tasks, 0)).toBe(inState('failed'));
     });
-    fc.assert(agrees, { numRuns: 1, endOnFailure: true });
+    await fc.assert(agrees, { numRuns: 1, endOnFailure: true });
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { NOTICE_QUEUE, newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Change, ChangeCount, chosenBy, type IndexedState, TaskIdList, TaskIndex } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
@@ -84,7 +84,7 @@ describe('bulk operations', () => {
     expect(new ChangeCount(all).add(some.rows).counts).toMatchObject({ tasks: 2, leftOut: { once: 0 } });
   });
 
-  test('count the same across any number of indexes', () => {
+  test('count the same across any number of indexes', async () => {
     const task = fc.record({
       state: fc.constantFrom(...STATES),
       handler: fc.constantFrom('resize', 'index', 'mail'),
@@ -92,7 +92,7 @@ describe('bulk operations', () => {
       at: fc.integer({ min: NOW - 20, max: NOW + 5 }),
       place: fc.nat(3),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(task, { maxLength: 60 }), (tasks) => {
         const choice = { do: 'retry', filter: {}, upTo: NOW } as const;
         const [whole, ...parts] = Array.from({ length: 5 }, () => new TaskIndex()) as [TaskIndex, ...TaskIndex[]];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, type RetryRecord, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { chosenBy, countTasks, PHASES, selectTimeline, TaskIndex } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
@@ -76,9 +76,9 @@ describe('selectTimeline()', () => {
   const RANKS = ['failed', 'running', 'succeeded'] as const;
   const sample = fc.record({ state: fc.constantFrom(...RANKS), dueAfterMs: fc.nat(100_000), tookMs: fc.nat(1_000) });
 
-  test('agrees with sorting all tasks', () => {
+  test('agrees with sorting all tasks', async () => {
     const samples = fc.array(sample, { minLength: 90, maxLength: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(samples, fc.integer({ min: 1, max: 300 }), (some, limit) => {
         // 50 copies of each sample fill more than one block of the scan.
         const all = some

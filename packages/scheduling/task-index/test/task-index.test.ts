@@ -8,7 +8,7 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { failuresSince, groupTasks, surveyRows, TaskIndex, toCause } from '../src/index.ts';
 
 const NOW = 1_766_000_000_000;
@@ -37,8 +37,8 @@ describe('TaskIndex', () => {
     what: fc.constantFrom('submitted', 'assigned', 'released', 'ended', 'reopened', 'forgotten', 'asked'),
   });
 
-  test('matches a naive list under events in any order', () => {
-    fc.assert(
+  test('matches a naive list under events in any order', async () => {
+    await fc.assert(
       fc.property(fc.array(deed, { maxLength: 200 }), (deeds) => {
         const index = new TaskIndex();
         const states = new Map<TaskId, string>();
@@ -101,13 +101,13 @@ describe('TaskIndex', () => {
     expect(index.unreadTasks).toBe(0);
   });
 
-  test('takes the newest unread tasks wherever the last scan stopped', () => {
+  test('takes the newest unread tasks wherever the last scan stopped', async () => {
     const step = fc.oneof(
       fc.record({ changed: fc.nat(30) }),
       fc.record({ gone: fc.nat(30) }),
       fc.record({ take: fc.nat(6) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const index = new TaskIndex();
         const unread = new Set<TaskId>();

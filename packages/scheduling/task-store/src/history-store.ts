@@ -36,8 +36,7 @@ export interface HistoryState {
 
 /** `requested` lists the znodes that disappear when the rows are erased. `full`: too many requests are pending. */
 export type ErasureResult =
-  | { readonly kind: 'requested'; readonly paths: readonly string[] }
-  | { readonly kind: 'no_history' | 'full' };
+  { readonly kind: 'requested'; readonly paths: readonly string[] } | { readonly kind: 'no_history' | 'full' };
 
 /** The history znodes of one namespace, for clients. */
 export class HistoryStore {

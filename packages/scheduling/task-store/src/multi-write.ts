@@ -95,7 +95,7 @@ type Target = {
 
 async function writeChunk(target: Target, chunk: readonly Written[]): Promise<void> {
   let groups = [chunk];
-  for (let refused = 0; groups.length > 0; ) {
+  for (let refused = 0; groups.length > 0;) {
     const [group = [], ...later] = groups;
     const at = await tryGroup(target, group);
     groups = at === undefined ? later : [...splitAround(group, at), ...later];

@@ -23,7 +23,7 @@ export async function* readPages(
   paths: readonly string[],
   options?: RequestOptions,
 ): AsyncGenerator<Page> {
-  for (let start = 0; start < paths.length; ) {
+  for (let start = 0; start < paths.length;) {
     const results = await readAll(client, paths.slice(start), { ...options, bytesMax: PAGE_BYTES });
     yield { start, results };
     start += results.length;

@@ -19,7 +19,7 @@ interface Sent {
 /** Returns a workflow, and then the unfinished workflows around it, from the inside out. */
 export async function readEnclosing(target: Target, taskId: TaskId): Promise<readonly FamilyTask[]> {
   const chain: FamilyTask[] = [];
-  for (let next: TaskId | undefined = taskId; next !== undefined && chain.length < DEPTH_MAX; ) {
+  for (let next: TaskId | undefined = taskId; next !== undefined && chain.length < DEPTH_MAX;) {
     const task: FamilyTask | undefined = await readFamilyTask(target, next);
     if (task?.kind !== 'workflow' || task.finishedZxid !== undefined || findFanOutKind(task.spec.work)) break;
     chain.push(task);

@@ -479,7 +479,7 @@ export class TaskChangesStore {
     const { isRerun, ...request } = options;
     const removed = new Set<TaskId>();
     // One generation at a time: a parent could otherwise be retried after it has lost some of its children.
-    for (let left = taskIds; left.length > 0; ) {
+    for (let left = taskIds; left.length > 0;) {
       const later: TaskId[] = [];
       const plan: RunChange['plan'] = async (runs) => {
         const { eldest, descendants } = splitGenerations(runs.filter(isSelected));

@@ -11,7 +11,7 @@ import {
 } from '@reeve/task-store';
 import { Layout, newTaskId, replacedStatus, type TaskId, type UniqueKey } from '@reeve/tasks';
 import { seededRandom } from '@reeve/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { specOf } from '../../tasks/test/fixtures.ts';
 import { ModelClients } from './model/model-clients.ts';
 import type { Moment } from './model/model-tree.ts';
@@ -47,7 +47,7 @@ test('under concurrent submits and crashes, a key has at most one unfinished tas
   let replaced = 0;
   let joined = 0;
   await fc.assert(
-    fc.asyncProperty(game, async ({ seed, submitters, lossOdds, may, ...options }) => {
+    fc.property(game, async ({ seed, submitters, lossOdds, may, ...options }) => {
       const random = seededRandom(seed);
       const clients = new ModelClients(random, { lossOdds });
       clients.tree.multi([layout.primary, CANDIDATE].map((path) => ({ op: 'create', path, data: null })));

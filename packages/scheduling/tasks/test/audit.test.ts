@@ -21,7 +21,7 @@ import {
   toMatcher,
   UNWRITTEN_BYTES_MAX,
 } from '@reeve/tasks/audit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const KEY: AuditEvent = { by: 'Ada', action: 'key.create', object: 'key:ci', call: 'POST /tokens' };
 const SUBMIT: AuditEvent = { by: 'app', action: 'task.submit', call: 'POST /tasks' };
@@ -39,9 +39,9 @@ describe('an entry', () => {
     expect(JSON.stringify(long)).not.toContain('4111');
   });
 
-  test('has a bounded size and survives its encoding, whatever its text', () => {
+  test('has a bounded size and survives its encoding, whatever its text', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 3_000, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (by, detail) => {
         const entry = entryAt(1, { by, object: detail, about: { detail } });
         expect(decodeAuditEntries(encodeAuditEntries([entry]))).toEqual([entry]);
@@ -115,9 +115,9 @@ describe('planEviction()', () => {
       .flatMap(([, { pages }]) => pages)
       .reduce((sum, { bytes }) => sum + bytes, 0);
 
-  test('keeps a small category under any floods, stays within the budget, and accounts for every entry', () => {
+  test('keeps a small category under any floods, stays within the budget, and accounts for every entry', async () => {
     const noise = fc.constantFrom(...AUDIT_CATEGORIES.filter((name) => name !== 'access'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(noise, fc.nat(200)), { maxLength: 12 }), fc.boolean(), (floods, hasHistory) => {
         let { index } = planAppend(EMPTY, [entryAt(0)]);
         for (const [category, count] of floods)
@@ -166,9 +166,9 @@ describe('a query', () => {
     ]);
   });
 
-  test('pages through overlapping sources that stop early, and returns each entry once, in order', () => {
+  test('pages through overlapping sources that stop early, and returns each entry once, in order', async () => {
     const stored = fc.array(fc.tuple(fc.nat(5), fc.constantFrom([0], [1], [0, 1])), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(stored, fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 5 }), (rows, limit, scanned) => {
         const all = rows.map(([at, sources], id) => ({ ...entryAt(at, {}, `e${id}`), sources })).sort(newestFirst);
         const seen: string[] = [];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type ElectionCandidate, type ElectionView, nextElectionStep } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const SETTLED_MS = 30_000;
 
@@ -117,12 +117,12 @@ const event = fc.oneof(
 );
 const namespaces = Array.from({ length: 8 }, (_, at) => `team-${at}`);
 
-test('the lowest rank eventually leads every namespace, after at most one handover', () => {
-  fc.assert(
+test('the lowest rank eventually leads every namespace, after at most one handover', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom('spread' as const, 'by arrival' as const),
       fc.array(event, { maxLength: 60 }),
-      fc.infiniteStream(fc.nat(6)),
+      fc.iterator(fc.nat(6), { minLength: Number.POSITIVE_INFINITY }),
       (equals, events, chance) => {
         const model = new Model(namespaces, equals);
         for (const one of events) {

@@ -10,7 +10,7 @@ import {
   RECORD_BYTES_MAX,
   type TaskSpec,
 } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { specOf } from './fixtures.ts';
 
 const largeValue = fc.jsonValue().map((value) => JSON.parse(JSON.stringify({ value, text: '"input":\n'.repeat(200) })));
@@ -28,8 +28,8 @@ function expectOutline(data: Buffer, decode: (data: Buffer | null) => unknown): 
 test.each<[string, (value: unknown) => TaskSpec]>([
   ['a handler', withPayload],
   ['a workflow', (input) => withPayload({ input, workflow: { name: 'nap', steps: {} } }, 'workflow:nap')],
-])('the first line of the spec of %s has all but its large value, also after a change', (_, toSpec) => {
-  fc.assert(
+])('the first line of the spec of %s has all but its large value, also after a change', async (_, toSpec) => {
+  await fc.assert(
     fc.property(largeValue, (value) => {
       const data = encodeSpec(toSpec(value));
       expect(decodeSpec(data)).toEqual(toSpec(value));
@@ -41,8 +41,8 @@ test.each<[string, (value: unknown) => TaskSpec]>([
   );
 });
 
-test('the first line of a status has all but its large result', () => {
-  fc.assert(
+test('the first line of a status has all but its large result', async () => {
+  await fc.assert(
     fc.property(largeValue, (result) => {
       const status = { outcome: 'succeeded', result, attempts: 1, finishedAt: 2 } as const;
       expect(decodeStatus(encodeStatus(status))).toEqual(status);

@@ -1,13 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { bucketOf, isTaskId, newTaskId, taskIdTime } from '@reeve/tasks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const times = fc.integer({ min: 0, max: 2 ** 48 - 1 });
 const random = fc.uint8Array({ minLength: 10, maxLength: 10 });
 
 describe('task id', () => {
-  test('is a UUIDv7 with its creation time', () => {
-    fc.assert(
+  test('is a UUIDv7 with its creation time', async () => {
+    await fc.assert(
       fc.property(times, random, (now, bytes) => {
         const taskId = newTaskId(now, bytes);
         expect(isTaskId(taskId)).toBe(true);
@@ -16,8 +16,8 @@ describe('task id', () => {
     );
   });
 
-  test('sorts by time, regardless of the random bits', () => {
-    fc.assert(
+  test('sorts by time, regardless of the random bits', async () => {
+    await fc.assert(
       fc.property(times, times, random, random, (a, b, randomA, randomB) => {
         fc.pre(a < b);
         expect(newTaskId(a, randomA) < newTaskId(b, randomB)).toBe(true);

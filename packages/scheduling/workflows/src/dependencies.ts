@@ -143,7 +143,7 @@ export function sortTopologically(dependencies: Dependencies): readonly StepName
   const sorted = new Set<StepName>();
   const remaining = new Set(dependencies.keys());
   // Stops when a pass adds nothing, so that a cycle cannot hang the caller.
-  for (let size = -1; size < sorted.size; ) {
+  for (let size = -1; size < sorted.size;) {
     size = sorted.size;
     for (const name of remaining) {
       if (!dependencies.get(name)?.every((other) => sorted.has(other))) continue;

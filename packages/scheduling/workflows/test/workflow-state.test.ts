@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { isUnsuccessful, type StepOutcome, type Workflow, WorkflowState } from '@reeve/workflows';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const task = { handler: 'work' };
 type Fate = 'ok' | 'fails' | 'never_starts';
@@ -70,7 +70,7 @@ describe('the "onFailure" option', () => {
   });
 });
 
-test('every step finishes once, after its dependencies, and as its "run" option requires', () => {
+test('every step finishes once, after its dependencies, and as its "run" option requires', async () => {
   const graph = fc
     .array(
       fc.record({
@@ -84,7 +84,7 @@ test('every step finishes once, after its dependencies, and as its "run" option 
       },
     )
     .map((all) => all.map((one, i) => ({ ...one, parents: i === 0 ? [] : one.parents.map((n) => `s${n % i}`) })));
-  fc.assert(
+  await fc.assert(
     fc.property(graph, fc.constantFrom('stop', 'continue'), (all, onFailure) => {
       const steps = Object.fromEntries(
         all.map(({ parents, run }, i) => [`s${i}`, { task, after: parents, run } as const]),

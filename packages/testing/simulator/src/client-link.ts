@@ -30,7 +30,7 @@ export class ClientLink implements StreamEnd {
   }
 
   take(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const start = at + HEADER_BYTES;
       const end = start + bytes.readInt32BE(at);
       this.#owner.frame(this.id, bytes, { start, end });

@@ -173,7 +173,7 @@ export class Client implements StreamEnd {
 
   take(bytes: Buffer): void {
     if (this.isFrozen) return this.#whenThawed(() => this.take(bytes));
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + HEADER_BYTES + bytes.readInt32BE(at);
       if (this.#stream === undefined) return;
       this.#read(this.#reader.reset(bytes, at + HEADER_BYTES, end));

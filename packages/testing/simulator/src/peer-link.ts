@@ -48,7 +48,7 @@ export class PeerLink implements StreamEnd {
   }
 
   take(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const start = at + HEADER_BYTES;
       const end = start + bytes.readInt32BE(at);
       this.#owner.message(this.id, bytes, { start, end });

@@ -30,7 +30,7 @@ export function shrink(plan: Plan, { rule, options }: ShrinkOptions): Plan {
 /** Removes each chunk of `size` steps that the failure does not need. */
 function removeSteps(plan: Plan, size: number, breaks: (candidate: Plan) => boolean): Plan {
   let small = plan;
-  for (let at = 0; at < small.steps.length; ) {
+  for (let at = 0; at < small.steps.length;) {
     const steps: Step[] = [...small.steps.slice(0, at), ...small.steps.slice(at + size)];
     const candidate = { ...small, steps };
     if (breaks(candidate)) small = candidate;

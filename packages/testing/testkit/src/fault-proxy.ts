@@ -133,8 +133,8 @@ export class FaultProxy {
     this.#pairs.add(pair);
     client.setNoDelay(true);
     server.setNoDelay(true);
-    client.on('data', (chunk) => this.#pass(pair, { way: 'to_server', chunk }));
-    server.on('data', (chunk) => this.#pass(pair, { way: 'to_client', chunk }));
+    client.on('data', (chunk: Buffer) => this.#pass(pair, { way: 'to_server', chunk }));
+    server.on('data', (chunk: Buffer) => this.#pass(pair, { way: 'to_client', chunk }));
     for (const socket of [client, server]) {
       socket.on('error', () => this.#drop(pair));
       socket.on('close', () => this.#drop(pair));

@@ -47,7 +47,7 @@ export class FileWriter {
   }
 
   async write(data: Buffer): Promise<void> {
-    for (let rest = data; rest.length > 0; ) {
+    for (let rest = data; rest.length > 0;) {
       const some = rest.subarray(0, PART_BYTES - this.#heldBytes);
       rest = rest.subarray(some.length);
       this.#held.push(some);

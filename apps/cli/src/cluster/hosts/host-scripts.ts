@@ -14,17 +14,14 @@ export const COPY_MS_MAX = 12 * 3_600_000;
 /** Files that only the supervisor reads. */
 const ROOT_ONLY = /\.(env|auth|token|url|yaml)$/;
 const LOG_LINES = 15;
+const NODE_MAJOR_MIN = 26;
 
-/** Installs Node.js, the version beside any others, and the users. A running service is not affected. */
+/** Installs the version beside any others, and the users. A running service is not affected. */
 export function installSoftware(version: string): Script {
   const prefix = `/opt/reeve/${version}`;
-  const lines = `if ! command -v npm >/dev/null; then
-  command -v apt-get >/dev/null || { echo "install Node.js 20.19 or newer, with npm" >&2; exit 1; }
-  apt-get update
-  DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends nodejs npm
-fi
-node -e 'const [major, minor] = process.versions.node.split("."); process.exit(major > 20 || (major == 20 && minor >= 19) ? 0 : 1)' ||
-  { echo "Node.js $(node --version) is too old; install 20.19 or newer" >&2; exit 1; }
+  const lines = `command -v npm >/dev/null || { echo "install Node.js ${NODE_MAJOR_MIN} or newer, with npm" >&2; exit 1; }
+node -e 'process.exit(parseInt(process.versions.node) >= ${NODE_MAJOR_MIN} ? 0 : 1)' ||
+  { echo "Node.js $(node --version) is too old; install ${NODE_MAJOR_MIN} or newer" >&2; exit 1; }
 umask 022
 if [ ! -d ${prefix} ]; then
   rm -rf ${prefix}.new

@@ -54,8 +54,6 @@ const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
 /** By default V8 lets the heap grow to four times its live size. */
 const HEAP_GROWTH = '--heap-growing-percent=30';
-/** Optimizing SQLite takes tens of MiB. With V8's default budget, creating the schema already starts it. */
-const WASM_TIERING = '--wasm-tiering-budget=500000000';
 
 const AUDIT_RETAIN_MS_MIN = 86_400_000;
 
@@ -197,7 +195,6 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const logger = await createLogger({ name: 'history', level: logLevel });
   // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
   setFlagsFromString(HEAP_GROWTH);
-  setFlagsFromString(WASM_TIERING);
   const options = {
     connect,
     root: place.root,

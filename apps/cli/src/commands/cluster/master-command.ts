@@ -14,7 +14,6 @@ import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
-import { limitInlining, optimizeEarly } from '../../processes/optimize-early.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -116,8 +115,6 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
     await running.stop().finally(() => served?.stop());
     watch.stop();
   };
-  optimizeEarly();
-  limitInlining();
   return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX, probe: served?.probe });
 }
 

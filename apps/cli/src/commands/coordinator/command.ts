@@ -8,7 +8,6 @@ import { memoryWithin } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
 import { createLogger } from '../../logger.ts';
 import { interruptible } from '../../processes/interruptible.ts';
-import { optimizeEarly } from '../../processes/optimize-early.ts';
 import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { withOutputOptions } from '../../settings.ts';
@@ -95,7 +94,6 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const places = [port === 0 ? [] : [`${host}:${port}`], securePort === 0 ? [] : [`${secureHost}:${securePort} (TLS)`]];
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
-  optimizeEarly();
   setFlagsFromString(HEAP_GROWTH);
   const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
   return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });

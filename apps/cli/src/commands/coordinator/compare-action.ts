@@ -20,7 +20,7 @@ export interface RawCompare {
 type ComparedMember = Comparison['members'][number];
 
 /** The result of `reeve coordinator compare`. */
-export interface ComparisonView extends Comparison {
+interface ComparisonView extends Comparison {
   readonly status: 'same' | 'different' | 'incomplete';
   /** The members in `--connect` that have stopped serving because their data differs. */
   readonly stopped: readonly { readonly address: string; readonly message: string }[];
@@ -47,7 +47,7 @@ export async function showComparison(context: Context, { timeout = TIMEOUT_MS }:
 
 async function compare({ settings }: Context, signal: AbortSignal): Promise<ComparisonView> {
   const { tls } = clientTls(settings.tls);
-  for (let pollsLeft = 0; ; ) {
+  for (let pollsLeft = 0; ;) {
     const ensemble = await queryEnsemble(settings.connect, tls);
     const leader = ensemble.members.find(({ address }) => address === ensemble.leader);
     if (leader === undefined && pollsLeft === 0) throw noLeader();
@@ -61,7 +61,7 @@ async function compare({ settings }: Context, signal: AbortSignal): Promise<Comp
   }
 }
 
-export function toComparisonView(comparison: Comparison, { members }: Pick<EnsembleView, 'members'>): ComparisonView {
+function toComparisonView(comparison: Comparison, { members }: Pick<EnsembleView, 'members'>): ComparisonView {
   const stopped = members
     .filter(hasStoppedOverData)
     .map(({ address, obstacle }) => ({ address, message: obstacle?.message ?? '' }));

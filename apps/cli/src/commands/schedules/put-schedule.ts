@@ -65,7 +65,7 @@ export async function putSchedule(context: Context, line: ScheduleLine): Promise
 }
 
 /** Builds a schedule from the command line. @throws CliError `usage` */
-export async function buildScheduleRequest(
+async function buildScheduleRequest(
   { raw, words, command }: ScheduleLine,
   warn: Output['warn'],
 ): Promise<ScheduleRequest> {

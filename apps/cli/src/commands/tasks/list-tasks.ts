@@ -24,7 +24,7 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
   let before = raw.before === undefined ? undefined : taskIdOf(raw.before);
   let hasWarned = false;
   return withReeve(context, async (reeve) => {
-    for (let left = raw.limit; left > 0 && !signal.aborted; ) {
+    for (let left = raw.limit; left > 0 && !signal.aborted;) {
       const query = { filter, limit: Math.min(left, PAGE_MAX), before };
       const { tasks, next, incomplete } = await listWithArchived(getSession(reeve), query, { signal });
       if (incomplete !== undefined && !hasWarned) output.note(`Warning: ${incomplete.message}`);

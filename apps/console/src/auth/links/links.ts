@@ -32,8 +32,7 @@ export interface LinkKey extends Pick<Link, 'kind'> {
 
 /** The result of redeeming a link. */
 export type Redemption =
-  | { readonly is: 'open'; readonly kind: LinkKind }
-  | { readonly is: 'used' | 'over' | 'unknown' };
+  { readonly is: 'open'; readonly kind: LinkKind } | { readonly is: 'used' | 'over' | 'unknown' };
 
 export function newLinkKey(kind: LinkKind): LinkKey {
   return { kind, key: `link_${randomBytes(KEY_BYTES).toString('base64url')}` };

@@ -113,7 +113,7 @@ function toJsxOptions(tsconfig: Tsconfig): JSXOptions {
 
 /**
  * With `moduleResolution: nodenext`, `./view.js` can name `view.tsx`, but jiti only tries `view.ts`. jiti has no resolver
- * hook and Node.js 20 has no public one, so this extends the CommonJS resolver that jiti calls.
+ * hook, so this extends the CommonJS resolver that jiti calls.
  */
 function resolveJsToTsx(): void {
   const loader = Module as unknown as { _resolveFilename: (request: string, ...rest: unknown[]) => string };

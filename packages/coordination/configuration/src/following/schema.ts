@@ -18,8 +18,7 @@ export interface ConfigSchema<T> {
 }
 
 type ValidationResult<T> =
-  | { readonly value: T; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /** Formats validation issues as one line. */
 export function issuesLine(issues: readonly SchemaIssue[]): string {

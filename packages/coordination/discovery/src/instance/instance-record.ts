@@ -29,8 +29,7 @@ const record = z.looseObject({
 
 /** The result of decoding an instance znode: the instance, or why the data is invalid. */
 export type ReadRecord =
-  | { readonly ok: true; readonly instance: ServiceInstance }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly instance: ServiceInstance } | { readonly ok: false; readonly reason: string };
 
 /** Encodes an instance in Curator's format. An instance that is not `up` is disabled for Curator clients too. */
 export function encodeInstance(instance: ServiceInstance): Buffer {

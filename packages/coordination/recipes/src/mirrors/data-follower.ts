@@ -78,7 +78,7 @@ export class DataFollower {
     while (this.#steps.length > 0) {
       const steps = this.#steps;
       this.#steps = [];
-      for (let at = 0; at < steps.length; ) {
+      for (let at = 0; at < steps.length;) {
         const some = steps.slice(at, at + this.#concurrency);
         at += some.length;
         const reads = await Promise.all(some.map((step) => this.#read(step)));

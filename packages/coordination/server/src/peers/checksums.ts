@@ -60,7 +60,7 @@ export class Checksums implements Framing {
   }
 
   unwrap(chunk: Buffer, sink: (messages: Buffer) => void): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       at = this.#headBytes < HEAD_BYTES ? this.#readHead(chunk, at) : this.#readBody(chunk, at, sink);
     }
   }

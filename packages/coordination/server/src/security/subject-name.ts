@@ -89,7 +89,7 @@ function parseDer(bytes: Buffer): Der {
 
 function children({ content }: Der): readonly Der[] {
   const found: Der[] = [];
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const { value, end } = read(content, at);
     found.push(value);
     at = end;

@@ -65,7 +65,7 @@ export class ClosedGate implements Gate {
 
   async #stopWhenStuck(): Promise<void> {
     const replay = this.#replay;
-    for (let seen = -1; seen !== this.#skipped; ) {
+    for (let seen = -1; seen !== this.#skipped;) {
       seen = this.#skipped;
       await awaitReplayed(replay, this.#progress.isComplete);
       await replay.order.until(() => this.#undecided === 0);

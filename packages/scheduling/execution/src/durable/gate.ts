@@ -40,7 +40,7 @@ export async function awaitReplayed(
   pause = (signal: AbortSignal): Promise<void> => pauseForRepeatedTimers(pass, signal),
 ): Promise<void> {
   const { order, suspender } = pass;
-  for (let quietAt = -1; ; ) {
+  for (let quietAt = -1; ;) {
     await order.until(() => order.isCaughtUp);
     const { calls } = pass;
     if (isComplete() || calls === quietAt) return;

@@ -190,7 +190,7 @@ export class Interruption {
     const turn = order.claim(recorded);
     if (replay.calls < calls) await turn.reach();
     const pause = (signal: AbortSignal) => pauseForRepeatedTimers(replay, signal);
-    for (let made = -1; made < replay.calls && replay.calls < calls; ) {
+    for (let made = -1; made < replay.calls && replay.calls < calls;) {
       made = replay.calls;
       if (replay.openCalls === 0) await awaitNextCall(replay);
       else await suspender.work(() => pauseUntil(replay, () => replay.calls > made, pause));
@@ -274,7 +274,7 @@ export class Interruption {
    */
   async #endWhenStuck(): Promise<void> {
     const replay = this.#replay;
-    for (let awaitedAt = -1; !replay.over.aborted; ) {
+    for (let awaitedAt = -1; !replay.over.aborted;) {
       await replay.order.until(() => replay.openCalls === 0);
       const { calls } = replay;
       const isAborted = replay.handlerSignal.aborted;

@@ -27,7 +27,7 @@ export async function awaitNextCall(pass: WatchedPass): Promise<void> {
 
 /** Resolves when the handler has no open call and has missed the deadline. May also resolve when the pass ends. */
 export async function awaitHang(pass: WatchedPass): Promise<void> {
-  for (let calls = -1; pass.calls > calls; ) {
+  for (let calls = -1; pass.calls > calls;) {
     await pass.order.until(() => pass.openCalls === 0);
     if (pass.over.aborted) return;
     calls = pass.calls;

@@ -11,7 +11,7 @@ const TRY_LOG_BYTES_MIN = 256;
 /** Returns the end of the output, in at most `bytesMax` bytes of JSON. A leading `…` marks a cut. */
 export function toTryLog(output: OutputTail, bytesMax = TRY_LOG_BYTES_MAX): string {
   // A control character takes six bytes as JSON.
-  for (let bytes = bytesMax; ; ) {
+  for (let bytes = bytesMax; ;) {
     const log = output.toLog(bytes);
     const size = measureJson(log);
     if (size <= bytesMax) return log;

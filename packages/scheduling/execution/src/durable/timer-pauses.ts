@@ -47,7 +47,7 @@ export async function pauseWhile(pass: TimedPass, signal: AbortSignal, isPending
 export async function pauseForAllTimers(pass: TimedPass, signal: AbortSignal): Promise<void> {
   const { pace, timers, suspender, journal } = pass;
   await pass.pause(signal);
-  for (let awaitedAt = Number.NEGATIVE_INFINITY; !signal.aborted && !pass.isCancelled; ) {
+  for (let awaitedAt = Number.NEGATIVE_INFINITY; !signal.aborted && !pass.isCancelled;) {
     const { isPending, firedAt } = timers;
     // A draining worker must not wait, and the caller must not conclude that the handler is stuck.
     if (pass.isHandingOver) return isPending ? pass.stop() : undefined;

@@ -29,7 +29,7 @@ export class Patience {
   async wait(progress: Promise<void>, { key, isBusy }: { key: string; isBusy: boolean }): Promise<boolean> {
     const place = this.#places.get(key) ?? { waitsInVain: 0, hasProgressed: false };
     if (this.#places.size < PLACES_MAX) this.#places.set(key, place);
-    for (let waitedMs = 0; ; ) {
+    for (let waitedMs = 0; ;) {
       const limitMs = this.#findLimitMs(place, { isBusy });
       if (waitedMs >= limitMs) break;
       // After a stall of the event loop, timers fire before the replies that have arrived are read.

@@ -87,7 +87,7 @@ export class TaskChecker {
 
   /** Lets the replay run until it has made every recorded call, has ended, or is stuck. */
   async #drive(run: DryRun, handler: string): Promise<ObservedReplay> {
-    for (let pauses = 0, waitedAt = -1; ; ) {
+    for (let pauses = 0, waitedAt = -1; ;) {
       await run.settle();
       const observed = run.observe();
       if (run.isComplete) return observed;

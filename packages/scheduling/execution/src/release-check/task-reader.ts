@@ -73,7 +73,7 @@ export class TaskReader {
   }
 
   async *readHeads(taskIds: readonly TaskId[]): AsyncGenerator<readonly (TaskHead | UnreadTask)[]> {
-    for (let start = 0; start < taskIds.length; ) {
+    for (let start = 0; start < taskIds.length;) {
       const parts = taskIds.slice(start).flatMap((taskId) => this.#toHeadParts(taskId));
       const results = await readMany(this.#client, parts, { kind: 'release check', bytesMax: BYTES_PER_READ });
       const read = taskIds.slice(start, start + results.length / HEAD_PARTS);

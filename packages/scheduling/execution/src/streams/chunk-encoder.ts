@@ -52,7 +52,7 @@ function splitText(text: string): readonly string[] {
   const whole = JSON.stringify(text);
   if (text.length <= PIECE_LENGTH || Buffer.byteLength(whole) <= STREAM_VALUE_BYTES_MAX) return [whole];
   const pieces: string[] = [];
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const splitsPair = (text.codePointAt(start + PIECE_LENGTH - 1) ?? 0) > 0xffff;
     const end = start + PIECE_LENGTH - Number(splitsPair);
     pieces.push(JSON.stringify(text.slice(start, end)));

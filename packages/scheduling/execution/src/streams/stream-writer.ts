@@ -116,7 +116,7 @@ export class StreamWriter {
 
   async #writeAll(): Promise<void> {
     this.#isWriting = true;
-    for (let failures = 0; this.#ready.size > 0; ) {
+    for (let failures = 0; this.#ready.size > 0;) {
       const { parts, shares } = this.#plan();
       if (shares.length === 0) continue;
       try {

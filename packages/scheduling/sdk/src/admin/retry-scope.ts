@@ -516,7 +516,7 @@ export class RetryScope {
 
   async #readWithAncestors(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
     const { connection, layout } = this.#session;
-    for (let unread = [...new Set(taskIds)]; unread.length > 0; ) {
+    for (let unread = [...new Set(taskIds)]; unread.length > 0;) {
       for (const some of chunk(unread, READ_MAX)) {
         const paths = some.map((taskId) => layout.task(taskId));
         const results = await connection.run((client, request) => readOutlines(client, paths, request), { signal });

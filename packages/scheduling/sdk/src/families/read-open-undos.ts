@@ -74,7 +74,7 @@ export async function readOpenUndos(
   const found: (readonly FoundUndo[])[] = [];
   // Deleting and resubmitting ids can form a cycle.
   const seen = new Set([root.taskId]);
-  for (let members: readonly Member[] = [{ task: root, line: [], isDue: !hasSucceeded }]; members.length > 0; ) {
+  for (let members: readonly Member[] = [{ task: root, line: [], isDue: !hasSucceeded }]; members.length > 0;) {
     const [below, first] = [[] as Member[][], found.length];
     await eachLimited(members.entries(), TASKS_IN_FLIGHT, async ([at, { task, line, ...above }]) => {
       const records = await readRecords(target, task, request);

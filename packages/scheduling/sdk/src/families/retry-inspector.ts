@@ -286,7 +286,7 @@ export class RetryInspector {
     let refusal: Error | undefined;
     let mayBeBlocked = false;
     let caughtWarning: string | undefined;
-    for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0; ) {
+    for (let parents: Findings['children'] = [{ task: root, by: 'primary' }]; parents.length > 0;) {
       const found: Findings[] = [];
       await eachLimited(parents.entries(), READS_IN_FLIGHT, async ([at, member]) => {
         const { task } = member;

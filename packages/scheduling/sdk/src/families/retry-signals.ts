@@ -79,7 +79,7 @@ export class RetrySignals {
   /** A nested workflow that is retried by its id takes no signal from the finished workflows around it. */
   async #readAround(task: FamilyTask): Promise<readonly HeldSignal[]> {
     const [held, seen] = [[] as HeldSignal[], new Set([task.taskId])];
-    for (let next = task.spec.parent; next !== undefined && !seen.has(next); ) {
+    for (let next = task.spec.parent; next !== undefined && !seen.has(next);) {
       seen.add(next);
       const [outer] = await readFamilyOutlines(this.#target, [next], this.#request);
       if (outer?.kind !== 'workflow') break;

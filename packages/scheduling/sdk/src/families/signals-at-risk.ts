@@ -69,7 +69,7 @@ export async function listSignalsAtRisk(
   const [awaited, kept] = [[...own.awaitedAgain], [] as KeptResult[]];
   // Deleting and resubmitting ids can form a cycle.
   const fates = new Map<TaskId, Fate>([[root.taskId, { kind: examined.has(root.taskId) ? 'kept' : 'lost' }]]);
-  for (let tasks: readonly FamilyTask[] = [root]; tasks.length > 0; ) {
+  for (let tasks: readonly FamilyTask[] = [root]; tasks.length > 0;) {
     const found: (SignalsAtRisk & { readonly children: readonly Child[] })[] = [];
     await eachLimited(tasks.entries(), TASKS_IN_FLIGHT, async ([at, task]) => {
       const children = examined.get(task.taskId)?.children ?? (await readChildren(target, task, request));

@@ -6,8 +6,7 @@ export interface SchemaIssue {
 
 /** The result of a schema's `validate`. */
 export type SchemaResult<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /**
  * Any schema that implements Standard Schema version 1 (standardschema.dev), such as zod 4, valibot or arktype. `Input`

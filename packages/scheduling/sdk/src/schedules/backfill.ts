@@ -77,7 +77,7 @@ export async function planBackfill(
   await addTasks(histories, { scan, isBackfill: true }, (history, index) =>
     library.rangeBackfillTaskId(identify(history), { ...range, index }),
   );
-  for (let open: readonly TickHistory[] = histories; open.length > 0; ) {
+  for (let open: readonly TickHistory[] = histories; open.length > 0;) {
     open = await addTasks(open, { scan, isBackfill: true }, nextId);
     for (const history of open) history.backfills += 1;
   }

@@ -450,7 +450,6 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
 
 function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): OwnTask {
   const { tags, fairnessKey, ancestors, pinnedTo } = inherited;
-  // On Node.js 20, a literal that starts with a spread and then adds a field is ten times slower to build and to read.
   const spec: WritableSpec = { parent, ...task.spec };
   if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;

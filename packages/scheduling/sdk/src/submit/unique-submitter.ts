@@ -59,7 +59,7 @@ export async function submitUnique(
       layout,
       turn && ((batch) => turn.write({ client, call }, (current, request) => writeMulti(current, batch, request))),
     );
-    for (let failedRounds = 0; ; ) {
+    for (let failedRounds = 0; ;) {
       const open = tasks.filter(({ taskId }) => !placed.has(taskId));
       if (open.length === 0) return;
       call.check(connection.outage);

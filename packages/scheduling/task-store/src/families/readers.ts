@@ -29,7 +29,7 @@ export async function readLines(
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, ReaderLine>> {
   const tasks = new Map<TaskId, FamilyTask>();
-  for (let unread = [...new Set(readers)]; unread.length > 0; ) {
+  for (let unread = [...new Set(readers)]; unread.length > 0;) {
     const found = await readFamilyOutlines(target, unread, options);
     for (const task of found) tasks.set(task.taskId, task);
     unread = [...new Set(found.flatMap((task) => findResumer(task) ?? []))].filter((taskId) => !tasks.has(taskId));
@@ -37,7 +37,7 @@ export async function readLines(
   const lines = new Map<TaskId, ReaderLine>();
   for (const reader of readers.flatMap((taskId) => tasks.get(taskId) ?? [])) {
     const line: [FamilyTask, ...FamilyTask[]] = [reader];
-    for (let task = reader; ; ) {
+    for (let task = reader; ;) {
       const parent = tasks.get(findResumer(task) as TaskId);
       // Stop at a cycle, which deleting and resubmitting ids can form.
       if (parent === undefined || line.includes(parent) || !isResumedBy(task, parent)) break;

@@ -94,7 +94,7 @@ async function findRecipient(
   { holder, own, options }: { holder: Mailbox | undefined; own: Mailbox; options: RequestOptions },
 ): Promise<Mailbox | undefined> {
   const mailboxes = holder === undefined ? [own] : [holder, own];
-  for (let last = holder; isRepeatable && last !== undefined && mailboxes.length < PREDECESSORS_MAX + 2; ) {
+  for (let last = holder; isRepeatable && last !== undefined && mailboxes.length < PREDECESSORS_MAX + 2;) {
     const predecessor = hasReceipt(last, signal) ? undefined : findPredecessor(last);
     last = predecessor && (await readMailbox(target, predecessor, options));
     if (last !== undefined) mailboxes.push(last);

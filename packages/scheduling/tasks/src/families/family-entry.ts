@@ -145,14 +145,7 @@ export interface DueChild {
 }
 
 export type StepEntry =
-  | StepEnd
-  | StepList
-  | StepFailure
-  | StepTolerance
-  | StepReset
-  | StepLeftover
-  | SignalScope
-  | ForeignWait;
+  StepEnd | StepList | StepFailure | StepTolerance | StepReset | StepLeftover | SignalScope | ForeignWait;
 export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
 
 const run = z.int();

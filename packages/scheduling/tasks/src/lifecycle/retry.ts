@@ -233,11 +233,8 @@ function buildRequeue(
   fields: Omit<RetryRecord, keyof ReturnType<typeof encodeEnd>>,
 ): Completion {
   const keeps = findKeptKeys(ended, end);
-  // On Node.js 20, a literal that starts with a spread is ten times slower.
-  const { attempts, ...counters } = encodeEnd(ended.assignment, end);
   const record = {
-    attempts,
-    ...counters,
+    ...encodeEnd(ended.assignment, end),
     ...countFields(ended),
     ...(ended.log !== undefined && { log: ended.log }),
     ...(ended.resumed && continueLog(ended)),

@@ -16,7 +16,7 @@ export function isReeveTimer(timer: NodeJS.Timeout): boolean {
   return REEVE_TIMER in timer;
 }
 
-/** Like the global function, for any delay. An infinite delay never fires. Cancel it with `clearTimeout`. */
+/** Like the global function, for any delay. An infinite delay never fires, and a negative one is 0. Cancel it with `clearTimeout`. */
 export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
   const { laps, lapMs } = splitDelay(ms);
   let left = laps;
@@ -79,7 +79,7 @@ export function timeoutSignal(ms: number): AbortSignal {
 
 function splitDelay(ms: number): { readonly laps: number; readonly lapMs: number } {
   if (ms === Number.POSITIVE_INFINITY) return { laps: ms, lapMs: LAP_MS_MAX };
-  if (!(ms > LAP_MS_MAX)) return { laps: 1, lapMs: ms };
+  if (!(ms > LAP_MS_MAX)) return { laps: 1, lapMs: Math.max(ms, 0) };
   const laps = Math.ceil(ms / LAP_MS_MAX);
   return { laps, lapMs: Math.ceil(ms / laps) };
 }

@@ -93,3 +93,10 @@ test('many sleeps share one listener on their signal', async () => {
   end.abort();
   expect((await slept).filter(({ status }) => status === 'rejected')).toHaveLength(12);
 });
+
+test('a time that has passed is a delay of 0, because Node.js warns about a negative one', () => {
+  const builtIn = jest.spyOn(globalThis, 'setTimeout');
+  clearTimeout(setTimeout(() => {}, -544));
+  expect(builtIn.mock.calls.map(([, ms]) => ms)).toEqual([0]);
+  builtIn.mockRestore();
+});

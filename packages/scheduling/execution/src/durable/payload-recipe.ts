@@ -4,6 +4,19 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { unreachable } from '@reeve/base';
 import type { RecordedPayload } from '@reeve/tasks';
 
+const TEMPORAL_TYPES = [
+  'Duration',
+  'Instant',
+  'PlainDate',
+  'PlainDateTime',
+  'PlainMonthDay',
+  'PlainTime',
+  'PlainYearMonth',
+  'ZonedDateTime',
+] as const;
+
+type TemporalType = (typeof TEMPORAL_TYPES)[number];
+
 type Property = readonly [key: string, value: Recipe];
 
 /** How to build a value from the input at the same path. */
@@ -14,6 +27,7 @@ export type Recipe =
   | readonly ['undefined']
   | readonly ['number' | 'bigint' | 'url' | 'buffer' | 'bytes', string]
   | readonly ['date', number | null]
+  | readonly ['temporal', type: TemporalType, text: string]
   | readonly ['regexp', source: string, flags: string]
   | readonly ['array' | 'set' | 'map', readonly Recipe[]]
   | readonly ['object', readonly Property[]]
@@ -92,6 +106,10 @@ function toBuiltInRecipe(output: object): Recipe | undefined {
   const name = nameClass(output);
   if (name === 'Date' && types.isDate(output))
     return ['date', Number.isNaN(output.getTime()) ? null : output.getTime()];
+  const temporal = TEMPORAL_TYPES.find((type) => type === name);
+  // Some builds of Node.js have no Temporal.
+  if (temporal && typeof Temporal === 'object' && output instanceof Temporal[temporal])
+    return ['temporal', temporal, String(output)];
   if (name === 'RegExp' && types.isRegExp(output)) return ['regexp', output.source, output.flags];
   if (output instanceof URL && name === 'URL') return ['url', output.href];
   if (!types.isUint8Array(output) || (name !== 'Buffer' && name !== 'Uint8Array')) return undefined;
@@ -184,6 +202,8 @@ export function build(recipe: Recipe, sources: Sources): unknown {
       return new Uint8Array(Buffer.from(recipe[1], 'base64'));
     case 'date':
       return new Date(recipe[1] ?? Number.NaN);
+    case 'temporal':
+      return Temporal[recipe[1]].from(recipe[2]);
     case 'regexp':
       return new RegExp(recipe[1], recipe[2]);
     case 'array':

@@ -1,5 +1,6 @@
 import { toIncomplete } from '@reeve/sdk/following';
 import { type Aggregate, buildTimeSeries, chooseIntervals } from '@reeve/task-index';
+import type { HistoryGap } from '@reeve/tasks';
 import * as z from 'zod';
 import { restrictFilter } from '../../auth/caller.ts';
 import { type ConsoleState, describeLoading } from '../../console-state.ts';
@@ -64,7 +65,8 @@ async function buildStatistics(
     reply !== undefined && 'since' in reply && reply.since !== undefined && reply.since < inMemorySince
       ? reply
       : undefined;
-  const completeSince = archived?.since ?? inMemorySince;
+  const gaps = (await state.caches.membership.get().catch(() => undefined))?.value.history?.gaps ?? [];
+  const completeSince = archived?.since === undefined ? inMemorySince : skipGaps({ from: archived.since, to }, gaps);
   const matches = ({ queue, handler = '' }: Aggregate) =>
     (filter.queue?.includes(queue) ?? true) && (filter.handler?.includes(handler) ?? true);
   const recent = [...source.aggregates.since(archived === undefined ? from : to)].filter(matches);
@@ -75,4 +77,12 @@ async function buildStatistics(
     ...(completeSince > from && { completeSince }),
     ...describeLoading(state),
   };
+}
+
+/** Returns the time from which an archived period has no gap. */
+export function skipGaps(
+  { from, to }: { readonly from: number; readonly to: number },
+  gaps: readonly Pick<HistoryGap, 'from' | 'to'>[],
+): number {
+  return Math.max(from, ...gaps.filter((gap) => gap.from < to).map((gap) => Math.min(gap.to + 1, to)));
 }

@@ -1,9 +1,9 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from '@jest/globals';
-import { ReeveError } from '@reeve/sdk';
+import { DoNotRetry, ReeveError, RetryAfter } from '@reeve/sdk';
 import { decodeStatus, encodeStatus, type TaskError } from '@reeve/tasks';
 import { describeCauses } from '@reeve/tasks/task-error';
-import { clipTaskError, toTaskError } from '../src/attempt/task-error.ts';
+import { clipTaskError, isPermanent, readRetryAfter, toTaskError } from '../src/attempt/task-error.ts';
 
 const coded = (message: string, code: unknown) => Object.assign(new Error(message), { code });
 
@@ -92,4 +92,22 @@ test('clipTaskError() bounds the causes that an HTTP worker reports', () => {
     cause: { name: 'OSError', message: 'x'.repeat(9_999) },
   });
   expect(error).toEqual({ code: 'db', message: 'failed', cause: { name: 'OSError', message: `${'x'.repeat(500)}…` } });
+});
+
+describe('a failed disposal after another error', () => {
+  const suppress = (error: unknown) => new SuppressedError(new Error('close failed'), error);
+
+  test('keeps the message and code of the first error, and lists both', () => {
+    expect(stored(toTaskError(suppress(coded('declined', 'E42'))))).toMatchObject({
+      message: 'declined',
+      errorCode: 'E42',
+      errors: [{ message: 'declined' }, { message: 'close failed' }],
+    });
+  });
+
+  test('leaves the retry to the first error', () => {
+    expect(isPermanent(suppress(suppress(new DoNotRetry('declined'))))).toBe(true);
+    expect(readRetryAfter(suppress(new RetryAfter('5s')))).toMatchObject({ delayMs: 5_000 });
+    expect(isPermanent(new SuppressedError(new DoNotRetry('close failed'), new Error('busy')))).toBe(false);
+  });
 });

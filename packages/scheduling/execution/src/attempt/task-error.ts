@@ -19,7 +19,8 @@ const MEMBERS_MAX = 10;
 export function toTaskError(thrown: unknown, messagePrefix = ''): TaskError {
   const walk: Walk = { seen: new Set([thrown]), stacks: [] };
   const nested = describeNested(thrown, walk);
-  const errorCode = isPermanent(thrown) || readRetryAfter(thrown) !== undefined ? undefined : readCode(thrown);
+  const errorCode =
+    isPermanent(thrown) || readRetryAfter(thrown) !== undefined ? undefined : readCode(findOriginal(thrown));
   const stack = [clip(readStack(thrown) ?? '', STACK_MAX), clip(walk.stacks.join('\n'), NESTED_STACKS_MAX)];
   return {
     code: 'handler_failed',
@@ -66,22 +67,36 @@ export function clipTaskError(error: ReportedError): TaskError {
 
 /** Whether the thrown value rules out a retry, as `DoNotRetry` does. */
 export function isPermanent(thrown: unknown): boolean {
-  return read(thrown, 'code') === 'do_not_retry';
+  return read(findOriginal(thrown), 'code') === 'do_not_retry';
 }
 
 /** Returns the request of a thrown `RetryAfter`, which may come from another copy of the package. */
 export function readRetryAfter(thrown: unknown): Pick<RetryAfter, 'delayMs' | 'key' | 'useRetry'> | undefined {
-  if (read(thrown, 'code') !== 'retry_after') return undefined;
-  const [delayMs, key] = [read(thrown, 'delayMs'), read(thrown, 'key')];
+  const error = findOriginal(thrown);
+  if (read(error, 'code') !== 'retry_after') return undefined;
+  const [delayMs, key] = [read(error, 'delayMs'), read(error, 'key')];
   return {
     delayMs: typeof delayMs === 'number' && delayMs >= 0 ? Math.min(Math.ceil(delayMs), DEFERRAL_MS_MAX) : undefined,
     key: typeof key === 'string' ? clip(key, MESSAGE_MAX) : undefined,
-    useRetry: read(thrown, 'useRetry') === true,
+    useRetry: read(error, 'useRetry') === true,
   };
 }
 
+/** A failed disposal of a `using` declaration wraps the error that was leaving the block. Returns that error. */
+function findOriginal(thrown: unknown): unknown {
+  let error = thrown;
+  for (let depth = 0; depth < NESTED_ERRORS_MAX && isSuppression(error); depth += 1) error = read(error, 'suppressed');
+  return error;
+}
+
+/** By name, because compilers bring their own class. */
+function isSuppression(error: unknown): boolean {
+  return read(error, 'name') === 'SuppressedError';
+}
+
 /** A readable message for any thrown value. */
-export function describeThrown(thrown: unknown): string {
+export function describeThrown(wrapped: unknown): string {
+  const thrown = findOriginal(wrapped);
   const message = read(thrown, 'message');
   if (typeof message === 'string' && message !== '') return withAdvice(message, thrown);
   try {
@@ -168,7 +183,9 @@ function readCode(error: unknown): string | undefined {
   return typeof code === 'string' || typeof code === 'number' ? clip(String(code), NAME_MAX) : undefined;
 }
 
-function readMembers(error: unknown): readonly unknown[] {
+/** The members of an `AggregateError`, or the two errors of a `SuppressedError` in the order in which they were thrown. */
+export function readMembers(error: unknown): readonly unknown[] {
+  if (isSuppression(error)) return [read(error, 'suppressed'), read(error, 'error')];
   const errors = read(error, 'errors');
   return !types.isProxy(errors) && Array.isArray(errors) ? errors : [];
 }

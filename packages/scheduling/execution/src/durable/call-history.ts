@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { type GuardedChild, toChildEntryName } from '@reeve/tasks/journal';
+import { readMembers } from '../attempt/task-error.ts';
 import type { TracedCall } from './alternatives.ts';
 import { type CaughtFailures, type ChildFailure, findCaughtFailures, type Outcomes } from './caught-failures.ts';
 import {
@@ -471,12 +472,11 @@ function toQueuedSite({ trace, work, step, child }: PastCall): string | undefine
   return `${site} ${words} ${code}`;
 }
 
-/** The error, its causes, and the members of an `AggregateError`. */
+/** The error, its causes, and their members. */
 function listCauses(error: unknown): Set<unknown> {
   const causes = new Set([error]);
   for (const cause of causes) {
-    const members = read(cause, 'errors');
-    for (const inner of [read(cause, 'cause'), ...(Array.isArray(members) ? members : [])]) {
+    for (const inner of [read(cause, 'cause'), ...readMembers(cause)]) {
       if (types.isNativeError(inner) && causes.size < CAUSES_MAX) causes.add(inner);
     }
   }

@@ -80,7 +80,10 @@ export class LocalCluster {
     return this.#consoleLink;
   }
 
-  /** Starts the coordinator, then the other processes. Resolves when they are ready, or on shutdown. */
+  /**
+   * Starts the coordinator, then the other processes. Resolves when they are ready, or on shutdown.
+   * It starts none during a shutdown, because `stop` may have passed it already.
+   */
   async start(): Promise<void> {
     makeDataDirectory(this.#layout.dataDir);
     this.#coordinator = this.#supervise('coordinator', () => this.#coordinatorArgs());
@@ -92,6 +95,7 @@ export class LocalCluster {
     const optional = [this.#startConsole(), this.#options.history ? this.#startHistory() : this.#disableHistory()];
     await Promise.all([...this.#masters, ...this.#workers].map((child) => child.ready()));
     await Promise.all(optional);
+    if (this.#options.stop.aborted) return;
     // The agent is only needed for fleets, so do not wait for it.
     this.#agent = this.#supervise('agent', () => this.#agentArgs());
     this.#agent.ready().catch((error: unknown) => this.#reportStartFailure('agent', messageOf(error)));
@@ -121,8 +125,8 @@ export class LocalCluster {
     const usual = { host: CONSOLE_HOST, port: CONSOLE_PORT };
     let failure = await this.#tryConsole(consolePort === 'any' ? await getPort(usual) : consolePort);
     // Another `reeve up` may have taken the default port in the meantime.
-    const shouldRetry = failure !== undefined && consolePort === 'any' && !this.#options.stop.aborted;
-    if (shouldRetry) failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
+    if (failure !== undefined && consolePort === 'any')
+      failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
     if (failure !== undefined) this.#reportStartFailure('console', failure);
   }
 
@@ -151,6 +155,7 @@ export class LocalCluster {
 
   /** Returns the error message on failure. The port stays fixed, so that links survive a restart. */
   async #tryConsole(port: number): Promise<string | undefined> {
+    if (this.#options.stop.aborted) return undefined;
     const { notifyTo = [], allowOrigin = [] } = this.#options;
     const place = ['--port', String(port), '--host', CONSOLE_HOST, '--key-file', this.#layout.consoleKey];
     const notifyArgs = notifyTo.length === 0 ? [] : ['--notify-to', ...notifyTo];

@@ -8,7 +8,7 @@ import { createReplicatedProducer, type RedisConnection } from './replicated-pro
 import { type BenchTask, PAYLOAD, type Producer, RETRY_BACKOFF_MS, type System, type WorkerOptions } from './system.ts';
 
 /** The versions behind the published figures. */
-export const BULLMQ_PACKAGES = 'bullmq@6.7.0 ioredis@6.0.0 pg@8.23.1';
+export const BULLMQ_PACKAGES = 'bullmq@6.9.14 ioredis@6.2.0 pg@8.23.1';
 
 /** `replicated-redis` is a primary and two replicas. */
 export type Backend = 'redis' | 'replicated-redis' | 'postgres';

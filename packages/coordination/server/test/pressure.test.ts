@@ -11,11 +11,11 @@ const MIB = 1024 * 1024;
 describe('the memory limit', () => {
   const limits = (data: string, space: string) =>
     `Max data size             ${data}    unlimited   bytes\nMax address space         ${space}   unlimited   bytes\n`;
-  const status = 'VmSize:\t 1024000 kB\nVmData:\t  102400 kB\n';
+  const status = 'VmSize:\t 1024000 kB\nRssAnon:\t  102400 kB\nVmData:\t  614400 kB\n';
 
   test.each([
     ['no limit', limits('unlimited', 'unlimited'), Number.POSITIVE_INFINITY],
-    ['ulimit -d', limits(String(500 * MIB), 'unlimited'), 500 * MIB],
+    ['ulimit -d, less the reserved data', limits(String(1000 * MIB), 'unlimited'), 500 * MIB],
     ['ulimit -v, less the reserved address space', limits('unlimited', String(2000 * MIB)), 1100 * MIB],
     ['a system without /proc', '', Number.POSITIVE_INFINITY],
   ])('parseUlimit() reads %s', (_, text, bytes) => {

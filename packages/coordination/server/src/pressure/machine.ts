@@ -46,10 +46,10 @@ export function findSmallestLimit(limits: readonly [MemoryLimit, ...MemoryLimit[
 
 /**
  * Returns the memory that `ulimit -d` and `ulimit -v` allow, from `/proc/self/limits` and `/proc/self/status`. Address
- * space that the runtime has only reserved counts towards the second.
+ * space that the runtime has only reserved counts towards both: V8 reserves 512 MiB of data for compiled code.
  */
 export function parseUlimit(limits: string, status: string): number {
   const limit = (name: string) => Number(new RegExp(`^Max ${name} +(\\d+)`, 'm').exec(limits)?.[1] ?? Infinity);
   const size = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1024;
-  return Math.min(limit('data size'), limit('address space') - (size('VmSize') - size('VmData')));
+  return size('RssAnon') + Math.min(limit('data size') - size('VmData'), limit('address space') - size('VmSize'));
 }

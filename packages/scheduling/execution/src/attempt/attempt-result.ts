@@ -120,6 +120,13 @@ export function abortError(reason: AbortReason): TaskError {
   }
 }
 
+const INTERRUPTION_CODES: readonly string[] = ['timed_out', 'cancelled', 'worker_lost', 'worker_stopped'];
+
+/** Whether a timeout or an abort has ended the attempt, and not its handler. */
+export function wasInterrupted(result: AttemptResult): boolean {
+  return result.kind === 'failed' && INTERRUPTION_CODES.includes(result.error.code);
+}
+
 /** The reason of an abort signal. */
 export function toAbortReason(error: TaskError): DOMException {
   return new DOMException(error.message, error.code === 'timed_out' ? 'TimeoutError' : 'AbortError');

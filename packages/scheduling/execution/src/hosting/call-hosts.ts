@@ -156,7 +156,8 @@ export class CallHosts {
     const { task, host } = hosted;
     this.#hosted.delete(taskId);
     host.close();
-    children.forget(task.spec);
+    // An HTTP worker awaits its submits, so one that is still under way has lost its attempt.
+    children.forget(task.spec, { wasInterrupted: true });
     budget.bytes -= host.bytes;
     if (host instanceof ChildCalls) return;
     budget.attempts -= 1;

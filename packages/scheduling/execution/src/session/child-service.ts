@@ -4,11 +4,16 @@ import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { TaskError, TaskId } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
+interface AttemptEnds {
+  readonly ended: AbortController;
+  /** Aborted too if the handler has neither returned nor thrown in time. */
+  readonly interrupted: AbortController;
+}
+
 /** Serves the child task requests of handlers through the worker's session. */
 export class ChildService {
   readonly #options: ChildTasksOptions;
-  /** Aborts the pending requests of each attempt. */
-  readonly #waits = new Map<AttemptSpec, AbortController>();
+  readonly #attempts = new Map<AttemptSpec, AttemptEnds>();
   #tasks: Promise<ChildTasks> | undefined;
   /** Set once no request waits for `#tasks`, so that a later request cannot pass an earlier one. */
   #loaded: ChildTasks | undefined;
@@ -20,7 +25,7 @@ export class ChildService {
 
   /** Never rejects. @param run the run from which the ids of children derive */
   answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
-    const wait = this.#waits.get(spec) ?? this.#track(spec);
+    const { ended, interrupted } = this.#attempts.get(spec) ?? this.#track(spec);
     const { taskId, tags, fairnessKey, pinnedTo, attempt, isChild, workerId, batch } = spec;
     const holder = { workerId, batch };
     const parent = {
@@ -33,13 +38,14 @@ export class ChildService {
       attempt,
       isChild,
       holder,
+      interrupted: interrupted.signal,
     };
-    if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, wait.signal);
+    if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, ended.signal);
     this.#loading += 1;
     return this.#open().then((tasks) => {
       this.#loading -= 1;
       if (this.#loading === 0) this.#loaded = tasks;
-      return tasks.answer(parent, request, wait.signal);
+      return tasks.answer(parent, request, ended.signal);
     });
   }
 
@@ -57,21 +63,23 @@ export class ChildService {
   }
 
   /** Aborts the pending requests of a finished attempt. */
-  forget(spec: AttemptSpec): void {
-    this.#waits.get(spec)?.abort();
-    this.#waits.delete(spec);
+  forget(spec: AttemptSpec, { wasInterrupted }: { readonly wasInterrupted: boolean }): void {
+    const attempt = this.#attempts.get(spec);
+    if (wasInterrupted) attempt?.interrupted.abort();
+    attempt?.ended.abort();
+    this.#attempts.delete(spec);
   }
 
   async close(): Promise<void> {
     await (await this.#tasks)?.close();
   }
 
-  #track(spec: AttemptSpec): AbortController {
-    const wait = new AbortController();
+  #track(spec: AttemptSpec): AttemptEnds {
+    const attempt = { ended: new AbortController(), interrupted: new AbortController() };
     // Keeps the signal's event listener in place. Each of a series of waits would otherwise add and remove it.
-    onAbort(wait.signal, () => {});
-    this.#waits.set(spec, wait);
-    return wait;
+    onAbort(attempt.ended.signal, () => {});
+    this.#attempts.set(spec, attempt);
+    return attempt;
   }
 
   /** Loaded lazily: most handlers submit no tasks, and workers must start fast. */

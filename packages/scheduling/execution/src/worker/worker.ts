@@ -6,6 +6,7 @@ import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
 import { BlobWaits, createRoot, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
+import { wasInterrupted } from '../attempt/attempt-result.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
@@ -54,7 +55,7 @@ class Worker implements RunningWorker {
     this.#pool = makePool({
       onEnd: (spec, end) => {
         settings.taskLogs?.logs.ended(spec, end);
-        this.#children?.forget(spec);
+        this.#children?.forget(spec, { wasInterrupted: wasInterrupted(end) });
         if (this.#check?.ended(spec, end) !== true) this.#session?.ended(spec, end);
       },
       onHandlers: (handlers) => {

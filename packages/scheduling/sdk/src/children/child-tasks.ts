@@ -84,6 +84,8 @@ export interface RequestingParent extends Parent, InheritedOptions {
   readonly holder?: AttemptHolder;
   /** The children of a restarted parent do not repeat those of its earlier runs. */
   readonly restarts?: number | undefined;
+  /** Aborted if a timeout or an abort ends the attempt. */
+  readonly interrupted?: AbortSignal;
 }
 
 type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
@@ -400,6 +402,9 @@ export class ChildTasks {
       parent: parent.taskId,
       inherited: parent,
       signal,
+      // A late write could outlive the cancellation of its run, and then run beside the children of a retry. But a plain
+      // handler may return or throw without awaiting its submits.
+      abandoned: attached || cleanUp ? signal : parent.interrupted,
       onRefused,
       isUnwanted,
       child,

@@ -80,6 +80,8 @@ export interface ChildPlan
   readonly signal: AbortSignal;
   /** Ends that wait too, after the current try. */
   readonly isUnwanted?: (() => boolean) | undefined;
+  /** Once this is aborted, no write of the child begins. */
+  readonly abandoned?: AbortSignal | undefined;
   /** Called when a full coordinator has refused the child. Throws if waiting cannot help. */
   readonly onRefused: () => Promise<void>;
 }
@@ -169,12 +171,11 @@ export class Submitter {
    */
   submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
     const { parent, inherited, child, replaces, trace, page, ignoresQuota, signal, onRefused } = plan;
-    const { schedule, attached, cleanUp, shard } = plan;
+    const { schedule, attached, cleanUp, shard, abandoned } = plan;
     // A parent with a family record stores its joins there, and its retry decides whether to repeat them.
     const linked = page && { page, needsReceipt: false };
     const own: OwnTask = Object.assign(newTask(request), linked, ignoresQuota && { ignoresQuota });
-    // A late write could outlive the cancellation of its run, and then run beside the children of a retry.
-    if (attached || cleanUp) Object.assign(own, { abandoned: signal });
+    if (abandoned !== undefined) Object.assign(own, { abandoned });
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
     if (attached !== undefined) spec.attached = attached;

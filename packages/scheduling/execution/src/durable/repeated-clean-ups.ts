@@ -7,6 +7,7 @@ import {
   isHandlerStep,
   isInherited,
   ORDER_PREFIX,
+  toChildEntryName,
   toRepeatedChildKey,
 } from '@reeve/tasks/journal';
 import type { CallHistory } from './call-history.ts';
@@ -160,8 +161,12 @@ export class RepeatedCleanUps {
     const first = this.#earlier.children.find(({ key }) => key === options.childKey);
     const isCleanUp = first !== undefined && this.#isInCleanUp(call);
     const repeats = isCleanUp && isReacting;
+    // A child with an `undo` has an entry, which gives it a new key once it has been undone.
+    const hasEntry = this.#pass.entries.find(toChildEntryName(options.childKey)) !== undefined;
     const childKey =
-      isCleanUp && (repeats ? await this.#chooseKey(call, first, submitter) : this.#findRecord(first).childKey);
+      isCleanUp &&
+      !hasEntry &&
+      (repeats ? await this.#chooseKey(call, first, submitter) : this.#findRecord(first).childKey);
     const child = await submitter.send(childKey === false ? options : { ...options, childKey });
     if (repeats) this.#children.add(child.taskId);
     if (this.#pass.entries.isUndoableChild(options.childKey)) this.#undoable.add(child.taskId);

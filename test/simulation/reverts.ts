@@ -480,9 +480,27 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'step-outlives-attempt': {
     bug: 'a step whose upload outlasts its cancelled workflow is submitted during the retry, and runs twice',
-    patches: [remove('if (attached || cleanUp) Object.assign(own, { abandoned: signal });')],
+    patches: [remove('if (abandoned !== undefined) Object.assign(own, { abandoned });')],
     plan: 'step-after-force.plan',
     rules: ['workflow'],
+  },
+  'child-outlives-timeout': {
+    bug: 'a child whose upload outlasts the timeout of its plain parent is submitted during the retry, and runs twice',
+    patches: [remove('if (wasInterrupted) attempt?.interrupted.abort();')],
+    plan: 'child-after-timeout.plan',
+    rules: ['child-repeated'],
+  },
+  'undone-child-renamed': {
+    bug: 'a repeated clean-up records its undone child under a second name',
+    patches: [remove('!hasEntry &&')],
+    plan: 'undone-child-in-clean-up.plan',
+    rules: ['undo-missed'],
+  },
+  'sleep-until-kept': {
+    bug: 'a retry keeps the time of a sleepUntil() that has lost to the failed step, so the sleep wins at once',
+    patches: [{ find: 'timeoutSleeps.begin(name,', replace: 'if (!isFixed) timeoutSleeps.begin(name,' }],
+    plan: 'retry-with-sleep-until.plan',
+    rules: ['wait-early'],
   },
   'workflow-handed-back': {
     bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',

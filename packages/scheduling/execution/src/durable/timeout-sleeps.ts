@@ -13,6 +13,8 @@ interface RunningSleep {
   readonly interest: Interest;
   /** Created by the context's member, so that its second frame is the handler's. */
   readonly trace: Error;
+  /** A sleep until a time stays the winner of its race, because a restart would accept a result that came too late. */
+  readonly isFixed: boolean;
 }
 
 /** Tracks the sleeps of a pass that limit the time of other work, so that a manual retry can restart them. */
@@ -36,7 +38,7 @@ export class TimeoutSleeps {
     if (sleep === undefined) return;
     await sleep.interest.inspect();
     if (sleep.interest.hasLostRace) this.#losers.add(name);
-    else if (hasOpenWork && (await isTimeout(sleep))) this.#winners.set(name, sleep.call);
+    else if (hasOpenWork && !sleep.isFixed && (await isTimeout(sleep))) this.#winners.set(name, sleep.call);
   }
 
   end(name: string): void {
@@ -50,7 +52,8 @@ export class TimeoutSleeps {
     const fatal = new Set(winners.flatMap(([name, { endedAt = 0 }]) => (endedAt > (lastProgressAt ?? 0) ? name : [])));
     const caught = winners.flatMap(([name]) => (fatal.has(name) ? [] : name));
     // The handler has not seen the end of these, even if their entries have one.
-    const beside = fatal.size === 0 ? [] : await this.#filterTimeouts([...this.#running.keys()]);
+    const movable = [...this.#running].flatMap(([name, { isFixed }]) => (isFixed ? [] : name));
+    const beside = fatal.size === 0 ? [] : await this.#filterTimeouts(movable);
     const failures = entries.filter(isFailedCall);
     const overtaken = await this.#filterTimeouts(
       entries

@@ -16,7 +16,9 @@ interface WaitCall {
 
 interface SleepCall extends WaitCall {
   readonly call: PastCall;
-  readonly trace?: Error;
+  readonly trace: Error;
+  /** Whether the handler has given a time instead of a duration. */
+  readonly isFixed: boolean;
 }
 
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
@@ -46,12 +48,11 @@ export function createWaitMembers(replay: Replay): WaitMembers {
     };
     return replay.track('wait', run, interest);
   };
-  /** A sleep without `trace` has a fixed end, which no retry can move. */
-  const sleep = ({ name, example, call, trace }: SleepCall, toRequest: () => WaitRequest) => {
+  const sleep = ({ name, example, call, trace, isFixed }: SleepCall, toRequest: () => WaitRequest) => {
     const interest = new Interest();
     const { timeoutSleeps, losers } = replay.waits;
     const run = async () => {
-      if (trace !== undefined) timeoutSleeps.begin(name, { call, interest, trace });
+      timeoutSleeps.begin(name, { call, interest, trace, isFixed });
       const entry = await wait({ name, example }, (recorded) =>
         recorded === undefined ? toRequest() : { name, durationMs: undefined },
       );
@@ -75,12 +76,13 @@ export function createWaitMembers(replay: Replay): WaitMembers {
     sleep: (name, duration) => {
       const call = history.begin({ isSleep: true });
       const toRequest = () => toSleepRequest(name, duration);
-      return sleep({ name, example: "sleep('trial', '14d')", call, trace: new Error() }, toRequest);
+      return sleep({ name, example: "sleep('trial', '14d')", call, trace: new Error(), isFixed: false }, toRequest);
     },
     sleepUntil: (name, time) => {
       const call = history.begin({ isSleep: true });
       const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
-      return sleep({ name, example: "sleepUntil('reminder', appointment.startsAt)", call }, toRequest);
+      const example = "sleepUntil('reminder', appointment.startsAt)";
+      return sleep({ name, example, call, trace: new Error(), isFixed: true }, toRequest);
     },
     waitForSignal: (name, options: SignalWaitOptions = {}) => {
       const interest = new Interest();

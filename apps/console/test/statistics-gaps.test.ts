@@ -14,6 +14,7 @@ test.each([
   ],
   ['a gap that reaches into the minutes in memory', [{ from: 190, to: 250 }], 200],
   ['a gap in the minutes in memory', [{ from: 200, to: 250 }], 100],
+  ['the whole period, if its gaps cannot be read', 'unknown' as const, 200],
 ])('the archived statistics are complete after %s', (_, gaps, since) => {
   expect(skipGaps({ from: 100, to: 200 }, gaps)).toBe(since);
 });

@@ -65,7 +65,10 @@ async function buildStatistics(
     reply !== undefined && 'since' in reply && reply.since !== undefined && reply.since < inMemorySince
       ? reply
       : undefined;
-  const gaps = (await state.caches.membership.get().catch(() => undefined))?.value.history?.gaps ?? [];
+  const gaps = await state.caches.membership.get().then(
+    ({ value }) => value.history?.gaps ?? [],
+    () => 'unknown' as const,
+  );
   const completeSince = archived?.since === undefined ? inMemorySince : skipGaps({ from: archived.since, to }, gaps);
   const matches = ({ queue, handler = '' }: Aggregate) =>
     (filter.queue?.includes(queue) ?? true) && (filter.handler?.includes(handler) ?? true);
@@ -82,7 +85,8 @@ async function buildStatistics(
 /** Returns the time from which an archived period has no gap. */
 export function skipGaps(
   { from, to }: { readonly from: number; readonly to: number },
-  gaps: readonly Pick<HistoryGap, 'from' | 'to'>[],
+  gaps: readonly Pick<HistoryGap, 'from' | 'to'>[] | 'unknown',
 ): number {
+  if (gaps === 'unknown') return to;
   return Math.max(from, ...gaps.filter((gap) => gap.from < to).map((gap) => Math.min(gap.to + 1, to)));
 }

@@ -56,7 +56,8 @@ export interface RunningAgent {
 /**
  * Starts an agent, which runs exactly the fleet workers that the primary plans for this host.
  *
- * @throws AgentError for invalid options, or ClientError if no coordinator is reachable
+ * @throws AgentError for invalid options, ClientError if no coordinator is reachable, or TaskStoreError
+ * `not_initialised` until the first master has run
  */
 export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const agent = new Agent(completeOptions(options));
@@ -153,6 +154,8 @@ class Agent implements RunningAgent, SessionSubscriber {
     // Otherwise this host could not register until the old session times out.
     if (this.#staleSession !== undefined)
       await expireSession({ session: this.#staleSession }, this.#access).catch(() => undefined);
+    // Before the first master, the start fails, so that the caller waits within its start timeout.
+    await this.#ensureToken(new FleetStore(this.#sessions.client, this.#settings.root));
     const host = this.#settings.listenHost ?? (await localAddress(servers));
     this.#server = new AgentServer({
       host,

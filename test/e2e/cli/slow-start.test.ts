@@ -61,3 +61,27 @@ test('a relay waits for the first master', async () => {
   await Promise.all([master, relay].map((one) => one.line(/"pid":\d+}$/m, WAIT_MS)));
   expect(JSON.parse(relay.stdout)).toMatchObject({ outbox: 'shop' });
 });
+
+test('an agent waits for the first master and for its namespace, and logs no error', async () => {
+  const common = ['--json', '--connect', `127.0.0.1:${(await startCoordinator()).port}`];
+  const agents = ['default', 'images'].map(
+    (name) => new TestProcess(reeve('agent', '-n', name, '--data-dir', temporaryDirectory(), ...common), {}),
+  );
+  await Promise.all(agents.map((one) => one.line(/"event":"start_retrying"/, WAIT_MS)));
+  await new TestProcess(reeve('master', ...common), {}).line(/"pid":\d+}$/m, WAIT_MS);
+  expect(await new TestProcess(reeve('namespaces', 'create', 'images', ...common), {}).exited).toMatchObject({
+    code: 0,
+  });
+  await Promise.all(agents.map((one) => one.line(/"event":"agent_registered"/, WAIT_MS)));
+  for (const { stderr } of agents) expect(stderr).not.toContain('agent_not_registered');
+});
+
+test.each([
+  ['default', 5, 'Start a master first'],
+  ['images', 3, 'reeve namespaces create images'],
+])('an agent in the namespace %s fails with the cause after its start timeout', async (name, code, advice) => {
+  const common = ['--connect', `127.0.0.1:${(await startCoordinator()).port}`, '--start-timeout', '1ms'];
+  const agent = new TestProcess(reeve('agent', '-n', name, '--data-dir', temporaryDirectory(), ...common), {});
+  expect(await agent.exited).toMatchObject({ code });
+  expect(agent.stderr).toContain(advice);
+});

@@ -27,7 +27,7 @@ test('under roles, a worker and an agent that start before the first master wait
   const worker = new TestProcess(reeve('worker', '--commands'), as('worker'));
   const agent = new TestProcess(reeve('agent', '--data-dir', temporaryDirectory()), as('worker'));
   await worker.line(/Start a master first/);
-  expect((await agent.line(/.*Cannot register this host.*/))[0]).toContain('Start a master first');
+  expect((await agent.line(/.*cannot start yet.*/))[0]).toContain('Start a master first');
   await startProcess(reeve('master'), { ...as('master'), ready: /primary/ });
   await operate('submit', '--wait', '--', 'true');
   await agent.line(/Agent registered/);

@@ -13,6 +13,12 @@ export interface RawStart {
   readonly startTimeout?: number;
 }
 
+interface StartOptions extends RawStart {
+  readonly logger?: Logger;
+  /** Additional error codes that this service retries. */
+  readonly transientCodes?: readonly string[];
+}
+
 /** Adds `--start-timeout` to a long-running command. */
 export function withStartTimeout(command: Command): Command {
   return command.option(
@@ -25,14 +31,14 @@ export function withStartTimeout(command: Command): Command {
 /** Runs `start` until it succeeds, fails permanently or exceeds `--start-timeout`. */
 export function startService<T>(
   { settings, stop }: Context,
-  { startTimeout = START_TIMEOUT_MS, logger }: RawStart & { readonly logger?: Logger },
+  { startTimeout = START_TIMEOUT_MS, logger, transientCodes: ownCodes = [] }: StartOptions,
   start: () => Promise<T>,
 ): Promise<T> {
   const onRetry = async (error: unknown, waitMs: number) => {
     const log = logger ?? (await createLogger({ name: 'reeve', level: settings.logLevel }));
     log.warn({ event: 'start_retrying', reason: describeFailure(error), waitMs }, 'cannot start yet; retrying');
   };
-  const transientCodes = ['not_initialised', 'roles_required'];
+  const transientCodes = ['not_initialised', 'roles_required', ...ownCodes];
   const options = { timeoutMs: startTimeout, signal: stop, transientCodes, onRetry };
   return interruptible(
     waitForTurn().then(() => retryStart(() => withConnectionDiagnosis(settings, start), options)),

@@ -110,7 +110,8 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
     ...(raw.listen !== undefined && { listenHost: raw.listen }),
     ...(raw.sessionTimeout !== undefined && { sessionTimeoutMs: raw.sessionTimeout }),
   };
-  const running = await startService(context, { ...raw, logger }, async () => {
+  // A machine may boot before the operator has created its namespace.
+  const running = await startService(context, { ...raw, logger, transientCodes: ['namespace_unknown'] }, async () => {
     await checkNamespace(context);
     return runAgent(options);
   });

@@ -19,20 +19,22 @@ export type {
 export async function runWorker(
   definition: WorkerDefinition & Omit<WorkerRunSettings, 'onError'>,
   settings?: WorkerRunSettings,
-): Promise<ProgramWorker>;
+): Promise<ProgramWorker & AsyncDisposable>;
 /**
  * Starts a worker that runs handlers concurrently in this process. Resolves when it accepts tasks. It reconnects by
- * itself if its session is lost.
+ * itself if its session is lost. With `await using`, it drains at the end of the scope.
  *
  * @example
  * const worker = await runWorker({ handlers: { resize }, concurrency: 50 });
  */
-export async function runWorker(options: ProgramWorkerOptions): Promise<ProgramWorker>;
+export async function runWorker(options: ProgramWorkerOptions): Promise<ProgramWorker & AsyncDisposable>;
 export async function runWorker(
   given: ProgramWorkerOptions | WorkerDefinition,
   settings?: WorkerRunSettings,
-): Promise<ProgramWorker> {
+): Promise<ProgramWorker & AsyncDisposable> {
   // Loaded lazily, because applications that only submit tasks do not need it.
   const { runInProcess } = await import('@reeve/execution/in-process');
-  return runInProcess(given, settings);
+  const worker = await runInProcess(given, settings);
+  // Not a member of `ProgramWorker`, because applications implement that interface in their mocks.
+  return Object.assign(worker, { [Symbol.asyncDispose]: () => worker.drain() });
 }

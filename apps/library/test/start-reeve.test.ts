@@ -3,6 +3,7 @@ import { createConnection } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from '@jest/globals';
 import { atTestEnd, eventually, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { connect as connectTo, runWorker } from '../src/index.ts';
 import { type StartReeveOptions, startReeve } from '../src/testing.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`./fixtures/${name}`, import.meta.url));
@@ -46,6 +47,32 @@ describe('startReeve()', () => {
     expect(await isServed(connect)).toBe(true);
     await Promise.all([stop(), stop()]);
     expect(await isServed(connect)).toBe(false);
+  });
+
+  test('await using closes a client, drains a worker and stops the cluster', async () => {
+    const scope = async () => {
+      await using cluster = await startReeve();
+      const [started, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+      const hold = () => {
+        started.resolve();
+        return finish.promise;
+      };
+      const submitInScope = async () => {
+        await using client = await connectTo({ connect: cluster.connect });
+        await using _worker = await runWorker({ connect: cluster.connect, handlers: { hold }, signals: [] });
+        const { taskId } = await client.submit('hold');
+        await started.promise;
+        // The handler finishes only after the disposal has begun.
+        setImmediate(() => finish.resolve('finished'));
+        return { client, taskId };
+      };
+      const { client, taskId } = await submitInScope();
+      await expect(client.status()).rejects.toMatchObject({ code: 'closed' });
+      expect(await cluster.reeve.task(taskId).result()).toBe('finished');
+      expect(await cluster.reeve.workers()).toHaveLength(1);
+      return cluster.connect;
+    };
+    expect(await isServed(await scope())).toBe(false);
   });
 
   test('exits and deletes its data when the test crashes', async () => {

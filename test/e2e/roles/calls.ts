@@ -17,7 +17,7 @@ type Call = (caller: Caller) => Promise<unknown>;
 type Methods<T> = { [Name in keyof T]: T[Name] extends (...args: never[]) => unknown ? Name : never }[keyof T] & string;
 
 /** The SDK's sub-APIs, such as `schedules`. */
-type SubApi = Exclude<keyof Reeve, Methods<Reeve>>;
+type SubApi = Exclude<keyof Reeve & string, Methods<Reeve>>;
 
 /** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
 type CallName =

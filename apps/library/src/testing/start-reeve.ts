@@ -33,7 +33,7 @@ const STOP_MS_MAX = 10_000;
 
 /**
  * Starts a coordinator, a master and a worker for a test, on a free port and in a temporary directory. They are removed
- * by `stop()`, or when this process exits for any reason.
+ * by `stop()`, at the end of an `await using` scope, or when this process exits for any reason.
  *
  * @example
  * const { reeve, stop } = await startReeve({ handlers: { add } });
@@ -42,7 +42,7 @@ export async function startReeve({
   handlers = [],
   history = false,
   ...options
-}: StartReeveOptions = {}): Promise<TestReeve> {
+}: StartReeveOptions = {}): Promise<TestReeve & AsyncDisposable> {
   const files = typeof handlers === 'string' ? [handlers] : handlers;
   const server = startServer({ history, handlers: isList(files) ? files.map((file) => resolve(file)) : [] });
   let worker: RunningWorker | undefined;
@@ -60,7 +60,7 @@ export async function startReeve({
         ? runWorker(given, { ...workerOptions, ...toRelease(given.handlers) })
         : runWorker({ ...workerOptions, ...toRelease(given), handlers: given });
     [reeve, worker] = await Promise.all([connectTo(target), isList(files) ? undefined : startWorker(files)]);
-    return { connect, reeve, stop };
+    return { connect, reeve, stop, [Symbol.asyncDispose]: stop };
   } catch (error) {
     await stop();
     throw error;

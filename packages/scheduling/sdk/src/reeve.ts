@@ -332,6 +332,11 @@ export class Reeve {
     return closeAudit(this.#connection)?.then(close) ?? close();
   }
 
+  /** Calls `close()` at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
     const submitter = this.#submitter;
     const send = async (task: TaskRequest) =>

@@ -1,13 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { Facts } from '@reeve/base';
 import { durableHandler, newTaskId, runWorker } from '@reeve/library';
 import { type OutboxOptions, runOutbox } from '@reeve/library/relay';
 import { openTable } from '@reeve/relay';
 import { connect as connectHttp } from '@reeve/sdk/http';
 import { outboxRow, signalRow } from '@reeve/sdk/outbox';
 import { newTaskId as makeTaskId } from '@reeve/tasks';
-import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses, startFaultProxy } from '@reeve/testkit';
 import { largePayload, run, succeed } from '../e2e/backup/site.ts';
 import { describeWith } from './foreign-cases.ts';
 import { Database, type DatabaseKind, MARIADB, PASSWORD, type Server, startServer, WAIT } from './outbox-stage.ts';
@@ -301,5 +302,28 @@ describeWith(
       await moved.stop();
       await succeed(['-n', kind, 'outbox', 'forget', kind], env);
     });
+  });
+
+  test('a relay that fails while it is disconnected reconnects to release its lease', async () => {
+    const database = await Database.start('postgres');
+    await database.createTables();
+    const proxy = await startFaultProxy(Number(server.connect.split(':').at(-1)));
+    const events: unknown[] = [];
+    const log = ({ event, to }: Facts) => void events.push(event === 'session_state' ? to : event);
+    const reach = (event: string) => eventually(() => events.includes(event), { what: event, ...WAIT });
+    const logger = { debug: () => {}, info: log, warn: log, error: log };
+    const source = { name: 'cut', connect: proxy.address, database: database.url };
+    const relay = await runOutbox({ ...source, logger, sessionTimeoutMs: 60_000 });
+    atTestEnd(() => relay.stop());
+    await reach('outbox_elected');
+    await proxy.refuse();
+    await reach('suspended');
+    await database.query('ALTER TABLE reeve_outbox RENAME TO hidden');
+    await reach('outbox_failed');
+    await proxy.accept();
+    const next = () => events[events.indexOf('outbox_failed') + 1];
+    await eventually(() => next() !== undefined, { what: 'the next session state', ...WAIT });
+    // On a loaded machine, the session can expire first.
+    expect(['connected', 'expired']).toContain(next());
   });
 });

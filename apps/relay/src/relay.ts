@@ -107,12 +107,20 @@ class Relay implements OutboxRelay {
       } catch (error) {
         if (!signal.aborted) await this.#reportFailure(client, this.#translate(error));
       }
-      await client?.close().catch(() => {});
+      if (client !== undefined) await this.#release(client);
       client = undefined;
       if (performance.now() - startedAt > STEADY_MS) failures = 1;
       await sleep(backoffMs(BACKOFF, failures, Math.random), { signal }).catch(() => {});
     }
     this.role = 'standby';
+  }
+
+  /** Ends a session. Closed without a connection, it would keep its lease until it expires, so this waits to reconnect. */
+  async #release(client: Client): Promise<void> {
+    const { sessionTimeoutMs: timeoutMs = DEFAULTS.sessionTimeoutMs } = this.#options;
+    if (client.state === 'suspended')
+      await client.sync('/', { timeoutMs, signal: this.#stopping.signal }).catch(() => {});
+    await client.close().catch(() => {});
   }
 
   /** Stands by until it is elected, and then relays until it is stopped. */

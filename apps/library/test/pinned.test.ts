@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
-import { encodePrimary } from '@reeve/tasks';
+import { encodePrimary, encodeRetry, type RetryRecord } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
@@ -116,6 +116,37 @@ test('status() counts a task whose changed() call is missing, also while a worke
   await task.finished();
   expect((await reeve.status()).reasons).not.toContainEqual(reason);
   await worker.drain();
+}, 60_000);
+
+test('start() skips the backoff of a task whose changed() call was missing', async () => {
+  let hasCall = true;
+  const duty = durableHandler({
+    run: async (_, context) => {
+      if (hasCall) return (await context.changed('duty')) && (await context.waitForSignal('pay')).payload;
+      return context.step('charge', () => 1);
+    },
+  });
+  const options = { connect: cluster.connect, queues: ['duty'], handlers: { duty }, signals: [] };
+  const worker = await runWorker(options);
+  const task = await reeve.submit('duty', null, { queue: 'duty' });
+  await eventually(async () => (await task.describe()).reason?.code === 'awaiting_signal', { what: 'the wait' });
+  hasCall = false;
+  await task.sendSignal('pay', 'paid');
+  await eventually(async () => (await task.describe()).reason?.code === 'change_not_deployed', { what: 'a hand-back' });
+  await worker.drain();
+  // Poses as a long series of hand-backs. The new spec version makes the primary read the record again.
+  const { connection, layout } = getSession(reeve);
+  const retry = { ...((await task.describe()).retry as RetryRecord), notBefore: Date.now() + 3_600_000 };
+  await connection.run(async (client) => {
+    await client.setData(layout.retry(task.taskId), encodeRetry(retry));
+    await client.setData(layout.task(task.taskId), (await client.getData(layout.task(task.taskId))).data);
+  });
+  hasCall = true;
+  const next = await runWorker(options);
+  expect((await task.describe()).state).toBe('waiting');
+  await task.start();
+  expect(await task.result()).toBe('paid');
+  await next.drain();
 }, 60_000);
 
 test('a worker refuses pinning without a release, or beside a master that would ignore it', async () => {

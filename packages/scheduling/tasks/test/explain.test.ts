@@ -178,7 +178,12 @@ describe('explainWaiting()', () => {
       [idle],
       'starts when any earlier tasks with key serial:a have finished',
     ],
-    ['change_not_deployed', suspended({ until: NOW + 1_000, missingChange: 'tax' }), [idle], LACKS_TAX],
+    [
+      'change_not_deployed',
+      suspended({ until: NOW + 1_000, missingChange: 'tax' }),
+      [idle],
+      `${LACKS_TAX}; the next try is in 1 s`,
+    ],
     [
       'change_not_deployed',
       { ...suspended({ until: NOW, missingChange: 'tax' }), isWoken: true },

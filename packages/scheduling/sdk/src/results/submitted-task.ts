@@ -234,7 +234,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const { state, status, retry } = await this.#describe(options);
     if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
     if (state === 'running') return;
-    if (retry?.suspended !== undefined) {
+    // A task that a worker has handed back waits only for its backoff.
+    if (retry?.suspended !== undefined && retry.suspended.missingChange === undefined) {
       if (retry.notBefore <= Date.now()) return;
       const isLimited = retry.suspended.steps !== undefined;
       const advice = `${isLimited ? 'Raise the limits of its step' : 'Send it the signal that it waits for'}, or cancel it.`;

@@ -282,8 +282,11 @@ function describeSuspension(
   { until, signals = [], anyOf = [], allOf = [], missingChange }: WakeConditions,
   now: number,
 ): WaitingReason {
-  if (missingChange !== undefined) return describeMissingChange(missingChange);
   const wait = until === undefined ? undefined : formatWait(until - now);
+  if (missingChange !== undefined) {
+    const { code, message } = describeMissingChange(missingChange);
+    return { code, message: wait === undefined ? message : `${message}; the next try is in ${wait}` };
+  }
   // It may be a wait's timeout, a parallel sleep or a step's backoff.
   const timer = wait === undefined ? '' : `: next timer in ${wait}`;
   if (signals.length > 0) {

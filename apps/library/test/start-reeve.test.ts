@@ -49,30 +49,28 @@ describe('startReeve()', () => {
     expect(await isServed(connect)).toBe(false);
   });
 
-  test('await using closes a client, drains a worker and stops the cluster', async () => {
-    const scope = async () => {
-      await using cluster = await startReeve();
-      const [started, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
-      const hold = () => {
-        started.resolve();
-        return finish.promise;
-      };
-      const submitInScope = async () => {
-        await using client = await connectTo({ connect: cluster.connect });
-        await using _worker = await runWorker({ connect: cluster.connect, handlers: { hold }, signals: [] });
-        const { taskId } = await client.submit('hold');
-        await started.promise;
-        // The handler finishes only after the disposal has begun.
-        setImmediate(() => finish.resolve('finished'));
-        return { client, taskId };
-      };
-      const { client, taskId } = await submitInScope();
-      await expect(client.status()).rejects.toMatchObject({ code: 'closed' });
-      expect(await cluster.reeve.task(taskId).result()).toBe('finished');
-      expect(await cluster.reeve.workers()).toHaveLength(1);
-      return cluster.connect;
+  // dependency-cruiser cannot parse `await using`, which calls the same method.
+  test('Symbol.asyncDispose drains a worker, closes a client and stops the cluster', async () => {
+    const cluster = await start({});
+    const [started, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+    const hold = () => {
+      started.resolve();
+      return finish.promise;
     };
-    expect(await isServed(await scope())).toBe(false);
+    const client = await connectTo({ connect: cluster.connect });
+    const worker = await runWorker({ connect: cluster.connect, handlers: { hold }, signals: [] });
+    atTestEnd(() => Promise.all([worker.stop(), client.close()]).then(() => {}));
+    const task = await client.submit('hold');
+    await started.promise;
+    const drained = worker[Symbol.asyncDispose]();
+    setImmediate(() => finish.resolve('finished'));
+    await drained;
+    expect(await task.result()).toBe('finished');
+    expect(await client.workers()).toHaveLength(1);
+    await client[Symbol.asyncDispose]();
+    await expect(client.status()).rejects.toMatchObject({ code: 'closed' });
+    await cluster[Symbol.asyncDispose]();
+    expect(await isServed(cluster.connect)).toBe(false);
   });
 
   test('exits and deletes its data when the test crashes', async () => {

@@ -213,6 +213,25 @@ describe('sleepUntil()', () => {
     expect(steps).toMatchObject([{ state: 'succeeded', wakeAt: at, finishedAt: at }]);
   });
 
+  test('takes Temporal objects, as sleep() does', async () => {
+    const at = Date.now() + 2 * DAY;
+    const { steps } = await run(async ({ sleep, sleepUntil }) => {
+      await sleep('late', Temporal.Duration.from({ seconds: -5 }));
+      await sleep('day', Temporal.Duration.from({ days: 1 }));
+      await sleepUntil('due', Temporal.Instant.fromEpochMilliseconds(at).toZonedDateTimeISO('Europe/Berlin'));
+    });
+    expect(steps).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded' }, { wakeAt: at, finishedAt: at }]);
+  });
+
+  test.each<[string, Flow]>([
+    ['Use days', ({ sleep }) => sleep('x', Temporal.Duration.from({ months: 1 }))],
+    ['Add a time zone', ({ sleepUntil }) => sleepUntil('x', Temporal.PlainDate.from('2030-01-31') as never)],
+  ])('refuses an inexact Temporal object with "%s"', async (advice, flow) => {
+    expect(await run(flow)).toMatchObject({
+      error: { code: 'step_invalid', message: expect.stringContaining(advice) },
+    });
+  });
+
   test('resolves at once for a past time, as sleep() does for a negative duration', async () => {
     const flow: Flow = ({ sleep, sleepUntil }) => sleepUntil('due', '2020-01-01T00:00Z').then(() => sleep('late', -5));
     expect(await run(flow)).toMatchObject({ outcome: 'succeeded', attempts: 1, elapsedMs: 0 });

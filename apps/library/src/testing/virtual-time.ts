@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
-import { deferred, parseDurationMs } from '@reeve/base';
+import { deferred, findDurationAdvice, toDurationMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { WaitConditions } from '@reeve/execution/runtime';
 import { type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
@@ -256,9 +256,10 @@ function toSentSignal(signal: ScriptedSignal, startedAt: number): SentSignal {
 
 function toMs(duration: unknown, name: string): number {
   if (duration === undefined) return Number.POSITIVE_INFINITY;
-  const ms = typeof duration === 'string' ? parseDurationMs(duration) : duration;
-  if (typeof ms === 'number' && ms >= 0) return ms;
-  throw invalid(`Invalid ${name}: ${quoteValue(duration)}. Use milliseconds, or a duration such as '30s' or '3d'.`);
+  const ms = toDurationMs(duration);
+  if (ms !== undefined && ms >= 0) return ms;
+  const advice = findDurationAdvice(duration) ?? "Use milliseconds, or a duration such as '30s' or '3d'.";
+  throw invalid(`Invalid ${name}: ${quoteValue(duration)}. ${advice}`);
 }
 
 function invalid(message: string): ReeveError {

@@ -18,6 +18,7 @@ export * from './retry-after-header.ts';
 export * from './secrets.ts';
 export * from './single-flight.ts';
 export * from './sized-batches.ts';
+export * from './temporal.ts';
 export * from './text.ts';
 export * from './timer-heap.ts';
 export * from './units.ts';

@@ -18,13 +18,17 @@ const UNIT_SPELLINGS: readonly (readonly [RegExp, number])[] = [
 
 const DURATION_PART = /(\d+(?:\.\d+)?|\.\d+)\s*([a-z]+)\s*/giy;
 
+/** ISO 8601 without months and years, as `Temporal.Duration` writes it. */
+const ISO_DURATION = /^P(?!$)(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/;
+
 /**
- * Parses a duration such as `500ms`, `5min`, `1h 30m`, `2 weeks` or `0` into milliseconds. A month is 30 days, and a year
- * 365. Returns undefined if it is invalid.
+ * Parses a duration such as `500ms`, `5min`, `1h 30m`, `2 weeks`, `PT30S` or `0` into milliseconds. A month is 30 days,
+ * and a year 365, but ISO 8601 may have neither. Returns undefined if it is invalid.
  */
 export function parseDurationMs(text: string): number | undefined {
   const trimmed = text.trim();
   if (trimmed === '0') return 0;
+  if (trimmed.startsWith('P')) return parseIsoDurationMs(trimmed);
   let ms = 0;
   let length = 0;
   for (const [part, count, unit = ''] of trimmed.matchAll(DURATION_PART)) {
@@ -34,6 +38,14 @@ export function parseDurationMs(text: string): number | undefined {
     length += part.length;
   }
   return length === trimmed.length && length > 0 ? Math.round(ms) : undefined;
+}
+
+function parseIsoDurationMs(text: string): number | undefined {
+  const [isMatch, weeks = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = ISO_DURATION.exec(text) ?? [];
+  if (isMatch === undefined) return undefined;
+  const totalMinutes = ((Number(weeks) * 7 + Number(days)) * 24 + Number(hours)) * 60 + Number(minutes);
+  // Multiplying would round 2.007 seconds up to 2,008 ms.
+  return totalMinutes * DURATION_UNITS.m + Math.ceil(Number(`${seconds}e3`));
 }
 
 /** Formats a duration exactly, as `parseDurationMs` reads it: `1h30m`. */

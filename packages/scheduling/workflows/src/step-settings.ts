@@ -1,6 +1,6 @@
 /* The settings of a step that a reference may supply: `parallel`, `sleep` and `timeout`. */
 
-import { parseDurationMs } from '@reeve/base';
+import { toDurationMs } from '@reeve/base';
 import { WAIT_MS_MAX } from '@reeve/tasks';
 import { toNumber } from './condition.ts';
 import { isReference, resolve, type Scope } from './reference.ts';
@@ -11,8 +11,8 @@ export const DURATION_RULE = 'a duration of at most one year, such as "30s", "1h
 
 /** Returns undefined for anything but milliseconds or a duration within the limit of a wait. */
 export function toWaitMs(value: unknown): number | undefined {
-  const ms = typeof value === 'string' ? parseDurationMs(value) : value;
-  return typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= WAIT_MS_MAX ? ms : undefined;
+  const ms = toDurationMs(value);
+  return ms !== undefined && Number.isInteger(ms) && ms >= 0 && ms <= WAIT_MS_MAX ? ms : undefined;
 }
 
 /** The length of a sleep, or the timeout of a signal step. @throws StepError */

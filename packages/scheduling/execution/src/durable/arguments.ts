@@ -1,7 +1,17 @@
 /** Validates the arguments of a durable handler's calls, which may come from JavaScript. */
 
 import { types } from 'node:util';
-import { isNegativeDuration, isNestedDeeper, messageOf, NESTING_MAX, nearest, parseDurationMs } from '@reeve/base';
+import {
+  findDurationAdvice,
+  findTimeAdvice,
+  isNegativeDuration,
+  isNestedDeeper,
+  messageOf,
+  NESTING_MAX,
+  nearest,
+  toDurationMs,
+  toTemporalText,
+} from '@reeve/base';
 import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue, toTimestamp } from '@reeve/sdk/in-handler';
 import type { RetryPolicy } from '@reeve/tasks';
@@ -117,11 +127,13 @@ export function toSleepRequest(name: string, duration: unknown): WaitRequest {
   return { name, durationMs: toWaitMs(name, 'duration', duration) };
 }
 
-export function toSleepUntilRequest(name: string, time: unknown, now: number): WaitRequest {
+export function toSleepUntilRequest(name: string, given: unknown, now: number): WaitRequest {
+  const time = toTemporalText(given);
   const isTime = typeof time === 'string' || typeof time === 'number' || types.isDate(time);
   const at = isTime ? toTimestamp(typeof time === 'string' ? time : roundTime(time)) : undefined;
   if (at === undefined) {
     const advice =
+      findTimeAdvice(given) ??
       "Use a Date, milliseconds since the epoch, or ISO 8601 with an offset, such as '2030-01-31T09:00:00Z'.";
     throw invalid(name, `time ${types.isDate(time) ? '(an invalid Date)' : describe(time)}`, advice);
   }
@@ -199,16 +211,16 @@ function findNonJson(value: unknown): string | undefined {
 
 /** A wait that is computed from a time, as in `dueAt - Date.now()`, is negative if a crash or a backlog has delayed it. */
 function toWaitMs(name: string, option: string, value: unknown): number {
-  return isNegativeDuration(value) ? 0 : toMs(name, option, value);
+  return isNegativeDuration(toTemporalText(value)) ? 0 : toMs(name, option, value);
 }
 
 function toMs(name: string, option: string, value: unknown): number {
-  const ms = typeof value === 'string' ? parseDurationMs(value) : value;
-  if (typeof ms !== 'number' || !(ms >= 0)) {
+  const ms = toDurationMs(value);
+  if (ms === undefined || !(ms >= 0)) {
     throw invalid(
       name,
       `${option} ${describe(value)}`,
-      "Use milliseconds, or a duration such as '30s', '1h30m' or '3d'.",
+      findDurationAdvice(value) ?? "Use milliseconds, or a duration such as '30s', '1h30m' or '3d'.",
     );
   }
   if (ms <= WAIT_MS_MAX) return Math.ceil(ms);
@@ -235,6 +247,6 @@ function invalid(name: string, what: string, advice: string): MisuseError {
 
 function describe(value: unknown): string {
   if (typeof value === 'function') return '(a function)';
-  if (typeof value !== 'object' || value === null) return quoteValue(value);
+  if (typeof value !== 'object' || value === null || toTemporalText(value) !== value) return quoteValue(value);
   return Array.isArray(value) ? `(a list of ${value.length})` : '(an object)';
 }

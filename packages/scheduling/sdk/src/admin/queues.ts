@@ -1,4 +1,4 @@
-import { DURATION_MS_MAX, parseDurationMs } from '@reeve/base';
+import { DURATION_MS_MAX, findDurationAdvice, toDurationMs } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { UNKNOWN_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
@@ -138,10 +138,12 @@ function parseSettings(settings: QueueSettings) {
     const given = settings[name];
     if (given === undefined) return undefined;
     if (given === null) return 'none';
-    const value = name === 'late' && typeof given === 'string' ? parseDurationMs(given) : given;
+    const value = name === 'late' ? toDurationMs(given) : given;
     if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
     const expected = name === 'late' ? "a duration such as '30s'" : `an integer from ${min} to ${max}`;
-    throw invalidArgument(`Invalid \`${name}\` ${quoteValue(given)}: expected ${expected}, or null to remove it.`);
+    throw invalidArgument(`Invalid \`${name}\` ${quoteValue(given)}: expected ${expected}, or null to remove it.`, {
+      advice: findDurationAdvice(given),
+    });
   };
   return {
     limit: parse('limit', 0, LIMIT_MAX),

@@ -1,3 +1,4 @@
+import { findTimeAdvice, toDateIfTemporal } from '@reeve/base';
 import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
@@ -234,13 +235,17 @@ function parseFilter(filter: TaskFilter, now?: number): IndexFilter {
 }
 
 function parseUpTo(upTo: Date | number = Date.now()): number {
-  const ms = upTo instanceof Date ? upTo.getTime() : upTo;
+  const time = toDateIfTemporal(upTo);
+  const ms = time instanceof Date ? time.getTime() : time;
   if (!Number.isSafeInteger(ms))
-    throw invalidArgument(`Invalid \`upTo\` ${quoteValue(upTo)}: expected a Date or epoch milliseconds.`);
+    throw invalidArgument(`Invalid \`upTo\` ${quoteValue(upTo)}: expected a Date or epoch milliseconds.`, {
+      advice: findTimeAdvice(upTo),
+    });
   return ms;
 }
 
-function requirePlausibleTime(time: FilterTime | undefined, name: (typeof TIME_FIELDS)[number]): void {
+function requirePlausibleTime(given: FilterTime | undefined, name: (typeof TIME_FIELDS)[number]): void {
+  const time = toDateIfTemporal(given);
   // An early date can be meant, unless it is what `new Date()` makes of epoch seconds: the second half of January 1970.
   const isSeconds = time instanceof Date && time.getTime() >= 1e9 && time.getTime() < 2.5e9;
   if (!isSeconds && !(typeof time === 'number' && isMistakenTimestamp(name, time))) return;

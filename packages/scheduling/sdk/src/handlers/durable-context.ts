@@ -1,4 +1,5 @@
 import type { Duration, HostResults } from '../options/submit-options.ts';
+import type { DurationArgument, TemporalTime } from '../options/temporal-types.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { AsJson } from './as-json.ts';
 import type { ChildOptions, HandlerContext, NamedHandler, StreamContext } from './handler.ts';
@@ -141,15 +142,15 @@ export interface DurableHandlerContext<Input = unknown>
     options?: StepOptions<AsJson<Awaited<NoInfer<Result>>>>,
   ) => Promise<AsJson<Awaited<Result>>>;
   /** Waits for a duration of up to one year, without occupying a worker: `await sleep('trial', '14d')`. */
-  readonly sleep: (name: string, duration: Duration) => Promise<void>;
+  sleep(this: void, name: string, duration: DurationArgument): Promise<void>;
   /**
-   * Waits until a time that is up to one year away: a `Date`, milliseconds since the epoch, or an ISO 8601 string with a
-   * time zone. A past time resolves at once.
+   * Waits until a time that is up to one year away: a `Date`, a Temporal time, milliseconds since the epoch, or an ISO
+   * 8601 string with a time zone. A past time resolves at once.
    *
    * @example
    * await sleepUntil('reminder', appointment.startsAt);
    */
-  readonly sleepUntil: (name: string, time: Date | number | string) => Promise<void>;
+  sleepUntil(this: void, name: string, time: Date | number | string | TemporalTime): Promise<void>;
   /**
    * Waits for a signal, without occupying a worker. A signal that was sent before the wait is received too.
    *
@@ -192,5 +193,10 @@ export interface DurableHandlerContext<Input = unknown>
 
 /** A durable context in which `changed`, `restart`, `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
 export interface DurableContext
-  extends Omit<DurableHandlerContext, 'changed' | 'restart' | 'sleepUntil' | keyof StreamContext>,
-    Partial<Pick<DurableHandlerContext, 'changed' | 'restart' | 'sleepUntil' | keyof StreamContext>> {}
+  extends Omit<DurableHandlerContext, 'changed' | 'restart' | 'sleep' | 'sleepUntil' | keyof StreamContext>,
+    Partial<Pick<DurableHandlerContext, 'changed' | 'restart' | keyof StreamContext>> {
+  /** Waits for a duration of up to one year. Mocks read `duration` as `number | string`, so it has no Temporal type. */
+  readonly sleep: (name: string, duration: Duration) => Promise<void>;
+  /** Waits until a time that is up to one year away. */
+  readonly sleepUntil?: (name: string, time: Date | number | string) => Promise<void>;
+}

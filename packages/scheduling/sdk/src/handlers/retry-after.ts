@@ -1,4 +1,13 @@
-import { parseDurationMs, parseRetryAfterMs } from '@reeve/base';
+import {
+  findDurationAdvice,
+  findTimeAdvice,
+  isNegativeDuration,
+  parseDurationMs,
+  parseRetryAfterMs,
+  stripZoneAnnotations,
+  toTemporalText,
+} from '@reeve/base';
+import type { TemporalDuration, TemporalTime } from '../options/temporal-types.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
 /** Options of `RetryAfter`. */
@@ -35,10 +44,14 @@ export class RetryAfter extends Error {
   readonly useRetry: boolean;
 
   /**
-   * @param delay milliseconds (`30_000`), a duration (`'30s'`), a `Date`, or the value of a `Retry-After` header: seconds
-   * (`'30'`) or an HTTP date. Without one, as when the header is missing, the task's backoff applies.
+   * @param delay milliseconds (`30_000`), a duration (`'30s'`), a `Date`, a Temporal duration or time, or the value of a
+   * `Retry-After` header: seconds (`'30'`) or an HTTP date. Without one, as when the header is missing, the task's backoff
+   * applies.
    */
-  constructor(delay?: number | string | Date | null, options: RetryAfterOptions = {}) {
+  constructor(
+    delay?: number | string | Date | TemporalDuration | TemporalTime | null,
+    options: RetryAfterOptions = {},
+  ) {
     const delayMs = toDelayMs(delay);
     checkOptions(options);
     const { key, useRetry = false, message, cause } = options;
@@ -54,14 +67,20 @@ function toDelayMs(delay: unknown): number | undefined {
   const ms = parseDelay(delay);
   // A delay computed from a reset time may be slightly negative.
   if (ms !== undefined && !Number.isNaN(ms)) return Math.min(Math.max(0, Math.ceil(ms)), Number.MAX_SAFE_INTEGER);
-  throw invalidArgument(
-    `Invalid delay ${quoteValue(delay)} for RetryAfter. Use milliseconds (30000), a duration ("30s"), a Date, or a Retry-After header value ("30" or an HTTP date).`,
-  );
+  const advice =
+    findDurationAdvice(delay) ??
+    findTimeAdvice(delay) ??
+    'Use milliseconds (30000), a duration ("30s"), a Date, or a Retry-After header value ("30" or an HTTP date).';
+  throw invalidArgument(`Invalid delay ${quoteValue(delay)} for RetryAfter. ${advice}`);
 }
 
 function parseDelay(delay: unknown): number | undefined {
   if (typeof delay === 'number') return delay;
-  if (typeof delay === 'string') return parseRetryAfterMs(delay, Date.now()) ?? parseDurationMs(delay.trim());
+  const text = toTemporalText(delay);
+  if (typeof text === 'string') {
+    if (text.startsWith('-P') && isNegativeDuration(text)) return 0;
+    return parseRetryAfterMs(stripZoneAnnotations(text), Date.now()) ?? parseDurationMs(text);
+  }
   // `instanceof` misses a Date from another realm, and one that was created before timers were faked.
   return Object.prototype.toString.call(delay) === '[object Date]' ? (delay as Date).getTime() - Date.now() : undefined;
 }

@@ -1,4 +1,12 @@
-import { DURATION_MS_MAX, isNegativeDuration, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
+import {
+  DURATION_MS_MAX,
+  findDurationAdvice,
+  isNegativeDuration,
+  nearest,
+  parseMebibytes,
+  toDurationMs,
+  toTemporalText,
+} from '@reeve/base';
 import { isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { type AliasKind, CANONICAL_OPTIONS, isAlias, OPTION_ALIASES, OPTION_NAMES } from './option-names.ts';
@@ -47,7 +55,7 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
     resolved ??= { ...options } as Record<string, unknown>;
     delete resolved[name];
     const { of, kind } = OPTION_ALIASES[name];
-    if (name === 'backoff' && typeof value === 'object') {
+    if (name === 'backoff' && typeof toTemporalText(value) === 'object') {
       warnOnce(
         'Task option "backoff" is ignored because it is an object. Give the first delay, such as \'2s\'; it doubles each time.',
       );
@@ -63,7 +71,7 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
 /** Converts computed values to their stored form: fractions of milliseconds, a delay that is over, a tenant's numeric id. */
 function normalize(name: string, value: unknown): unknown {
   if ((name === 'delay' || name === 'delayMs') && isNegativeDuration(value)) return 0;
-  if (typeof value !== 'number') return value;
+  if (typeof value !== 'number') return name === 'delay' && isNegativeDuration(toTemporalText(value)) ? 0 : value;
   if (name === 'fairnessKey') return Number.isSafeInteger(value) ? `${value}` : value;
   return value > 0 && (name.endsWith('Ms') || name === 'runAt') ? Math.ceil(value) : value;
 }
@@ -76,11 +84,12 @@ export function suggestOption(name: string, known: readonly string[]): string {
 
 /** Converts a duration to whole milliseconds. @throws ReeveError `invalid_task` */
 export function parseDurationOption(value: unknown, name: string): number {
-  const ms = typeof value === 'string' ? parseDurationMs(value) : value;
-  if (typeof ms === 'number' && ms >= 0 && ms <= DURATION_MS_MAX) return Math.ceil(ms);
+  const ms = toDurationMs(value);
+  if (ms !== undefined && ms >= 0 && ms <= DURATION_MS_MAX) return Math.ceil(ms);
   throw invalid(
     `Invalid ${name} ${quoteValue(value)}.`,
-    "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or milliseconds.",
+    findDurationAdvice(value) ??
+      "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or milliseconds.",
   );
 }
 

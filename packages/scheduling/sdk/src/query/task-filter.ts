@@ -1,4 +1,11 @@
-import { nearest, parseDurationMs } from '@reeve/base';
+import {
+  findDurationAdvice,
+  findTimeAdvice,
+  nearest,
+  parseDurationMs,
+  toDateIfTemporal,
+  toTemporalText,
+} from '@reeve/base';
 import { ANY_SIGNAL, type FilterField, type IndexFilter, PHASES } from '@reeve/task-index';
 import type { TaskDescription } from '@reeve/task-store';
 import { OUTCOMES } from '@reeve/tasks';
@@ -166,12 +173,14 @@ function parseTagValues(value: unknown): IndexFilter['tag'] {
 }
 
 function parseTime(value: unknown, name: string, now: number): number {
+  const text = toTemporalText(value);
   // Digits alone could be a timestamp as well as an age.
-  const ageMs = typeof value === 'string' && Number.isNaN(Number(value)) ? parseDurationMs(value) : undefined;
-  const time = ageMs === undefined ? value : now - ageMs;
+  const ageMs = typeof text === 'string' && Number.isNaN(Number(text)) ? parseDurationMs(text) : undefined;
+  const time = ageMs === undefined ? toDateIfTemporal(value) : now - ageMs;
   const ms = time instanceof Date ? time.getTime() : time;
   if (typeof ms === 'number' && Number.isFinite(ms)) return Math.max(0, Math.ceil(ms));
   throw invalidArgument(
     `Invalid \`${name}\` ${quoteValue(value)}: expected a Date, such as new Date('2026-01-31'), or an age, such as '2h'.`,
+    { advice: findDurationAdvice(value) ?? (text === value ? undefined : findTimeAdvice(value)) },
   );
 }

@@ -58,8 +58,11 @@ function isObject(value: unknown, member: string): boolean {
   return typeof value === 'object' && value !== null && member in value;
 }
 
-export function invalidArgument(message: string, more: { readonly advice?: string } = {}): ReeveError {
-  return new ReeveError({ code: 'invalid_argument', ...more }, message);
+export function invalidArgument(
+  message: string,
+  { advice }: { readonly advice?: string | undefined } = {},
+): ReeveError {
+  return new ReeveError({ code: 'invalid_argument', ...(advice !== undefined && { advice }) }, message);
 }
 
 const SHOWN_MAX = 200;

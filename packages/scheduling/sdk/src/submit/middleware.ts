@@ -1,4 +1,4 @@
-import { type Deferred, deferred } from '@reeve/base';
+import { type Deferred, deferred, toTemporalText } from '@reeve/base';
 import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -43,6 +43,7 @@ export function submitThrough(
   send: (request: TaskRequest) => Promise<TaskHandle>,
 ): Promise<TaskHandle> {
   const context = { ...resolveOptions(request), queue: request.queue ?? SPEC_DEFAULTS.queue };
+  replaceTemporalValues(context);
   const run = async (index: number): Promise<TaskHandle> => {
     const current = middleware[index];
     if (current === undefined) return send({ ...context } as TaskRequest);
@@ -129,5 +130,17 @@ class Batcher {
     } catch (error) {
       for (const { result } of batch) result.reject(error);
     }
+  }
+}
+
+/** `SubmitContext` has no Temporal types, so a middleware receives the equivalent strings. */
+function replaceTemporalValues(context: Record<string, unknown>): void {
+  for (const name of ['runAt', 'retain', 'debounce']) {
+    const value = context[name];
+    if (typeof value !== 'object' || value === null) continue;
+    const fields = Object.entries(value);
+    context[name] = fields.some(([, field]) => typeof field === 'object')
+      ? Object.fromEntries(fields.map(([key, field]) => [key, toTemporalText(field)]))
+      : toTemporalText(value);
   }
 }

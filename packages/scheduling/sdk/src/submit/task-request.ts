@@ -1,4 +1,4 @@
-import { DURATION_MS_MAX } from '@reeve/base';
+import { DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
   findFanOutKind,
@@ -284,7 +284,8 @@ function toNotBefore({ delayMs = 0, runAt }: TaskRequest, now: number): number {
   if (at !== undefined) return at > now ? at : 0;
   throw invalid(
     `Invalid runAt ${quoteValue(runAt)}.`,
-    "Use a Date, milliseconds since the epoch, or a time with an offset, such as '2030-01-31T09:00:00+01:00'.",
+    findTimeAdvice(runAt) ??
+      "Use a Date, milliseconds since the epoch, or a time with an offset, such as '2030-01-31T09:00:00+01:00'.",
   );
 }
 

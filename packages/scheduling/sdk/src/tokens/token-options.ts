@@ -1,4 +1,4 @@
-import { parseDurationMs } from '@reeve/base';
+import { findDurationAdvice, toDurationMs } from '@reeve/base';
 import { isSignalName, isStreamName, SIGNAL_NAME_RULE, STREAM_NAME_RULE } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { Duration } from '../options/submit-options.ts';
@@ -41,9 +41,9 @@ export function parseTokenOptions(options: TokenOptions): TokenGrant & { readonl
   requireNames(streams, { of: 'stream', isName: isStreamName, rule: STREAM_NAME_RULE });
   requireNames(signals, { of: 'signal', isName: isSignalName, rule: SIGNAL_NAME_RULE });
   requireBoolean(cancel, 'cancel');
-  const expiresMs = typeof expires === 'string' ? parseDurationMs(expires) : expires;
-  if (typeof expiresMs !== 'number' || !(expiresMs > 0 && expiresMs <= EXPIRES_MS_MAX)) {
-    const advice = "Use a duration of at most 24 hours, such as '15m'.";
+  const expiresMs = toDurationMs(expires);
+  if (expiresMs === undefined || !(expiresMs > 0 && expiresMs <= EXPIRES_MS_MAX)) {
+    const advice = findDurationAdvice(expires) ?? "Use a duration of at most 24 hours, such as '15m'.";
     throw invalidArgument(`Invalid \`expires\` ${quoteValue(expires)}.`, { advice });
   }
   return { streams, signals, cancel, expiresMs: Math.ceil(expiresMs), ...shortText(by, 'by') };

@@ -124,6 +124,20 @@ test.each([
   expect(await preview({ handler: 'fail' })).toEqual({ ...NONE, tasks: 0, ...counts });
 });
 
+test.each([
+  ['step', true],
+  ['undo', true],
+  ['clean-up', true],
+  ['throw', false],
+  ['detached', false],
+])('a retry by id of the failed child of a durable parent with the plan %s warns: %s', async (plan, warns) => {
+  const parent = await reeve.submit('saga', plan);
+  await parent.finished();
+  const [child] = (await reeve.tasks.list({ parent: parent.taskId, handler: 'fail' })).tasks;
+  const { warning } = await reeve.task(child?.taskId ?? '').retry();
+  expect(warning).toEqual(warns ? expect.stringContaining(parent.taskId) : undefined);
+});
+
 test.each<[string, (options: object) => Promise<TaskHandle>, object]>([
   [
     'a workflow',

@@ -42,6 +42,19 @@ export async function readReactions(
   return new Map([...children].map(([child, { tags = {} }]) => [child, find(tags)]));
 }
 
+/** Returns a warning for the retry of a child alone, if its parent has reacted to its outcome. */
+export async function findReactionWarning(
+  target: AdoptionTarget,
+  { taskId, spec }: FamilyTask,
+  request: RequestOptions,
+): Promise<string | undefined> {
+  const { parent } = spec;
+  if (parent === undefined) return undefined;
+  const reactions = await readReactions(target, { parent, children: new Map([[taskId, spec]]) }, request);
+  if (reactions.get(taskId) === undefined) return undefined;
+  return `The parent of task ${taskId} has continued without it, or has undone or cleaned up other work, and this retry does not change that. Check the parent with "reeve tasks get ${parent}".`;
+}
+
 /**
  * A journal does not say which work stands in for which child. Any step or child that follows a failure may do so, for every
  * child that existed when the handler received that failure.

@@ -29,6 +29,7 @@ import { requireForgettable, requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import { findDiscardedCleanUps } from './failed-clean-ups.ts';
 import type { FamilySession } from './family-session.ts';
+import { findReactionWarning } from './parent-reactions.ts';
 import {
   type InspectedRetry,
   type Inspection,
@@ -82,6 +83,8 @@ interface RetryFindings extends SignalsAtRisk, Pick<Inspection, 'cleanUps' | 'fa
   readonly superseded: readonly TaskId[];
   /** Names the children with their own id that a retry from the start or from a step finds again. */
   readonly reusedWarning: string | undefined;
+  /** Says that the task's parent has reacted to its outcome. */
+  readonly parentWarning: string | undefined;
   readonly notUndone: readonly UnreversedStep[];
   /** Names the completed parallel steps that a retry from a step runs again. */
   readonly parallelWarning: string | undefined;
@@ -133,6 +136,7 @@ export class TaskRetrier {
     const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
     const discardedCleanUps = startsOver ? await this.#findDiscardedCleanUps({ root, family, resumed }, options) : [];
+    const parentWarning = isById && root?.spec.parent ? await this.#findReaction(root, options) : undefined;
     const pages = rewind
       ? family?.writer?.toPages(rewind.entries)
       : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
@@ -141,11 +145,6 @@ export class TaskRetrier {
       root?.kind === 'workflow'
         ? { pages: [...(pages ?? []), ...(family?.writer?.toPages(leftovers) ?? [])] }
         : { pages, leftovers: undos.leftovers.slice(-LEFTOVERS_MAX) };
-    const work = root?.spec.work;
-    const payload =
-      changes.workflow && work?.kind === 'handler'
-        ? { ...(work.payload as object), workflow: changes.workflow }
-        : undefined;
     const write = {
       run: root?.run,
       retried,
@@ -158,7 +157,7 @@ export class TaskRetrier {
       request: prepare,
       keyedChildren: listKeyed(inspection).filter((child) => !superseded.includes(child.taskId)),
       ...recorded,
-      payload,
+      payload: root && toCorrectedPayload(root, changes),
     };
     const { connection, layout } = this.#session;
     await connection.runGuarded(
@@ -176,6 +175,7 @@ export class TaskRetrier {
       notUndoneWarning: describeNotUndone(taskId, undos),
       superseded,
       reusedWarning: warning,
+      parentWarning,
       parallelWarning: rewind && describeParallel(rewind),
       caughtWarning,
     };
@@ -211,6 +211,14 @@ export class TaskRetrier {
     const { toTarget } = this.#inspector;
     return this.#session.connection.run(
       (client, request) => findReusedChildrenWarning(toTarget(client), restart, request),
+      options,
+    );
+  }
+
+  #findReaction(child: FamilyTask, options: CallOptions): Promise<string | undefined> {
+    const { toTarget } = this.#inspector;
+    return this.#session.connection.run(
+      (client, request) => findReactionWarning(toTarget(client), child, request),
       options,
     );
   }
@@ -397,4 +405,9 @@ function listKeyed({ resumed }: Inspection): readonly KeyedChild[] {
   return resumed.flatMap(({ taskId, run, keyHash, by }) =>
     keyHash !== undefined && by === 'primary' ? { taskId, run, keyHash } : [],
   );
+}
+
+/** Returns the payload of a workflow whose retry replaces its definition. */
+function toCorrectedPayload({ spec: { work } }: FamilyTask, { workflow }: WorkflowChanges): object | undefined {
+  return workflow && work.kind === 'handler' ? { ...(work.payload as object), workflow } : undefined;
 }

@@ -294,6 +294,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
         isById: true,
       });
       const warning = [
+        found.parentWarning,
         found.notUndoneWarning,
         cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
         found.failedCleanUps.length > 0 && describeFailedCleanUps(this.taskId, found.failedCleanUps),

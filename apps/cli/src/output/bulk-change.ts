@@ -38,7 +38,7 @@ export function countsText(
     ...(cleanedUp === 0
       ? []
       : [
-          `Skipped ${count(cleanedUp, 'task')} whose clean-up, or a parent's, has run and may have reversed kept steps or what a kept signal approved, or whose retry would repeat work that was not undone, or discard a signal; pass --include-cleaned-up to retry them anyway, or retry the task that cleaned up by its id, with --fresh`,
+          `Skipped ${count(cleanedUp, 'task')} whose clean-up, or a parent's, has run and may have reversed kept steps or what a kept signal approved, or whose retry would repeat work that was not undone, or discard a signal; pass --include-cleaned-up to retry them anyway, or retry the task that cleaned up by its id with --fresh, which discards its steps and signals`,
         ]),
     ...(handled === 0
       ? []

@@ -33,10 +33,10 @@ export function planFleet(given: FleetView, { agents, capacities }: Hosts): Flee
   const { spec } = latestRevision(view.record);
   const open = capacities.filter(({ agent }) => fits(spec, agent));
   const step = new PlanStep(view, { agents, capacities: open });
-  if (spec.per === 'fleet') step.plan(open, view.members);
+  if (spec.per === 'fleet') step.plan([{ capacities: open, members: view.members }]);
   else {
     const onHost = Map.groupBy(view.members, ({ host }) => host);
-    for (const capacity of open) step.plan([capacity], onHost.get(capacity.agent.host) ?? []);
+    step.plan(open.map((capacity) => ({ capacities: [capacity], members: onHost.get(capacity.agent.host) ?? [] })));
     // Workers keep running while their agent is offline. Workers on hosts that no longer match are not replaced.
     step.keep(view.members.filter(({ host }) => !agents.has(host)));
   }
@@ -56,8 +56,14 @@ function findRestorable({ record, state: { good } }: FleetView): FleetRevision |
   return findRevision(record, good);
 }
 
-/** The members of a placement group, classified. */
-interface Group {
+/** The hosts and members that share a desired count: the whole fleet, or one host. */
+interface Placement {
+  readonly capacities: readonly HostCapacity[];
+  readonly members: readonly Member[];
+}
+
+/** The members of a placement, classified. */
+interface Group extends Pick<Placement, 'capacities'> {
   /** The desired count. */
   readonly wanted: number;
   /** Members that match the latest revision. */
@@ -66,6 +72,8 @@ interface Group {
   readonly failing: readonly Member[];
   /** Members with an outdated spec or on an unsuitable host. */
   readonly leaving: readonly Member[];
+  /** Those of `leaving` that no healthy member replaces yet. */
+  readonly needed: readonly Member[];
 }
 
 /** One planning step for one fleet. */
@@ -97,8 +105,33 @@ class PlanStep {
     this.#names = new Set([...view.members, ...view.stopping].map(({ name }) => name));
   }
 
-  /** Plans one placement group: the whole fleet, or one host. */
-  plan(capacities: readonly HostCapacity[], members: readonly Member[]): void {
+  /** Plans all placements together, because `parallel` and `surge` limit the whole fleet. */
+  plan(placements: readonly Placement[]): void {
+    const groups = placements.map((placement) => this.#classify(placement));
+    const started = this.#start(groups);
+    // Do not wait for a worker with an at-most-once task, which can take indefinitely.
+    const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
+    const isMoving =
+      isDraining ||
+      started.some((members) => members.length > 0) ||
+      groups.some(({ kept, leaving, needed }) => needed.length < leaving.length || !kept.every(isHealthy));
+    const evicted = new Set(isMoving || this.#hasFailed ? [] : this.#evict(groups));
+    for (const [at, { capacities, wanted, kept, failing, leaving, needed }] of groups.entries()) {
+      const [added = [], old] = [started[at], needed.filter((member) => !evicted.has(member))];
+      this.#planned.push(...kept, ...failing, ...added, ...old);
+      this.#failing.push(...failing);
+      this.#wanted += wanted;
+      this.#healthy += kept.filter(isHealthy).length;
+      this.#leaving += old.length;
+      if (kept.length + added.length >= wanted) continue;
+      this.#isShort = true;
+      if (this.#hasFailed) continue;
+      if (isMoving || evicted.size > 0) this.#isPlacing = true;
+      else if (leaving.length > 0 || this.#isUnproven) this.#fullHosts.push(...without(failing, capacities));
+    }
+  }
+
+  #classify({ capacities, members }: Placement): Group {
     const wanted = this.#count;
     const staying = sortByKeepPriority(members.filter((member) => this.#isStaying(member)));
     const kept = staying.filter((member) => !isFailing(member)).slice(0, wanted);
@@ -109,19 +142,7 @@ class PlanStep {
       members.filter((member) => !this.#isStaying(member)),
       kept,
     );
-    const group = { wanted, kept, failing, leaving };
-    const started = this.#start(capacities, group);
-    const old = this.#keepOld(capacities, group, started);
-    this.#planned.push(...kept, ...failing, ...started, ...old);
-    this.#failing.push(...failing);
-    this.#wanted += wanted;
-    this.#healthy += healthy;
-    this.#leaving += old.length;
-    if (kept.length + started.length >= wanted) return;
-    this.#isShort = true;
-    if (this.#hasFailed) return;
-    if (old.length < leaving.length || this.#isMoving(kept, started)) this.#isPlacing = true;
-    else if (leaving.length > 0 || this.#isUnproven) this.#fullHosts.push(...without(failing, capacities));
+    return { capacities, wanted, kept, failing, leaving, needed: leaving.slice(0, wanted - healthy) };
   }
 
   keep(members: readonly Member[]): void {
@@ -175,43 +196,41 @@ class PlanStep {
     return isLatest;
   }
 
-  #start(capacities: readonly HostCapacity[], { wanted, kept, failing, leaving }: Group): readonly PlannedMember[] {
+  /** Returns the new members of each group. */
+  #start(groups: readonly Group[]): readonly (readonly PlannedMember[])[] {
     const { spec, revision } = this.#latest;
-    const { surge, parallel } = spec.roll;
-    // Without old workers to replace, start all at once.
-    const isRolling = leaving.length > 0;
-    if (isRolling && this.#hasFailed) return [];
-    const starting = kept.filter((member) => !isHealthy(member)).length;
-    const rolling = Math.min(wanted + surge - kept.length - leaving.length, parallel - starting);
-    const most = Math.min(wanted - kept.length, isRolling ? rolling : wanted);
-    const hosts = placeWorkers(spec, without(failing, capacities), { count: most, siblings: kept });
-    return hosts.map((host) => ({ name: this.#newName(), fleet: this.#view.name, revision, host }));
+    let { surge, parallel } = spec.roll;
+    for (const { wanted, kept, leaving } of groups) {
+      surge -= Math.max(0, kept.length + leaving.length - wanted);
+      parallel -= kept.filter((member) => !isHealthy(member)).length;
+    }
+    return groups.map(({ capacities, wanted, kept, failing, leaving }) => {
+      // Without old workers to replace, start all at once.
+      const isRolling = leaving.length > 0;
+      if (isRolling && this.#hasFailed) return [];
+      const vacant = Math.max(0, wanted - kept.length - leaving.length);
+      const most = Math.min(wanted - kept.length, isRolling ? Math.min(vacant + Math.max(0, surge), parallel) : wanted);
+      const hosts = placeWorkers(spec, without(failing, capacities), { count: most, siblings: kept });
+      surge -= Math.max(0, hosts.length - vacant);
+      parallel -= hosts.length;
+      return hosts.map((host) => ({ name: this.#newName(), fleet: this.#view.name, revision, host }));
+    });
   }
 
-  /** Whether a worker is starting or stopping, so that a later step may get further. */
-  #isMoving(kept: readonly Member[], started: readonly PlannedMember[]): boolean {
-    // Do not wait for a worker with an at-most-once task, which can take indefinitely.
-    const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
-    return started.length > 0 || isDraining || kept.some((member) => !isHealthy(member));
-  }
-
-  /** Returns the old workers that are still needed. If new ones cannot start alongside them, stops some first. */
-  #keepOld(
-    capacities: readonly HostCapacity[],
-    { wanted, kept, failing, leaving }: Group,
-    started: readonly PlannedMember[],
-  ): readonly Member[] {
-    const needed = leaving.slice(0, Math.max(0, wanted - kept.filter(isHealthy).length));
-    const isMoving = this.#isMoving(kept, started);
-    if (isMoving || this.#hasFailed || kept.length >= wanted || needed.length < leaving.length) return needed;
-    const { spec } = this.#latest;
-    if (spec.roll.surge === 0) return needed.slice(0, -spec.roll.parallel);
-    const onHost = Map.groupBy(needed, ({ host }) => host);
-    const place = without(failing, capacities).find((capacity) =>
-      this.#fitsWithout(capacity, onHost.get(capacity.agent.host) ?? []),
-    );
-    const evicted = needed.findLast(({ host }) => host === place?.agent.host);
-    return needed.filter((member) => member !== evicted);
+  /** Returns the old workers to stop first, because new ones cannot start alongside them. */
+  #evict(groups: readonly Group[]): readonly Member[] {
+    const short = groups.filter(({ wanted, kept }) => kept.length < wanted);
+    const { surge, parallel } = this.#latest.spec.roll;
+    if (surge === 0) return short.flatMap(({ needed }) => needed).slice(-parallel);
+    for (const { capacities, failing, needed } of short) {
+      const onHost = Map.groupBy(needed, ({ host }) => host);
+      const place = without(failing, capacities).find((capacity) =>
+        this.#fitsWithout(capacity, onHost.get(capacity.agent.host) ?? []),
+      );
+      const evicted = needed.findLast(({ host }) => host === place?.agent.host);
+      if (evicted !== undefined) return [evicted];
+    }
+    return [];
   }
 
   /** Whether a new worker would fit on the host once these members have stopped. */

@@ -157,11 +157,58 @@ describe('a rollout', () => {
   });
 });
 
+describe('a rollout of a per-host fleet', () => {
+  function roll(release: Release, limits: { parallel: number; surge: number }, memoryMb = 0) {
+    const cluster = new FakeCluster(hosts, memoryMb);
+    const size = { per: 'host', count: 2, memoryMb: memoryMb / 2 } as const;
+    cluster.apply('f', fleetSpec(size));
+    cluster.settle();
+    const spec = next(release);
+    cluster.apply('f', { ...spec, ...size, roll: { ...spec.roll, ...limits } });
+    const seen = { starting: 0, extra: 0, unavailable: 0 };
+    for (let step = 0; step < 400; step += 1) {
+      cluster.step();
+      const running = cluster.workers().filter(({ phase }) => phase !== 'stopping' && phase !== 'failing');
+      const healthy = cluster.workers('healthy').length;
+      seen.starting = Math.max(seen.starting, running.length - healthy);
+      seen.extra = Math.max(seen.extra, running.length - 8);
+      seen.unavailable = Math.max(seen.unavailable, 8 - healthy);
+    }
+    return { cluster, seen };
+  }
+
+  test.each([
+    [{ parallel: 1, surge: 1 }, 0, { starting: 1, extra: 1, unavailable: 0 }],
+    [{ parallel: 3, surge: 3 }, 0, { starting: 3, extra: 3, unavailable: 0 }],
+    [{ parallel: 3, surge: 1 }, 0, { starting: 1, extra: 1, unavailable: 0 }],
+    [{ parallel: 1, surge: 0 }, 0, { starting: 1, extra: 0, unavailable: 1 }],
+    [{ parallel: 3, surge: 0 }, 0, { starting: 3, extra: 0, unavailable: 3 }],
+    [{ parallel: 1, surge: 1 }, 1_000, { starting: 1, extra: 0, unavailable: 1 }],
+  ])('applies %j to the whole fleet, on hosts with a memory limit of %i', (limits, memoryMb, most) => {
+    const { cluster, seen } = roll('good', limits, memoryMb);
+    expect(seen).toEqual(most);
+    expect(cluster.workers()).toMatchObject(Array(8).fill({ revision: 2, phase: 'healthy' }));
+  });
+
+  test('rolls a bad release back without stopping an old worker', () => {
+    const { cluster, seen } = roll('never healthy', { parallel: 1, surge: 1 });
+    expect(seen).toEqual({ starting: 1, extra: 1, unavailable: 0 });
+    expect(cluster.releaseOf('f')).toBe('good');
+  });
+
+  test('continues on the other hosts when one fails', () => {
+    const { cluster } = roll('bad on h1', { parallel: 1, surge: 1 });
+    const outdated = cluster.workers('healthy').filter(({ revision }) => revision === 1);
+    expect(outdated.map(({ host }) => host)).toEqual(['h1', 'h1']);
+  });
+});
+
 test('planHosts() converges after any sequence of events', async () => {
   const event = fc.oneof(
     fc.record({
       kind: fc.constant('apply' as const),
       count: fc.nat(5),
+      per: fc.constantFrom('fleet' as const, 'host' as const),
       release: fc.constantFrom<Release>('good', 'never healthy', 'bad on h1'),
     }),
     fc.record({
@@ -174,7 +221,8 @@ test('planHosts() converges after any sequence of events', async () => {
     fc.property(run, (events) => {
       const cluster = running(2);
       for (const [happens, steps] of events) {
-        if (happens.kind === 'apply') cluster.apply('f', { ...next(happens.release), count: happens.count });
+        if (happens.kind === 'apply')
+          cluster.apply('f', { ...next(happens.release), count: happens.count, per: happens.per });
         else if (happens.kind === 'away') cluster.away.add(happens.host);
         else if (happens.kind === 'back') cluster.away.delete(happens.host);
         else if (happens.kind === 'drain') cluster.drained.add(happens.host);

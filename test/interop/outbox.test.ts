@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { Facts } from '@reeve/base';
 import { durableHandler, newTaskId, runWorker } from '@reeve/library';
 import { type OutboxOptions, runOutbox } from '@reeve/library/relay';
 import { openTable } from '@reeve/relay';
@@ -309,7 +308,8 @@ describeWith(
     await database.createTables();
     const proxy = await startFaultProxy(Number(server.connect.split(':').at(-1)));
     const events: unknown[] = [];
-    const log = ({ event, to }: Facts) => void events.push(event === 'session_state' ? to : event);
+    const log = ({ event, to }: { event?: string; to?: unknown }) =>
+      void events.push(event === 'session_state' ? to : event);
     const reach = (event: string) => eventually(() => events.includes(event), { what: event, ...WAIT });
     const logger = { debug: () => {}, info: log, warn: log, error: log };
     const source = { name: 'cut', connect: proxy.address, database: database.url };

@@ -108,6 +108,7 @@ class PlanStep {
   /** Plans all placements together, because `parallel` and `surge` limit the whole fleet. */
   plan(placements: readonly Placement[]): void {
     const groups = placements.map((placement) => this.#classify(placement));
+    this.#failing.push(...groups.flatMap(({ failing }) => failing));
     const started = this.#start(groups);
     // Do not wait for a worker with an at-most-once task, which can take indefinitely.
     const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
@@ -115,11 +116,11 @@ class PlanStep {
       isDraining ||
       started.some((members) => members.length > 0) ||
       groups.some(({ kept, leaving, needed }) => needed.length < leaving.length || !kept.every(isHealthy));
-    const evicted = new Set(isMoving || this.#hasFailed ? [] : this.#evict(groups));
+    const isFailed = this.#hasFailed || this.#failure(undefined) !== undefined;
+    const evicted = new Set(isMoving || isFailed ? [] : this.#evict(groups));
     for (const [at, { capacities, wanted, kept, failing, leaving, needed }] of groups.entries()) {
       const [added = [], old] = [started[at], needed.filter((member) => !evicted.has(member))];
       this.#planned.push(...kept, ...failing, ...added, ...old);
-      this.#failing.push(...failing);
       this.#wanted += wanted;
       this.#healthy += kept.filter(isHealthy).length;
       this.#leaving += old.length;
@@ -219,7 +220,9 @@ class PlanStep {
 
   /** Returns the old workers to stop first, because new ones cannot start alongside them. */
   #evict(groups: readonly Group[]): readonly Member[] {
-    const short = groups.filter(({ wanted, kept }) => kept.length < wanted);
+    const short = groups.filter(
+      ({ wanted, kept, failing, capacities }) => kept.length < wanted && without(failing, capacities).length > 0,
+    );
     const { surge, parallel } = this.#latest.spec.roll;
     if (surge === 0) return short.flatMap(({ needed }) => needed).slice(-parallel);
     for (const { capacities, failing, needed } of short) {
@@ -268,7 +271,7 @@ class PlanStep {
     const { memoryMb, resources } = this.#latest.spec;
     const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
     if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;
-    if (this.#planned.length >= this.#wanted) return undefined;
+    if (this.#isPlacing || this.#planned.length >= this.#wanted) return undefined;
     const wanted = [memoryMb > 0 && `${memoryMb} MiB`, resources && formatResources(resources)].filter(Boolean);
     return `no host has ${wanted.join(' and ')} free for another worker`;
   }

@@ -166,15 +166,17 @@ describe('a rollout of a per-host fleet', () => {
     const spec = next(release);
     cluster.apply('f', { ...spec, ...size, roll: { ...spec.roll, ...limits } });
     const seen = { starting: 0, extra: 0, unavailable: 0 };
+    const problems = new Set<string | undefined>();
     for (let step = 0; step < 400; step += 1) {
       cluster.step();
+      problems.add(cluster.stateOf('f').problem);
       const running = cluster.workers().filter(({ phase }) => phase !== 'stopping' && phase !== 'failing');
       const healthy = cluster.workers('healthy').length;
       seen.starting = Math.max(seen.starting, running.length - healthy);
       seen.extra = Math.max(seen.extra, running.length - 8);
       seen.unavailable = Math.max(seen.unavailable, 8 - healthy);
     }
-    return { cluster, seen };
+    return { cluster, seen, problems };
   }
 
   test.each([
@@ -185,8 +187,9 @@ describe('a rollout of a per-host fleet', () => {
     [{ parallel: 3, surge: 0 }, 0, { starting: 3, extra: 0, unavailable: 3 }],
     [{ parallel: 1, surge: 1 }, 1_000, { starting: 1, extra: 0, unavailable: 1 }],
   ])('applies %j to the whole fleet, on hosts with a memory limit of %i', (limits, memoryMb, most) => {
-    const { cluster, seen } = roll('good', limits, memoryMb);
+    const { cluster, seen, problems } = roll('good', limits, memoryMb);
     expect(seen).toEqual(most);
+    expect([...problems]).toEqual([undefined]);
     expect(cluster.workers()).toMatchObject(Array(8).fill({ revision: 2, phase: 'healthy' }));
   });
 
@@ -194,6 +197,12 @@ describe('a rollout of a per-host fleet', () => {
     const { cluster, seen } = roll('never healthy', { parallel: 1, surge: 1 });
     expect(seen).toEqual({ starting: 1, extra: 1, unavailable: 0 });
     expect(cluster.releaseOf('f')).toBe('good');
+  });
+
+  test('stops one worker on each of the two hosts that show a release to be bad, with surge 0', () => {
+    const { cluster, seen } = roll('never healthy', { parallel: 1, surge: 0 });
+    expect(seen.unavailable).toBe(2);
+    expect(cluster.workers('healthy')).toHaveLength(8);
   });
 
   test('continues on the other hosts when one fails', () => {

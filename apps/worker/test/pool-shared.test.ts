@@ -25,13 +25,22 @@ describe('other attempts in a shared process', () => {
     expect(await harness.result(held)).toBe('released');
   });
 
-  test('survive an unhandled rejection', async () => {
-    const neighbour = harness.handle('linger', { file: harness.file('rejected') });
-    expect(await harness.error(harness.handle('rejectLater'))).toMatchObject({
-      message: expect.stringMatching(/nobody waits/),
-    });
-    writeFileSync(harness.file('rejected'), '');
+  test.each([
+    'a rejection',
+    'a rejection between two timers',
+    'a rejection between two immediates',
+    'a throw in a timer',
+    'a throw in an immediate',
+    'a throw in a tick',
+    'a throw in a microtask',
+  ])('survive %s, which fails only its own attempt', async (cause) => {
+    const file = harness.file(cause);
+    const neighbour = harness.handle('linger', { file });
+    const error = await harness.error(harness.handle('stray', { cause, file }));
+    writeFileSync(file, '');
+    expect(error).toMatchObject({ message: expect.stringMatching(/nobody waits/) });
     expect(await harness.result(neighbour)).toBe('done');
+    expect(harness.events('handler_error_uncaught')).toEqual([]);
   });
 
   test('are requeued after a crash, and only the culprit fails', async () => {

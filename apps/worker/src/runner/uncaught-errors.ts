@@ -18,8 +18,18 @@ import { collectGarbage } from './collect-garbage.ts';
  */
 
 const STUCK_AFTER_MS = 5_000;
-/** The async resources of timers, promises and `process.nextTick`. */
-const NON_IO_RESOURCES: ReadonlySet<string | undefined> = new Set(['Timeout', 'Immediate', 'Promise', 'Object']);
+/**
+ * The async resources of timers, `process.nextTick` and promises. A promise has its own only while an async hook is enabled.
+ * Otherwise it has that of the event loop: `process` between two timers or immediates, and a plain object elsewhere.
+ */
+const NON_IO_RESOURCES: ReadonlySet<string | undefined> = new Set([
+  'Timeout',
+  'Immediate',
+  'TickObject',
+  'Promise',
+  'process',
+  'Object',
+]);
 
 export interface UncaughtErrorsOptions {
   readonly running: () => Iterable<RunningAttempt>;

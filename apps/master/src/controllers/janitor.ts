@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { FinishedParent, Retention, SchedulerState, TaskView } from '@reeve/scheduler';
+import type { FinishedParent, RetainedTask, Retention, SchedulerState, TaskView } from '@reeve/scheduler';
 import { type PrimaryStore, runNumber } from '@reeve/task-store';
 import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
 import type { BeforeDelete } from './controller.ts';
@@ -14,10 +14,14 @@ const SWEEP_TASKS_MAX = { hold: 500, delete: 5_000 } as const;
 const SURPLUS_FACTOR = 2;
 /** Tasks wait for history until this multiple of the retention is used. */
 const UNARCHIVED_FACTOR = 2;
+/** A smaller batch is quick to delete, even from a server that sends each record whole. */
+const SLOW_BATCH_BYTES = 16 * 1024 * 1024;
 const GAP_WARNING_INTERVAL_MS = 60_000;
 /** The sample for measuring newly finished tasks: this many, or one in fifty if that is more. */
 const MEASURED_MIN = 200;
 const MEASURED_PART = 1 / 50;
+
+type Unarchived = keyof typeof SWEEP_TASKS_MAX;
 
 export interface JanitorOptions {
   readonly state: SchedulerState;
@@ -27,12 +31,17 @@ export interface JanitorOptions {
   readonly retention: Retention;
   readonly keys: KeySweeper;
   readonly beforeDelete: BeforeDelete;
+  /** Called when `isOutpaced` becomes false. */
+  readonly onCaughtUp: () => void;
 }
 
 /** Deletes finished tasks past their retention once history has archived them, and the folders of departed workers. */
 export class Janitor {
   readonly #options: JanitorOptions;
   #isBusy = false;
+  #isOutpaced = false;
+  /** The lowest use of the retention in this term. A surplus that the term began with pauses nothing while it shrinks. */
+  #lowestShare = Number.POSITIVE_INFINITY;
   /** The history cursor that held back the oldest tasks. They are not read again until it moves. */
   #heldAt: number | undefined;
   #warnedAt = Number.NEGATIVE_INFINITY;
@@ -44,6 +53,14 @@ export class Janitor {
   /** Whether a run is in progress. Runs never overlap. */
   get isBusy(): boolean {
     return this.#isBusy;
+  }
+
+  /**
+   * Whether no task may be assigned until the current batch is deleted. Deleting a task takes a download of its records from
+   * Apache ZooKeeper, so many workers can finish large tasks faster than one primary deletes them.
+   */
+  get isOutpaced(): boolean {
+    return this.#isOutpaced;
   }
 
   /** Deletes overdue tasks in batches until more urgent work is waiting. */
@@ -78,20 +95,38 @@ export class Janitor {
   /** Returns the number of tasks examined, without those that wait for history. */
   async #deleteBatch(): Promise<number> {
     const { state, store, retention } = this.#options;
+    const share = state.finishedTasks.share(retention);
+    this.#lowestShare = Math.min(this.#lowestShare, share);
     let examined = 0;
     if (this.#heldAt === undefined || this.#heldAt !== (await store.readArchivedZxid())) {
       this.#heldAt = undefined;
-      examined += await this.#sweep(retention, 'hold');
+      examined += await this.#sweep(this.#take(retention, 'hold'), 'hold');
     }
     // Neither a database outage nor a high load must exhaust the coordinators' memory.
     if (this.#heldAt !== undefined || state.finishedTasks.share(retention) > UNARCHIVED_FACTOR)
-      examined += await this.#sweep(toHardLimits(retention), 'delete');
+      examined += await this.#sweepSurplus({ hasGrown: share > this.#lowestShare });
     return examined;
   }
 
-  async #sweep(limits: Retention, unarchived: 'hold' | 'delete'): Promise<number> {
+  /** Deletes a batch of the tasks above the hard limits. */
+  async #sweepSurplus({ hasGrown }: { readonly hasGrown: boolean }): Promise<number> {
+    const tasks = this.#take(toHardLimits(this.#options.retention), 'delete');
+    this.#isOutpaced = hasGrown && tasks.reduce((sum, { bytes = 0 }) => sum + bytes, 0) > SLOW_BATCH_BYTES;
+    const examined = await this.#sweep(tasks, 'delete');
+    if (this.#isOutpaced) {
+      this.#isOutpaced = false;
+      this.#options.onCaughtUp();
+    }
+    return examined;
+  }
+
+  #take(limits: Retention, unarchived: Unarchived): readonly RetainedTask[] {
+    const { state, clock } = this.#options;
+    return state.finishedTasks.take(clock.now(), limits, SWEEP_TASKS_MAX[unarchived]);
+  }
+
+  async #sweep(tasks: readonly RetainedTask[], unarchived: Unarchived): Promise<number> {
     const { state, store, clock } = this.#options;
-    const tasks = state.finishedTasks.take(clock.now(), limits, SWEEP_TASKS_MAX[unarchived]);
     if (tasks.length === 0) return 0;
     // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);

@@ -157,7 +157,8 @@ export class Scheduler {
     this.#onCount = onCount;
     this.#linger = new SubmitLinger(state.statistics);
     this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
-    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, beforeDelete });
+    const onCaughtUp = () => this.wake();
+    this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys, beforeDelete, onCaughtUp });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.wake();
   }
@@ -301,7 +302,7 @@ export class Scheduler {
   }
 
   #assign(): void {
-    while (this.#assigns < ASSIGNS_IN_FLIGHT) {
+    while (this.#assigns < ASSIGNS_IN_FLIGHT && !this.#janitor.isOutpaced) {
       const now = this.#clock.now();
       const { decisions } = this.#state.plan(this.#limits, now);
       if (decisions.length === 0) return;

@@ -18,6 +18,7 @@ export type { WorkerLoad } from './placement/worker-load.ts';
 export type { Repair } from './repair.ts';
 export type { FinishedParent, FinishedTasks, Retention } from './retention/finished-tasks.ts';
 export { FINISHED_TASK_BYTES } from './retention/finished-tasks.ts';
+export type { RetainedTask } from './retention/retained-tasks.ts';
 export { SchedulerState } from './scheduler-state.ts';
 export type { PreloadedRecords } from './standby/preloaded-records.ts';
 export { SpecTrimmer } from './standby/spec-trimmer.ts';

@@ -667,4 +667,13 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'added-step-before-change.plan',
     rules: ['change-passed'],
   },
+  'step-overtakes-entries': {
+    bug: 'a step runs while the end of a step before it still waits in the slow submit of another',
+    patches: [
+      { find: 'if (this.#inFlight !== undefined) {', replace: 'if (false) {' },
+      remove('this.#carried = [...entries];'),
+    ],
+    plan: 'skip-behind-slow-submit.plan',
+    rules: ['workflow'],
+  },
 };

@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { StepTask } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { ChildLink, TaskId, TaskStatus } from '@reeve/tasks';
+import { eventuallyPasses } from '@reeve/testkit';
 import type { Workflow } from '@reeve/workflows';
 import { Suspender } from '../src/durable/suspender.ts';
 import { DurableClient } from '../src/durable-rpc/durable-client.ts';
@@ -42,6 +43,8 @@ class World {
   result: unknown;
   /** Steps that join another submitter's unique task. */
   readonly joining = new Set<string>();
+  /** Delays the submit of a step until the promise resolves. */
+  readonly slowSubmits = new Map<string, Promise<void>>();
   readonly #fates: Readonly<Record<string, Fate>>;
   readonly cancelled = new Set<string>();
   readonly #onCancel = new Map<string, () => void>();
@@ -74,6 +77,7 @@ class World {
     }
     if (request.do === 'submit_step') {
       const key = request.mark.key;
+      if (this.slowSubmits.has(key)) await this.slowSubmits.get(key);
       if (this.#fates[key] === 'refused')
         return { kind: 'failed', facts: { code: 'task_duplicate' }, message: 'taken' };
       this.asked.push(key);
@@ -561,6 +565,38 @@ test('the ends of a chain of steps share the writes of its submits', async () =>
   await world.begin({ steps: { a: { task }, b: { task, after: 'a' }, c: { task, after: 'b' } } }).outcome;
   expect(world.record.entries.map(({ kind }) => kind).join(' ')).toBe('child end child end child end');
   expect(world.record.writes).toBe(1);
+});
+
+describe('while the submit that carries the end of a step is slow', () => {
+  const first = { a: { task }, slow: { task, after: 'a' } };
+  const listEntries = ({ record }: World) =>
+    record.entries.map((entry) => `${entry.kind} ${'step' in entry ? entry.step : 'key' in entry && entry.key}`);
+
+  async function runUntilStored(steps: Workflow['steps'], entry: string): Promise<readonly string[]> {
+    const world = new World();
+    const submit = Promise.withResolvers<void>();
+    world.slowSubmits.set('slow', submit.promise);
+    const { outcome } = world.begin({ steps });
+    await eventuallyPasses(() => expect(listEntries(world)).toContain(entry));
+    const stored = listEntries(world);
+    submit.resolve();
+    expect(await outcome).toMatchObject({ kind: 'succeeded' });
+    return stored;
+  }
+
+  test('the end is stored on its own', async () => {
+    expect(await runUntilStored(first, 'end a')).toEqual(['child a', 'end a']);
+  });
+
+  test('the task of another step is stored after that end', async () => {
+    const stored = await runUntilStored({ ...first, fast: { task, after: 'a' } }, 'child fast');
+    expect(stored.slice(0, 3)).toEqual(['child a', 'end a', 'child fast']);
+  });
+
+  test('a later entry is stored after that end', async () => {
+    const stored = await runUntilStored({ ...first, b: { task }, c: { task, after: 'b' } }, 'end c');
+    expect(stored.filter((entry) => entry.startsWith('end'))).toEqual(['end a', 'end b', 'end c']);
+  });
 });
 
 describe('a replay', () => {

@@ -1,3 +1,4 @@
+import { withTimeout } from '@reeve/base/async';
 import type { FamilyEntry, FamilyRecord, StepFailure, TaskId } from '@reeve/tasks';
 import { type Diagnostics, readKeyStep } from '@reeve/workflows';
 import type { Suspender } from '../durable/suspender.ts';
@@ -34,6 +35,8 @@ export function failedToStart(key: string, message: string): TaskFailure {
 /** Ten thousand items can fail in the same way, so only the first failure of a step is recorded in full. */
 const FIRST_MESSAGE_CHARACTERS_MAX = 4_000;
 const MESSAGE_CHARACTERS_MAX = 100;
+/** A submit can wait for hours, for the blob store or for room in its namespace. Its entries wait only this long. */
+const CARRY_MS_MAX = 250;
 
 export interface RunLogOptions {
   readonly record: FamilyRecord;
@@ -43,7 +46,8 @@ export interface RunLogOptions {
 
 /**
  * Adds the entries of one attempt to its workflow's record. An entry shares the transaction of a submit in the same turn of
- * the event loop, so a chain of steps takes no write of its own.
+ * the event loop, so a chain of steps takes no write of its own. A task is never stored before the entries that precede
+ * its submit. An entry may be stored twice.
  */
 export class RunLog {
   /** Includes the entries that are not written yet. */
@@ -52,8 +56,12 @@ export class RunLog {
   /** The failures that this run has recorded, by task key. */
   readonly #failures = new Map<string, StepFailure>();
   #unsent: FamilyEntry[] = [];
+  /** The entries that only a submit in flight is writing. */
+  #carried: FamilyEntry[] = [];
   #flushing: Promise<void> | undefined;
   #required: Promise<void> | undefined;
+  /** Set while entries are sent but not stored. Never rejects. */
+  #inFlight: Promise<void> | undefined;
 
   constructor(options: RunLogOptions) {
     this.#options = options;
@@ -65,7 +73,7 @@ export class RunLog {
   /** Adds an entry without waiting for the write. Use it for entries that a replay would add again after a crash. */
   add(entry: FamilyEntry): void {
     this.record.add(entry);
-    this.#enqueue([entry]);
+    this.#enqueue(entry);
   }
 
   /** Adds an entry that must be stored before a later step starts. Resolves when it is stored. */
@@ -90,15 +98,20 @@ export class RunLog {
     await Promise.all([this.#required, this.#flushing, this.#write(this.#unsent.splice(0))]);
   }
 
-  /** Lets a request carry the entries that are not written yet. They are written on their own if it fails. */
+  /**
+   * Lets a request carry the entries that are not written yet. They are written on their own if it fails or is slow.
+   * Requests can overtake each other, so one that follows entries in flight waits for them.
+   */
   async sendWith<T>(send: (entries: readonly FamilyEntry[]) => Promise<T>): Promise<T> {
     const entries = this.#unsent.splice(0);
-    try {
-      return await send(entries);
-    } catch (error) {
-      this.#enqueue(entries);
-      throw error;
+    if (this.#inFlight !== undefined) {
+      if (entries.length > 0) this.#flush(() => this.#write(entries));
+      await this.#inFlight;
+      return send([]);
     }
+    const sending = send(entries);
+    if (entries.length > 0) this.#flush(() => this.#track(this.#writeUnlessCarried(entries, sending)));
+    return sending;
   }
 
   hasFailure(step: string): boolean {
@@ -128,21 +141,46 @@ export class RunLog {
     return failure;
   }
 
-  #enqueue(entries: readonly FamilyEntry[]): void {
+  #enqueue(entry: FamilyEntry): void {
     const isScheduled = this.#unsent.length > 0;
-    this.#unsent.push(...entries);
-    if (isScheduled || entries.length === 0) return;
-    const flush = async () => {
+    this.#unsent.push(entry);
+    if (isScheduled) return;
+    this.#flush(async () => {
       await new Promise(setImmediate);
       await this.#write(this.#unsent.splice(0));
-    };
+    });
+  }
+
+  /** Runs a write that only `close()` awaits. */
+  #flush(write: () => Promise<void>): void {
     const { suspender } = this.#options;
-    this.#flushing = Promise.all([this.#flushing, suspender?.work(flush) ?? flush()]).then(() => undefined);
+    this.#flushing = Promise.all([this.#flushing, suspender?.work(write) ?? write()]).then(() => undefined);
     // Prevents an unhandled rejection. `close()` reports a failed write.
     this.#flushing.catch(() => undefined);
   }
 
-  async #write(entries: readonly FamilyEntry[]): Promise<void> {
-    if (entries.length > 0) await this.#options.requester.request({ do: 'record', entries });
+  async #writeUnlessCarried(entries: readonly FamilyEntry[], sending: Promise<unknown>): Promise<void> {
+    this.#carried = [...entries];
+    const isStored = await withTimeout(
+      sending.then(() => true).catch(() => false),
+      CARRY_MS_MAX,
+    );
+    const carried = this.#carried.splice(0);
+    if (isStored !== true) await this.#write(carried);
+  }
+
+  /** Repeats the carried entries first. If they were written later, they would replace newer ones. */
+  async #write(added: readonly FamilyEntry[]): Promise<void> {
+    if (added.length === 0) return;
+    const entries = [...this.#carried.splice(0), ...added];
+    await this.#track(this.#options.requester.request({ do: 'record', entries }));
+  }
+
+  #track(write: Promise<void>): Promise<void> {
+    const inFlight = Promise.allSettled([this.#inFlight, write]).then(() => {
+      if (this.#inFlight === inFlight) this.#inFlight = undefined;
+    });
+    this.#inFlight = inFlight;
+    return write;
   }
 }

@@ -3,6 +3,7 @@ import { AccessStore } from '@reeve/access';
 import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Coordination, connect as openSession } from '@reeve/client';
+import { retryStart, START_TIMEOUT_MS } from '@reeve/client/retry-start';
 import { ConfigPublisher } from '@reeve/configuration';
 import { connect, type Reeve, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
@@ -236,7 +237,12 @@ export class Cluster {
     const member = { ...common, name, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     const { slots, retainMax } = this.#setup;
     if (name.startsWith('m')) {
-      const master = await runMaster({ ...member, retainFinishedMax: retainMax, retainGraceMs: RETAIN_GRACE_MS });
+      const options = { ...member, retainFinishedMax: retainMax, retainGraceMs: RETAIN_GRACE_MS };
+      // As `reeve master` does.
+      const master = await retryStart(() => runMaster(options), {
+        timeoutMs: START_TIMEOUT_MS,
+        onRetry: (error) => this.#recorder.trace(name, `retries its start after ${codeOf(error)}`),
+      });
       node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
     } else if (name.startsWith('w')) {
       const queues = ['default', 'other', SHARED.queue, LIMITS.queue, RATES.queue.name, TUNED, NOTICE_QUEUE];

@@ -676,4 +676,10 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'skip-behind-slow-submit.plan',
     rules: ['workflow'],
   },
+  'start-ends-with-session': {
+    bug: 'a master exits if its session expires while it joins the election',
+    patches: [{ find: "'session_over', 'throttled_op',", replace: "'throttled_op'," }],
+    plan: 'expiry-during-start.plan',
+    rules: ['startup'],
+  },
 };

@@ -48,7 +48,8 @@ export interface RunningMaster {
 
 /**
  * Starts a master: creates missing folders, loads the tree and joins the election. Resolves once it is a candidate.
- * From then on it survives lost connections, expired sessions and coordinator outages.
+ * From then on it survives lost connections, expired sessions and coordinator outages. Until then they fail the
+ * start, so a long-running process calls this function through `retryStart`.
  *
  * @throws ClientError if no coordinator is reachable; MasterError for an invalid option
  * @example

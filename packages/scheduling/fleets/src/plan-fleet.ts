@@ -94,6 +94,8 @@ class PlanStep {
   #leaving = 0;
   #isPlacing = false;
   #isShort = false;
+  /** To continue, the rollout would have to stop more old workers than `parallel` allows. */
+  #isOutOfStops = false;
   readonly #fullHosts: HostCapacity[] = [];
 
   constructor(view: FleetView, hosts: Hosts) {
@@ -117,7 +119,10 @@ class PlanStep {
       started.some((members) => members.length > 0) ||
       groups.some(({ kept, leaving, needed }) => needed.length < leaving.length || !kept.every(isHealthy));
     const isFailed = this.#hasFailed || this.#failure(undefined) !== undefined;
-    const evicted = new Set(isMoving || isFailed ? [] : this.#evict(groups));
+    const evictable = isMoving || isFailed ? [] : this.#listEvictable(groups);
+    const stops = this.#countStopsLeft(groups);
+    this.#isOutOfStops = evictable.length > 0 && stops <= 0;
+    const evicted = new Set(stops > 0 ? evictable.slice(-stops) : []);
     for (const [at, { capacities, wanted, kept, failing, leaving, needed }] of groups.entries()) {
       const [added = [], old] = [started[at], needed.filter((member) => !evicted.has(member))];
       this.#planned.push(...kept, ...failing, ...added, ...old);
@@ -126,7 +131,7 @@ class PlanStep {
       this.#leaving += old.length;
       if (kept.length + added.length >= wanted) continue;
       this.#isShort = true;
-      if (this.#hasFailed) continue;
+      if (isFailed || this.#isOutOfStops) continue;
       if (isMoving || evicted.size > 0) this.#isPlacing = true;
       else if (leaving.length > 0 || this.#isUnproven) this.#fullHosts.push(...without(failing, capacities));
     }
@@ -218,13 +223,21 @@ class PlanStep {
     });
   }
 
-  /** Returns the old workers to stop first, because new ones cannot start alongside them. */
-  #evict(groups: readonly Group[]): readonly Member[] {
+  /** A failing worker that has taken the place of an old one counts towards `parallel`, unless its revision is proven. */
+  #countStopsLeft(groups: readonly Group[]): number {
+    const { parallel } = this.#latest.spec.roll;
+    if (!this.#isUnproven) return parallel;
+    const countLost = ({ wanted, kept, failing, needed }: Group) =>
+      Math.min(failing.length, Math.max(0, wanted - kept.length - needed.length));
+    return groups.reduce((left, group) => left - countLost(group), parallel);
+  }
+
+  /** Lists the old workers that have to stop first, because new ones cannot start alongside them. The last one goes first. */
+  #listEvictable(groups: readonly Group[]): readonly Member[] {
     const short = groups.filter(
       ({ wanted, kept, failing, capacities }) => kept.length < wanted && without(failing, capacities).length > 0,
     );
-    const { surge, parallel } = this.#latest.spec.roll;
-    if (surge === 0) return short.flatMap(({ needed }) => needed).slice(-parallel);
+    if (this.#latest.spec.roll.surge === 0) return short.flatMap(({ needed }) => needed);
     for (const { capacities, failing, needed } of short) {
       const onHost = Map.groupBy(needed, ({ host }) => host);
       const place = without(failing, capacities).find((capacity) =>
@@ -255,8 +268,8 @@ class PlanStep {
     if (!this.#isUnproven) return undefined;
     const hosts = new Set(this.#failing.map(({ host }) => host));
     const [first] = this.#failing;
-    // Failures on a single host may be that host's fault, unless it is the only one.
-    if (first !== undefined && hosts.size >= Math.min(2, this.#hosts.capacities.length)) {
+    // Failures on a single host may be that host's fault, unless it is the only one that can be tried.
+    if (first !== undefined && (this.#isOutOfStops || hosts.size >= Math.min(2, this.#hosts.capacities.length))) {
       return { revision, reason: first.running?.reason ?? 'no worker became healthy' };
     }
     return undefined;

@@ -167,6 +167,7 @@ describe('a rollout of a per-host fleet', () => {
     cluster.apply('f', { ...spec, ...size, roll: { ...spec.roll, ...limits } });
     const seen = { starting: 0, extra: 0, unavailable: 0 };
     const problems = new Set<string | undefined>();
+    let stopped = 0;
     for (let step = 0; step < 400; step += 1) {
       cluster.step();
       problems.add(cluster.stateOf('f').problem);
@@ -175,8 +176,10 @@ describe('a rollout of a per-host fleet', () => {
       seen.starting = Math.max(seen.starting, running.length - healthy);
       seen.extra = Math.max(seen.extra, running.length - 8);
       seen.unavailable = Math.max(seen.unavailable, 8 - healthy);
+      if (cluster.releaseOf('f') === release)
+        stopped = 8 - cluster.workers('healthy').filter(({ revision }) => revision === 1).length;
     }
-    return { cluster, seen, problems };
+    return { cluster, seen, problems, stopped };
   }
 
   test.each([
@@ -199,10 +202,31 @@ describe('a rollout of a per-host fleet', () => {
     expect(cluster.releaseOf('f')).toBe('good');
   });
 
-  test('stops one worker on each of the two hosts that show a release to be bad, with surge 0', () => {
-    const { cluster, seen } = roll('never healthy', { parallel: 1, surge: 0 });
-    expect(seen.unavailable).toBe(2);
+  test.each([
+    [{ parallel: 1, surge: 0 }, 0],
+    [{ parallel: 2, surge: 0 }, 0],
+    [{ parallel: 3, surge: 0 }, 0],
+    [{ parallel: 1, surge: 1 }, 1_000],
+  ])('stops at most `parallel` workers for a bad release, with %j and a memory limit of %i', (limits, memoryMb) => {
+    const { cluster, stopped } = roll('never healthy', limits, memoryMb);
+    expect(stopped).toBe(limits.parallel);
+    expect(cluster.releaseOf('f')).toBe('good');
     expect(cluster.workers('healthy')).toHaveLength(8);
+  });
+
+  test('restores the good release on the other hosts when it fails on one, with surge 0', () => {
+    const cluster = new FakeCluster(hosts);
+    const size = { per: 'host', count: 1, roll: { ...fleetSpec().roll, surge: 0 } } as const;
+    const good = fleetSpec({ ...size, release: 'bad on h1' });
+    cluster.drained.add('h1');
+    cluster.apply('f', good);
+    cluster.settle();
+    cluster.apply('f', { ...next('good'), ...size });
+    while (cluster.workers('healthy').every(({ revision }) => revision === 1)) cluster.step();
+    cluster.drained.clear();
+    cluster.apply('f', good);
+    expect(cluster.settle()).toBe(true);
+    expect(cluster.workers('healthy')).toMatchObject(Array(3).fill({ release: 'bad on h1' }));
   });
 
   test('continues on the other hosts when one fails', () => {

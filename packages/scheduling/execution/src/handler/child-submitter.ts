@@ -45,16 +45,25 @@ interface PendingCall {
   readonly reject: (error: ReeveError) => void;
   /** Whether it is rejected when the attempt is aborted. */
   readonly isAbortable: boolean;
+  readonly isSubmit: boolean;
+}
+
+/** The end of an attempt whose handler has returned or thrown while submits were in flight. */
+interface Closing {
+  readonly onError: (error: unknown) => void;
+  readonly onSubmitted: () => void;
 }
 
 /** Implements `context.submit` by sending requests to the worker. */
 export class ChildSubmitter implements ChildCalls {
   readonly #attempt: SubmittingAttempt;
   readonly #ask: Ask;
-  /** Calls that await a reply. After the attempt has finished, they never settle. */
+  /** Calls that await a reply. After the handler has ended, they never settle for it. */
   readonly #pending = new Map<number, PendingCall>();
   #calls = 0;
   #children = 0;
+  #submitsInFlight = 0;
+  #closing: Closing | undefined;
 
   constructor(attempt: SubmittingAttempt, ask: Ask) {
     this.#attempt = attempt;
@@ -63,16 +72,44 @@ export class ChildSubmitter implements ChildCalls {
   }
 
   /** An arrow function, because handlers destructure their context. */
-  readonly submit: SubmitChild = async (
-    handler: SubmittedHandler,
-    payload?: unknown,
-    options: ChildOptions = {},
-  ): Promise<TaskHandle<never>> => {
-    // The copy of the options through JSON would drop the function.
-    if ((options as { readonly undo?: unknown }).undo !== undefined)
-      throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
-    return new ChildTask(await this.place({ handler, payload, options }), this.#plainCalls);
-  };
+  readonly submit: SubmitChild = (handler: SubmittedHandler, payload?: unknown, options: ChildOptions = {}) =>
+    new Promise<TaskHandle<never>>((resolve, reject) => {
+      if (this.#closing !== undefined) throw parentStoppedError();
+      // The copy of the options through JSON would drop the function.
+      if ((options as { readonly undo?: unknown }).undo !== undefined)
+        throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
+      const placing = this.place({ handler, payload, options });
+      this.#submitsInFlight += 1;
+      placing.then(
+        (placement) => {
+          if (this.#closing === undefined) resolve(new ChildTask(placement, this.#plainCalls));
+          this.#endSubmit();
+        },
+        (error: unknown) => {
+          (this.#closing?.onError ?? reject)(error);
+          this.#endSubmit();
+        },
+      );
+    });
+
+  /** Whether a submit of a plain handler is in flight. */
+  get isSubmitting(): boolean {
+    return this.#submitsInFlight > 0;
+  }
+
+  /**
+   * Lets the submits in flight finish after the handler has ended. None of the handler's open calls settles, because it
+   * may not handle a rejection.
+   */
+  close(closing: Closing): void {
+    this.#closing ??= closing;
+    for (const [call, { isSubmit }] of this.#pending) if (!isSubmit) this.#pending.delete(call);
+  }
+
+  #endSubmit(): void {
+    this.#submitsInFlight -= 1;
+    if (this.#submitsInFlight === 0) this.#closing?.onSubmitted();
+  }
 
   /** For the children of a plain handler, whose only abortable call is the wait for a status. */
   readonly #plainCalls: ChildCalls = {
@@ -123,9 +160,11 @@ export class ChildSubmitter implements ChildCalls {
 
   #send(request: ChildRequest, { isAbortable }: Pick<PendingCall, 'isAbortable'>): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      if (this.#attempt.ended || (isAbortable && this.#attempt.signal.aborted)) throw parentStoppedError();
+      const isSubmit = request.do === 'submit';
+      const isClosed = this.#attempt.ended || (this.#closing !== undefined && !isSubmit);
+      if (isClosed || (isAbortable && this.#attempt.signal.aborted)) throw parentStoppedError();
       this.#calls += 1;
-      this.#pending.set(this.#calls, { resolve, reject, isAbortable });
+      this.#pending.set(this.#calls, { resolve, reject, isAbortable, isSubmit });
       this.#ask(this.#calls, request);
     });
   }

@@ -1,4 +1,5 @@
 import { format } from 'node:util';
+import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
 import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
@@ -302,8 +303,9 @@ export class RunningAttempt {
     this.complete({ ...failure, error: { ...failure.error, message: failure.error.message + note } });
   }
 
-  /** Ends the attempt with the handler's own result, once its streams and the record of its payload are stored. */
+  /** Ends the attempt with the handler's own result, once its children, its streams and the record of its payload are stored. */
   complete(result: AttemptResult): void {
+    if (this.#children?.isSubmitting === true && !this.isAborted) return this.#completeAfterSubmits(result);
     if (result.kind === 'failed' && !this.ended && mayBeRetried(result, this.message)) this.#writeDeferredPayload();
     const recorded = this.#payloadRecorded;
     if (recorded !== undefined) {
@@ -319,6 +321,18 @@ export class RunningAttempt {
     void this.streams.flush().then((failure) => {
       const isFinal = result.kind === 'failed' && (result.retry === 'never' || result.error.code === 'cancelled');
       this.end(isFinal ? result : (failure ?? result));
+    });
+  }
+
+  /** A child that is written after its parent has finished would escape a cascade, or be lost with its worker. */
+  #completeAfterSubmits(result: AttemptResult): void {
+    this.#continuation = undefined;
+    this.children.close({
+      onError: (error) => {
+        if (!this.isAborted)
+          this.logger.warn(`A submit that the handler did not await has failed: ${messageOf(error)}`);
+      },
+      onSubmitted: () => this.complete(result),
     });
   }
 

@@ -402,8 +402,8 @@ export class ChildTasks {
       parent: parent.taskId,
       inherited: parent,
       signal,
-      // A late write could outlive the cancellation of its run, and then run beside the children of a retry. But a plain
-      // handler may return or throw without awaiting its submits.
+      // A late write could outlive the cancellation of its run, and then run beside the children of a retry. Other
+      // children outlive their parent, unless a timeout or an abort has rejected their submit.
       abandoned: attached || cleanUp ? signal : parent.interrupted,
       onRefused,
       isUnwanted,

@@ -66,8 +66,8 @@ export class DrainController implements Controller {
     const hosts = Object.fromEntries([...drained].map(([host, { drain }]) => [host, drain]));
     logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
     state.workers.holdBack(({ workerId }, record) => {
-      const { host } = record;
-      return !isNotificationWorker(record) && findDrain(drained, { workerId, host }, now) !== undefined;
+      const { host, labels } = record;
+      return !isNotificationWorker(record) && findDrain(drained, { workerId, host, labels }, now) !== undefined;
     });
   }
 }

@@ -1,3 +1,4 @@
+import { HOST_LABEL, type WorkerRecord } from '@reeve/tasks';
 import type { Records } from './codec.ts';
 import { type HostDrain, isDrained } from './fleet.ts';
 
@@ -13,9 +14,8 @@ export interface DrainedHost {
 
 export type DrainedHosts = ReadonlyMap<string, DrainedHost>;
 
-interface WorkerLocation {
+interface WorkerLocation extends Pick<WorkerRecord, 'host' | 'labels'> {
   readonly workerId: string;
-  readonly host: string;
 }
 
 /**
@@ -24,12 +24,15 @@ interface WorkerLocation {
  */
 export function findDrain(
   drained: DrainedHosts,
-  { workerId, host }: WorkerLocation,
+  { workerId, host, labels }: WorkerLocation,
   now: number,
 ): HostDrain | undefined {
-  const found = drained.get(host);
-  if (found === undefined || !isDrained(found, now) || found.planned.has(workerName({ workerId }))) return undefined;
-  return found.drain;
+  const findOn = (name: string) => {
+    const found = drained.get(name);
+    return found && isDrained(found, now) && !found.planned.has(workerName({ workerId })) ? found.drain : undefined;
+  };
+  // An agent that is not named after its machine gives its workers that name as a label.
+  return findOn(host) ?? findOn(labels[HOST_LABEL] ?? host);
 }
 
 /** Rebases a timed drain on the znode's modification time, so that the client's clock does not matter. */

@@ -83,7 +83,7 @@ export class MembershipReader {
     return (worker) => {
       const { workerId, record } = worker;
       if (record === undefined || isNotificationWorker(record)) return worker;
-      const drain = findDrain(drained, { workerId, host: record.host }, Date.now());
+      const drain = findDrain(drained, { workerId, host: record.host, labels: record.labels }, Date.now());
       return drain === undefined ? worker : { ...worker, record: { ...record, phase: 'draining' }, drain };
     };
   }

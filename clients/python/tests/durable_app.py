@@ -56,6 +56,12 @@ async def twin(_: None, context: DurableContext) -> None:
 
 
 @durable_handler
+async def sold_out(_: None, context: DurableContext) -> None:
+    await context.step("seat", lambda: None, undo=lambda: None)
+    raise ValueError("sold out")
+
+
+@durable_handler
 async def gated(path: str, context: DurableContext) -> list[str]:
     """Its first step runs until the file `path.go` exists."""
 

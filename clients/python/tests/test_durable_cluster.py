@@ -90,6 +90,16 @@ def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[
     assert worker.wait(60) == 0
 
 
+def test_logs_a_failure_with_an_undo_once(cluster: Cluster, reeve: Reeve) -> None:
+    queue = new_queue()
+    worker = start_worker(cluster, queue)
+    task = reeve.submit(app.sold_out, queue=queue)
+    assert task.finished(WAIT)["error"]["code"] == "handler_failed"
+    worker.terminate()
+    assert worker.wait(60) == 0
+    assert cluster.log.read_text().count(f"of task {task.id} (sold_out) failed") == 1
+
+
 def read_text(task: Task[Any]) -> list[object]:
     events: list[Chunk[Any] | Reset] = list(task.stream("text"))
     return [event.value for event in events if isinstance(event, Chunk)]

@@ -26,7 +26,7 @@ UNWIND_SECONDS = 2.0
 
 
 async def run_durable(run: Run, handler: Handler[Any, Any]) -> Json | None:
-    """Returns when it is cancelled, with how the handler has ended, if it has."""
+    """Returns when it is cancelled, with how the handler has ended, unless an earlier attempt has reported that."""
     session = Session(run)
     current_log.set(session.log.add)
     main = asyncio.ensure_future(_call_handler(run, session, handler))
@@ -41,7 +41,8 @@ async def run_durable(run: Run, handler: Handler[Any, Any]) -> Json | None:
     if left or not main.done():
         log.warning("task %s (%s) has ignored its stop, and may still be running", run.task["taskId"], handler.name)
     main.cancel()
-    return session.end
+    is_repeated = session.is_undoing and "cannotRead" not in (session.end or {})
+    return None if is_repeated else session.end
 
 
 async def _call_handler(run: Run, session: Session, handler: Handler[Any, Any]) -> None:

@@ -35,6 +35,8 @@ class Session:
         self.succeeded: set[str] = set()
         """The names of the steps and waits that had succeeded before this attempt."""
         self.end: Json | None = None
+        self.is_undoing = False
+        """The task has failed or was cancelled in an earlier attempt. This one replays it only to reach its undos."""
         self.is_over = False
         """No further call is made. The console may still ask for functions."""
         self._run, self._link = run, run.link
@@ -62,6 +64,7 @@ class Session:
         recorded = start.pop("recorded")
         self._recorded = {(one["kind"], one["name"]): one.get("value") for one in recorded}
         self.succeeded = {*start["omitted"], *(one["name"] for one in recorded)}
+        self.is_undoing = start.get("isUndoing", False)
         return start
 
     def take_recorded(self, kind: str, name: str) -> object:

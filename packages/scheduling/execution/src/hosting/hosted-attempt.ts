@@ -3,7 +3,7 @@ import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
-import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { findFinalFailure, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { HandlerSource } from '../durable/code-identity.ts';
@@ -226,7 +226,8 @@ export class HostedAttempt implements ExchangeHost {
     this.#replay = replay;
     if (this.#start !== undefined || this.#isClosed) return;
     this.#count(replay.entries.all);
-    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...findAcceptedPayload(replay) } };
+    const undoing = findFinalFailure(replay.entries.all) && { isUndoing: true };
+    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...findAcceptedPayload(replay), ...undoing } };
     this.#loaded.resolve();
     this.#options.onChange();
   }

@@ -106,6 +106,21 @@ test('workers of a fleet take tasks on a drained host as long as there is no oth
   await own.leave();
 });
 
+test('FleetStore.hosts() lists a worker that has outlived its agent, until its session ends', async () => {
+  const { client, join, apply, runs, stage } = await open();
+  const session = await join('h1');
+  await apply('f');
+  await runs('h1', 'f');
+  const worker = await stage.worker('f-1-1-0123456789', { host: 'h1', fleet: 'f' });
+  await stage.stands(await stage.submit(), 'running');
+  await session.close();
+  const store = new FleetStore(client, stage.layout.root);
+  await eventually(async () => (await store.hosts())[0]?.agent === undefined, { what: 'the agent is offline' });
+  expect(await store.hosts()).toEqual([{ host: 'h1', offlineWorkers: [{ name: 'f-1-1', fleet: 'f', revision: 1 }] }]);
+  await worker.leave();
+  await eventually(async () => (await store.hosts()).length === 0, { what: 'the host is lost' });
+});
+
 test("keeps a fleet's workers running when a newer release has written its definition", async () => {
   const { client, places, join, apply, runs } = await open();
   await join('h1');

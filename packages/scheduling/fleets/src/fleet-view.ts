@@ -34,6 +34,7 @@ export interface FleetView {
 export interface Hosts {
   /** The connected agents by host. */
   readonly agents: ReadonlyMap<string, AgentRecord>;
+  readonly drained: ReadonlySet<string>;
   /** Hosts that accept new workers. */
   readonly capacities: readonly HostCapacity[];
 }

@@ -25,21 +25,20 @@ export interface FleetPlan {
  * Computes a fleet's next step towards its latest revision: starts new workers first, and drains old ones as the new
  * ones become healthy. It depends only on stored state, so any primary takes the same step.
  */
-export function planFleet(given: FleetView, { agents, capacities }: Hosts): FleetPlan {
-  const gate = planReleaseCheck(given, { agents, capacities });
+export function planFleet(given: FleetView, hosts: Hosts): FleetPlan {
+  const gate = planReleaseCheck(given, hosts);
   if (!gate.isOpen) return hold({ ...given, state: gate.state });
   const { state, excess } = judgeRollout({ ...given, state: gate.state });
   const view = { ...given, state };
   const { spec } = latestRevision(view.record);
-  const open = capacities.filter(({ agent }) => fits(spec, agent));
-  const step = new PlanStep(view, { agents, capacities: open });
+  const open = hosts.capacities.filter(({ agent }) => fits(spec, agent));
+  const step = new PlanStep(view, { ...hosts, capacities: open });
   if (spec.per === 'fleet') step.plan([{ capacities: open, members: view.members }]);
   else {
     const onHost = Map.groupBy(view.members, ({ host }) => host);
     step.plan(open.map((capacity) => ({ capacities: [capacity], members: onHost.get(capacity.agent.host) ?? [] })));
-    // Workers keep running while their agent is offline. Workers on hosts that no longer match are not replaced.
-    step.keep(view.members.filter(({ host }) => !agents.has(host)));
   }
+  step.keepUnstoppable();
   return step.end(excess);
 }
 
@@ -145,20 +144,33 @@ class PlanStep {
     // Keep restarting a failing worker until enough others are healthy.
     const failing = healthy >= wanted ? [] : staying.filter(isFailing);
     const leaving = sortByKeepPriority(
-      members.filter((member) => !this.#isStaying(member)),
+      members.filter((member) => !this.#isStaying(member) && !this.#isUnstoppable(member)),
       kept,
     );
     return { capacities, wanted, kept, failing, leaving, needed: leaving.slice(0, wanted - healthy) };
   }
 
-  keep(members: readonly Member[]): void {
-    this.#planned.push(...members);
+  /** Keeps the members that would go on taking tasks outside the plan, where no later step could see them. */
+  keepUnstoppable(): void {
+    const planned = new Set(this.#planned.map(({ name }) => name));
+    this.#planned.push(...this.#view.members.filter((one) => this.#isUnstoppable(one) && !planned.has(one.name)));
+  }
+
+  /** Only its agent stops a worker. On a drained host, it at least gets no new tasks once it has left the plan. */
+  #isUnstoppable({ host }: Member): boolean {
+    return !this.#hosts.agents.has(host) && !this.#hosts.drained.has(host);
+  }
+
+  /** Returns an outdated member that keeps the rollout from completing. */
+  #findUnstoppableOld(): Member | undefined {
+    return this.#view.members.find((member) => this.#isUnstoppable(member) && !this.#isLatestKind(member.revision));
   }
 
   /** @param reason why the attempts of the latest revision fail it, if they do */
   end(reason: string | undefined): FleetPlan {
     const { good: before, failed: known, problem: _, ...rest } = this.#view.state;
-    const isComplete = this.#healthy > 0 && this.#healthy === this.#wanted && this.#leaving === 0;
+    const hasOld = this.#leaving > 0 || this.#findUnstoppableOld() !== undefined;
+    const isComplete = this.#healthy > 0 && this.#healthy === this.#wanted && !hasOld;
     const isGood = isComplete && reason === undefined;
     const hadFailed = known?.revision === this.#latest.revision;
     const failed = isGood ? undefined : hadFailed ? known : this.#failure(reason);
@@ -284,6 +296,11 @@ class PlanStep {
     const { memoryMb, resources } = this.#latest.spec;
     const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
     if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;
+    const old = this.#findUnstoppableOld();
+    if (old !== undefined) {
+      const advice = `start the agent, stop the worker, or run "reeve hosts drain ${old.host}"`;
+      return `${old.name} on ${old.host} still runs revision ${old.revision}, because its agent is offline; ${advice}`;
+    }
     if (this.#isPlacing || this.#planned.length >= this.#wanted) return undefined;
     const wanted = [memoryMb > 0 && `${memoryMb} MiB`, resources && formatResources(resources)].filter(Boolean);
     return `no host has ${wanted.join(' and ')} free for another worker`;

@@ -64,7 +64,7 @@ export function planHosts(world: FleetWorld): FleetSteps {
   const missing = new Map<string, number>();
   const checks: HostedCheck[] = [];
   const releases = new Set<string>();
-  const { agents, workload, now } = world;
+  const { agents, drained, workload, now } = world;
   const fleets = [...world.fleets].map(([name, fleet]) => ({ name, ...fleet }));
   const pinned = workload.pins && findPinnedRevisions(fleets, workload.pins);
   for (const { name, record, state } of fleets.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
@@ -75,7 +75,7 @@ export function planHosts(world: FleetWorld): FleetSteps {
       stopping: stopping.get(name) ?? [],
     };
     const view: FleetView = { name, record, state, workload, now, ...own };
-    const plan = planWorkers(view, { agents, capacities }, pinned && (pinned.get(name) ?? []));
+    const plan = planWorkers(view, { agents, drained, capacities }, pinned && (pinned.get(name) ?? []));
     const { check } = plan.state;
     if (check?.outcome === 'running') checks.push({ fleet: name, revision: check.revision, host: check.host });
     for (const revision of listNeededRevisions(plan.state)) {

@@ -5,6 +5,8 @@ import {
   type HostDrain,
   isDrained,
   latestRevision,
+  type PlannedWorker,
+  type WorkerProcess,
 } from './fleet.ts';
 import { fits } from './placement.ts';
 import { workerKind } from './worker-kind.ts';
@@ -18,25 +20,52 @@ export interface FleetProgress {
   readonly old: number;
 }
 
+/** What is known about a host that can run fleet workers. */
+export interface HostReport {
+  readonly host: string;
+  /** Absent while the agent is offline. */
+  readonly agent?: AgentRecord;
+  readonly drain?: HostDrain | undefined;
+  /** The workers in the plan of a host whose agent is offline. The primary removes each one when its session ends. */
+  readonly offlineWorkers?: readonly PlannedWorker[];
+}
+
+export type HostedWorker = WorkerProcess & { readonly host: string };
+
+/** As for the planner, a registered worker is healthy while no agent reports otherwise. */
+const WITHOUT_AGENT = { phase: 'healthy', exits: 0, reason: 'its agent is offline' } as const;
+
+/** Lists the workers of a fleet, including those that have outlived their agent. */
+export function listFleetWorkers(name: string, hosts: readonly HostReport[]): readonly HostedWorker[] {
+  return hosts
+    .flatMap(({ host, agent, offlineWorkers = [] }) => [
+      ...(agent?.workers ?? []).map((worker) => ({ ...worker, host })),
+      ...offlineWorkers.map((worker) => ({ ...worker, ...WITHOUT_AGENT, host })),
+    ])
+    .filter(({ fleet }) => fleet === name);
+}
+
 /** Computes the progress of a fleet towards its latest revision. */
 export function rolloutProgress(
   { name, record, state }: { readonly name: string; readonly record: FleetRecord; readonly state: FleetState },
-  hosts: readonly { readonly agent?: AgentRecord; readonly drain?: HostDrain | undefined }[],
+  hosts: readonly HostReport[],
   now: number,
 ): FleetProgress {
   const { spec } = latestRevision(record);
   const kind = workerKind(spec);
   const isLatest = (revision: number) =>
     record.revisions.some((one) => one.revision === revision && workerKind(one.spec) === kind);
-  const agents = hosts.flatMap(({ agent }) => agent ?? []);
-  const workers = agents
-    .flatMap(({ workers }) => workers)
-    .filter(({ fleet, phase, pinnedOnly }) => fleet === name && phase !== 'stopping' && !pinnedOnly);
+  const listServing = (on: readonly HostReport[]) =>
+    listFleetWorkers(name, on).filter(({ phase, pinnedOnly }) => phase !== 'stopping' && !pinnedOnly);
+  const workers = listServing(hosts);
+  const offline = listServing(hosts.filter(({ agent }) => agent === undefined)).filter(({ revision }) =>
+    isLatest(revision),
+  );
   const open = hosts.filter((host) => host.agent !== undefined && !isDrained(host, now) && fits(spec, host.agent));
   const wanted = spec.scale === undefined ? spec.count : (state.count ?? spec.count);
   return {
     healthy: workers.filter(({ revision, phase }) => phase === 'healthy' && isLatest(revision)).length,
-    wanted: spec.per === 'host' ? wanted * open.length : wanted,
+    wanted: spec.per === 'host' ? wanted * open.length + offline.length : wanted,
     old: workers.filter(({ revision }) => !isLatest(revision)).length,
   };
 }

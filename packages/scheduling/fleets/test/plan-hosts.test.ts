@@ -236,6 +236,51 @@ describe('a rollout of a per-host fleet', () => {
   });
 });
 
+describe.each([
+  { per: 'host', count: 1, surge: 1 },
+  { per: 'fleet', count: 4, surge: 1 },
+  { per: 'fleet', count: 4, surge: 0 },
+] as const)('a rollout of %j with an old worker whose agent is offline', ({ surge, ...size }) => {
+  function roll(): FakeCluster {
+    const cluster = new FakeCluster(hosts);
+    cluster.apply('f', fleetSpec(size));
+    cluster.settle();
+    cluster.away.add('h2');
+    const spec = next('good');
+    cluster.apply('f', { ...spec, ...size, roll: { ...spec.roll, surge } });
+    expect(cluster.settle()).toBe(true);
+    return cluster;
+  }
+
+  test('replaces the other workers, and reports that one', () => {
+    const cluster = roll();
+    expect(cluster.workers().filter(({ revision }) => revision === 1)).toMatchObject([{ host: 'h2' }]);
+    expect(cluster.stateOf('f')).toEqual({ good: 1, problem: expect.stringMatching(/^f-1-\d on h2 /) });
+  });
+
+  test.each<[string, (cluster: FakeCluster) => unknown]>([
+    ['the agent returns', (cluster) => cluster.away.clear()],
+    ['the worker exits', (cluster) => cluster.lose('h2')],
+    ['the host is drained', (cluster) => cluster.drained.add('h2')],
+  ])('completes when %s', (_, resolve) => {
+    const cluster = roll();
+    resolve(cluster);
+    expect(cluster.settle()).toBe(true);
+    expect(cluster.stateOf('f')).toEqual({ good: 2 });
+    expect(cluster.planOf('h2')?.workers ?? []).not.toContainEqual(expect.objectContaining({ revision: 1 }));
+  });
+});
+
+test('planHosts() keeps track of a surplus worker whose agent is offline', () => {
+  const cluster = running(4);
+  cluster.away.add('h2');
+  cluster.apply('f', fleetSpec({ count: 0 }));
+  cluster.settle();
+  cluster.apply('f', next('good'));
+  cluster.settle();
+  expect(cluster.stateOf('f').problem).toMatch(/ on h2 /);
+});
+
 test('planHosts() converges after any sequence of events', async () => {
   const event = fc.oneof(
     fc.record({

@@ -13,7 +13,7 @@ const fleet = {
 
 function hostWith(drain?: HostDrain) {
   const agent = { labels: {}, memoryMb: 0, workers: [] } as unknown as AgentRecord;
-  return { agent, ...(drain && { drain }) };
+  return { host: 'h1', agent, ...(drain && { drain }) };
 }
 
 describe('rolloutProgress() of a fleet with two workers per host', () => {
@@ -24,5 +24,13 @@ describe('rolloutProgress() of a fleet with two workers per host', () => {
     { host: 'has an expired drain', drain: { since: NOW - HOUR_MS, until: NOW }, wanted: 2 },
   ])('wants $wanted on a host that $host', ({ drain, wanted }) => {
     expect(rolloutProgress(fleet, [hostWith(drain)], NOW).wanted).toBe(wanted);
+  });
+
+  test('counts the workers of a host whose agent is offline', () => {
+    const next = { revision: 2, at: NOW, author: 'ada', spec: { ...spec, release: 'next' } };
+    const record = { revisions: [...fleet.record.revisions, next] };
+    const offlineWorkers = [1, 2].map((revision) => ({ name: `images-${revision}-1`, fleet: 'images', revision }));
+    const hosts = [{ host: 'h1', offlineWorkers }];
+    expect(rolloutProgress({ ...fleet, record }, hosts, NOW)).toEqual({ healthy: 1, wanted: 1, old: 1 });
   });
 });

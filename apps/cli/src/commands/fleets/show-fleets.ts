@@ -1,4 +1,11 @@
-import { describeRefusal, type KeptRelease, latestRevision, rolloutProgress, type WorkerProcess } from '@reeve/fleets';
+import {
+  describeRefusal,
+  type HostedWorker,
+  type KeptRelease,
+  latestRevision,
+  listFleetWorkers,
+  rolloutProgress,
+} from '@reeve/fleets';
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -32,9 +39,9 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
   }));
   const { record, state } = fleet;
   await output.show(
-    { ...toFleetReport(fleet, hosts), revisions: record.revisions, workers: listWorkers(name, hosts) },
+    { ...toFleetReport(fleet, hosts), revisions: record.revisions, workers: listFleetWorkers(name, hosts) },
     () => {
-      const workers = renderTable(WORKER_COLUMNS, listWorkers(name, hosts), output);
+      const workers = renderTable(WORKER_COLUMNS, listFleetWorkers(name, hosts), output);
       const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '' }) => {
         const mark = revision === state.good ? 'good' : '';
         return {
@@ -67,14 +74,6 @@ function describeRollout({ record, state: { check, failed, watch } }: StoredFlee
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
   const { revision, spec } = latestRevision(fleet.record);
   return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts, Date.now()), ...fleet.state, spec };
-}
-
-type HostedWorker = WorkerProcess & { readonly host: string };
-
-function listWorkers(name: string, hosts: readonly StoredHost[]): readonly HostedWorker[] {
-  return hosts
-    .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
-    .filter(({ fleet }) => fleet === name);
 }
 
 function columns(hosts: readonly StoredHost[]) {

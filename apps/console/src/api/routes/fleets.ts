@@ -6,6 +6,7 @@ import {
   type FleetRevision,
   findRevision,
   latestRevision,
+  listFleetWorkers,
   rolloutProgress,
   withRevision,
   withScale,
@@ -82,9 +83,7 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
       return {
         ...summarizeFleet(caller, { fleet, hosts }, await readOutcomes(context)),
         revisions: fleet.record.revisions.map((one) => ({ ...one, spec: redactFleetSpec(caller, one.spec) })),
-        workers: hosts
-          .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
-          .filter((worker) => worker.fleet === fleet.name),
+        workers: listFleetWorkers(fleet.name, hosts),
       };
     },
   }),
@@ -150,11 +149,8 @@ function summarizeFleet(
 ): object {
   const { revision, at, spec } = latestRevision(fleet.record);
   const progress = rolloutProgress(fleet, hosts, Date.now());
-  const names = hosts
-    .flatMap(({ agent }) => agent?.workers ?? [])
-    .filter(
-      (one) => one.fleet === fleet.name && findRevision(fleet.record, one.revision)?.spec.release === spec.release,
-    )
+  const names = listFleetWorkers(fleet.name, hosts)
+    .filter((one) => findRevision(fleet.record, one.revision)?.spec.release === spec.release)
     .map(({ name }) => name);
   const failing = findFailing(outcomes, names);
   return {

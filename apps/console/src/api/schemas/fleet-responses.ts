@@ -46,7 +46,7 @@ const worker = z
     revision: count,
     phase: z.enum(['starting', 'healthy', 'failing', 'stopping']),
     exits: count.describe('Number of unexpected exits.'),
-    reason: z.string().optional().describe('Why the worker is not healthy.'),
+    reason: z.string().optional().describe('Why the worker is not healthy, or that its agent is offline.'),
   })
   .meta({ id: 'FleetWorker' });
 

@@ -1,7 +1,6 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
-  type AgentRecord,
   decodeRecord,
   encodeRecord,
   type FleetFolder,
@@ -9,6 +8,7 @@ import {
   type FleetRecord,
   type FleetState,
   type HostRecord,
+  type HostReport,
   type Records,
 } from '@reeve/fleets';
 import { decodeCounts, decodePrimary, hasFeature, Layout, type PinCount } from '@reeve/tasks';
@@ -21,13 +21,7 @@ export interface StoredFleet {
   readonly state: FleetState;
 }
 
-/** A host that can run fleet workers. */
-export interface StoredHost {
-  readonly host: string;
-  /** Absent while the agent is offline. */
-  readonly agent?: AgentRecord;
-  readonly drain?: HostRecord['drain'];
-}
+export type StoredHost = HostReport;
 
 /**
  * The result of a write. `not_initialised`: no master of this version has run under this root. `still_planned`: a fleet
@@ -84,7 +78,8 @@ export class FleetStore {
       const drain = decodeResult('host', found[3 * at + 1])?.drain;
       const workers = decodeResult('host plan', found[3 * at + 2])?.workers ?? [];
       if (agent === undefined && drain === undefined && workers.length === 0) return [];
-      return [{ host, ...(agent && { agent }), ...(drain && { drain }) }];
+      const offline = agent === undefined && workers.length > 0 && { offlineWorkers: workers };
+      return [{ host, ...(agent && { agent }), ...(drain && { drain }), ...offline }];
     });
   }
 

@@ -1,9 +1,9 @@
-import { beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
 import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
 import type { MasterOptions } from '@reeve/master';
 import { FleetStore } from '@reeve/task-store/fleets';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
 const HOUR_MS = 3_600_000;
@@ -106,19 +106,64 @@ test('workers of a fleet take tasks on a drained host as long as there is no oth
   await own.leave();
 });
 
-test('FleetStore.hosts() lists a worker that has outlived its agent, until its session ends', async () => {
-  const { client, join, apply, runs, stage } = await open();
-  const session = await join('h1');
-  await apply('f');
-  await runs('h1', 'f');
-  const worker = await stage.worker('f-1-1-0123456789', { host: 'h1', fleet: 'f' });
-  await stage.stands(await stage.submit(), 'running');
-  await session.close();
-  const store = new FleetStore(client, stage.layout.root);
-  await eventually(async () => (await store.hosts())[0]?.agent === undefined, { what: 'the agent is offline' });
-  expect(await store.hosts()).toEqual([{ host: 'h1', offlineWorkers: [{ name: 'f-1-1', fleet: 'f', revision: 1 }] }]);
-  await worker.leave();
-  await eventually(async () => (await store.hosts()).length === 0, { what: 'the host is lost' });
+describe('a worker that has outlived its agent', () => {
+  const planned = { name: 'f-1-1', fleet: 'f', revision: 1 };
+
+  async function outlive() {
+    const { client, places, join, apply, runs, stage, master } = await open();
+    const session = await join('h1');
+    await apply('f');
+    await runs('h1', 'f');
+    const worker = await stage.worker('f-1-1-0123456789', { host: 'h1', fleet: 'f' });
+    const taskId = await stage.submit();
+    await worker.has(taskId);
+    await worker.end(taskId);
+    await session.close();
+    const store = new FleetStore(client, stage.layout.root);
+    const isListedAs = (phase: string) =>
+      eventuallyPasses(async () =>
+        expect(await store.hosts()).toContainEqual({ host: 'h1', offlineWorkers: [{ ...planned, phase }] }),
+      );
+    /** Resolves once the new primary has planned a new fleet. */
+    const failOver = async () => {
+      await master.stop();
+      await join('h2');
+      await apply('later', { hosts: { nowhere: ['yes'] } });
+      await stage.master('next');
+      await eventually(() => client.exists(places.path('fleet-states', 'later')), { what: 'the fleet is planned' });
+    };
+    await isListedAs('healthy');
+    return { client, places, stage, store, worker, isListedAs, failOver };
+  }
+
+  test('is listed until its session ends', async () => {
+    const { store, worker } = await outlive();
+    await worker.leave();
+    await eventually(async () => (await store.hosts()).length === 0, { what: 'the host is lost' });
+  });
+
+  test('stays in the plan after a failover', async () => {
+    const { stage, isListedAs, failOver } = await outlive();
+    // Its folder takes a synced write, so the new primary knows the fleets before it knows any worker.
+    await stage.worker('slow-0123456789', { takes: 'batches' });
+    await failOver();
+    await isListedAs('healthy');
+  });
+
+  test('gets no tasks once it is retired, even after a failover', async () => {
+    const { client, places, stage, worker, isListedAs, failOver } = await outlive();
+    await client.delete(places.path('fleets', 'f'));
+    await isListedAs('stopping');
+    const other = await stage.worker('other-0123456789', { slots: 1 });
+    await failOver();
+    // The later task shows that the primary has passed over the free slot of the retired worker.
+    const [first, second] = [await stage.submit(), await stage.submit()];
+    await other.has(first);
+    await other.end(first);
+    await other.has(second);
+    expect(await worker.store.assigned()).toEqual([]);
+    await isListedAs('stopping');
+  });
 });
 
 test("keeps a fleet's workers running when a newer release has written its definition", async () => {

@@ -1,9 +1,14 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type DrainedHosts, FleetPaths, findDrain, isDrained } from '@reeve/fleets';
-import type { SchedulerState } from '@reeve/scheduler';
-import { readDrainedHosts } from '@reeve/task-store/fleets';
-import { isNotificationWorker, type Layout } from '@reeve/tasks';
+import { type DrainedHosts, FleetPaths, findDrain, isDrained, workerName } from '@reeve/fleets';
+import type { SchedulerState, WorkerView } from '@reeve/scheduler';
+import {
+  type RetiredWorkers,
+  readDrainedHosts,
+  readRetiredWorkers,
+  type WorkerRestrictions,
+} from '@reeve/task-store/fleets';
+import { isNotificationWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
 import type { Controller } from './controller.ts';
 
 export interface DrainControllerOptions {
@@ -15,23 +20,27 @@ export interface DrainControllerOptions {
 }
 
 /**
- * Stops assigning tasks to workers on drained hosts. Fleet workers are left to their agents, so that replacements start
- * elsewhere first. Notification workers are exempt, so that draining a console's host loses no alerts.
+ * Stops assigning tasks to workers on drained hosts, and to retired fleet workers. Other fleet workers go on, so that their
+ * replacements start first. Notification workers are exempt, so that draining a console's host loses no alerts.
  */
 export class DrainController implements Controller {
   readonly #options: DrainControllerOptions;
-  readonly #folders: readonly string[];
+  readonly #paths: FleetPaths;
   #drained: DrainedHosts = new Map();
+  readonly #retiredByHost = new Map<string, readonly string[]>();
+  #retired: ReadonlySet<string> = new Set();
+  /** The hosts whose plans must be read again. */
+  readonly #replanned = new Set<string>();
   #isBusy = false;
   /** Starts stale, because the drains may have changed since they were read before the term. */
   #isStale = true;
 
-  /** @param drained read before the term, so that these workers get no tasks in its first moments */
-  constructor(options: DrainControllerOptions, drained: DrainedHosts) {
-    const paths = new FleetPaths(options.layout.root);
+  /** @param restrictions read before the term, so that these workers get no tasks in its first moments */
+  constructor(options: DrainControllerOptions, restrictions: WorkerRestrictions) {
     this.#options = options;
-    this.#folders = [`${paths.folder('hosts')}/`, `${paths.folder('host-plans')}/`];
-    this.#apply(drained);
+    this.#paths = new FleetPaths(options.layout.root);
+    this.#applyDrains(restrictions.drained);
+    this.#applyRetired(restrictions.retired);
   }
 
   get dueAt(): number | undefined {
@@ -41,7 +50,9 @@ export class DrainController implements Controller {
   }
 
   changed(path: string): void {
-    if (this.#folders.some((folder) => path.startsWith(folder))) this.#isStale = true;
+    const place = this.#paths.locate(path);
+    if (place?.folder === 'host-plans') this.#replanned.add(place.name);
+    if (place?.folder === 'host-plans' || place?.folder === 'hosts') this.#isStale = true;
   }
 
   work(): (() => Promise<void>) | undefined {
@@ -50,14 +61,21 @@ export class DrainController implements Controller {
     if (!this.#isStale && !isDue) return undefined;
     this.#isBusy = true;
     this.#isStale = false;
+    const replanned = [...this.#replanned];
+    this.#replanned.clear();
     return async () => {
       const { client, layout } = this.#options;
-      this.#apply(await readDrainedHosts(client, layout.root));
+      const [drained, retired] = await Promise.all([
+        readDrainedHosts(client, layout.root),
+        readRetiredWorkers(client, layout.root, replanned),
+      ]);
+      this.#applyDrains(drained);
+      this.#applyRetired(retired);
       this.#isBusy = false;
     };
   }
 
-  #apply(read: DrainedHosts): void {
+  #applyDrains(read: DrainedHosts): void {
     const { clock, state, logger } = this.#options;
     const now = clock.now();
     const drained = new Map([...read].filter(([, host]) => isDrained(host, now)));
@@ -65,11 +83,26 @@ export class DrainController implements Controller {
     this.#drained = drained;
     const hosts = Object.fromEntries([...drained].map(([host, { drain }]) => [host, drain]));
     logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
-    state.workers.holdBack(({ workerId }, record) => {
-      const { host, labels } = record;
-      return !isNotificationWorker(record) && findDrain(drained, { workerId, host, labels }, now) !== undefined;
-    });
+    state.workers.holdBack(this.#isHeldBack);
   }
+
+  #applyRetired(read: RetiredWorkers): void {
+    for (const [host, names] of read) {
+      if (names.length === 0) this.#retiredByHost.delete(host);
+      else this.#retiredByHost.set(host, names);
+    }
+    const retired = new Set([...this.#retiredByHost.values()].flat());
+    const changed = retired.symmetricDifference(this.#retired);
+    this.#retired = retired;
+    if (changed.size > 0)
+      this.#options.state.workers.holdBack(this.#isHeldBack, (worker) => changed.has(workerName(worker)));
+  }
+
+  readonly #isHeldBack = ({ workerId }: WorkerView, record: WorkerRecord): boolean => {
+    if (this.#retired.has(workerName({ workerId }))) return true;
+    const location = { workerId, host: record.host, labels: record.labels };
+    return !isNotificationWorker(record) && findDrain(this.#drained, location, this.#options.clock.now()) !== undefined;
+  };
 }
 
 function serialize(drained: DrainedHosts): string {

@@ -20,7 +20,7 @@ import {
   readHandlerFailures,
   SpecCache,
 } from '@reeve/task-store';
-import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
+import { FleetStore, readWorkerRestrictions } from '@reeve/task-store/fleets';
 import {
   coordinatorClock,
   encodePrimary,
@@ -360,9 +360,9 @@ export class MasterSession {
     const { logger } = this.#settings;
     const preloader = this.#preloader;
     // Sent together, because each round trip waits behind the bulk reads of the other namespaces.
-    const [batches, drained, failures, restore] = await Promise.all([
+    const [batches, restrictions, failures, restore] = await Promise.all([
       readBatches(this.#client, this.#layout),
-      readDrainedHosts(this.#client, this.#layout.root),
+      readWorkerRestrictions(this.#client, this.#layout.root),
       readHandlerFailures(this.#client, this.#layout),
       RestoreGuard.open({ ...parts, cluster: this.#cluster, preloader, logger, onCount: this.#onCount }),
     ]);
@@ -378,7 +378,7 @@ export class MasterSession {
     state.outcomes.restore(failures);
     applyLimits(state, this.#limits.limits);
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
-    const drains = new DrainController({ ...parts, state, logger }, drained);
+    const drains = new DrainController({ ...parts, state, logger }, restrictions);
     const fleets = new FleetController({ ...parts, state, logger });
     const isOpen = (taskId: TaskId) => isUnfinished(this.#cluster.task(taskId));
     const notices = new NoticeController({ ...parts, isUnfinished: isOpen });

@@ -137,6 +137,7 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
   }),
   'host plan': z.object({
     workers: z.array(worker),
+    retired: z.array(worker).exactOptional(),
     checks: z.array(check).exactOptional(),
     specs: z.record(z.string(), spec),
     releases: list.exactOptional(),

@@ -26,6 +26,8 @@ export interface FleetView {
   readonly keptMembers: readonly Member[];
   /** Workers that are shutting down. */
   readonly stopping: readonly WorkerProcess[];
+  /** Workers that have left the plan and are still registered. Those whose agent is offline are not among `stopping`. */
+  readonly retired: readonly PlannedWorker[];
   readonly workload: Workload;
   readonly now: number;
 }

@@ -190,6 +190,8 @@ export interface PlannedWorker {
 /** The workers that one host should run. The agent stops all others. */
 export interface HostPlan {
   readonly workers: readonly PlannedWorker[];
+  /** The workers that have left the plan and are still registered. They get no tasks, even if no agent stops them. */
+  readonly retired?: readonly PlannedWorker[];
   readonly checks?: readonly PlannedCheck[];
   /** The specs of workers and checks by `fleet@revision`. */
   readonly specs: Readonly<Record<string, FleetSpec>>;

@@ -37,9 +37,15 @@ export function planFleet(given: FleetView, hosts: Hosts): FleetPlan {
   else {
     const onHost = Map.groupBy(view.members, ({ host }) => host);
     step.plan(open.map((capacity) => ({ capacities: [capacity], members: onHost.get(capacity.agent.host) ?? [] })));
+    // Workers on hosts that no longer match are not replaced.
+    step.keep(view.members.filter(({ host }) => isOffline(hosts, host)));
   }
-  step.keepUnstoppable();
   return step.end(excess);
+}
+
+/** Whether a host keeps its workers although it can start none. */
+function isOffline({ agents, drained }: Hosts, host: string): boolean {
+  return !agents.has(host) && !drained.has(host);
 }
 
 /** Leaves the workers as they are. */
@@ -103,7 +109,7 @@ class PlanStep {
     this.#latest = latestRevision(view.record);
     this.#kind = workerKind(this.#latest.spec);
     this.#open = new Set(hosts.capacities.map(({ agent }) => agent.host));
-    this.#names = new Set([...view.members, ...view.stopping].map(({ name }) => name));
+    this.#names = new Set([...view.members, ...view.stopping, ...view.retired].map(({ name }) => name));
   }
 
   /** Plans all placements together, because `parallel` and `surge` limit the whole fleet. */
@@ -144,34 +150,27 @@ class PlanStep {
     // Keep restarting a failing worker until enough others are healthy.
     const failing = healthy >= wanted ? [] : staying.filter(isFailing);
     const leaving = sortByKeepPriority(
-      members.filter((member) => !this.#isStaying(member) && !this.#isUnstoppable(member)),
+      members.filter((member) => !this.#isStaying(member)),
       kept,
     );
     return { capacities, wanted, kept, failing, leaving, needed: leaving.slice(0, wanted - healthy) };
   }
 
-  /** Keeps the members that would go on taking tasks outside the plan, where no later step could see them. */
-  keepUnstoppable(): void {
-    const planned = new Set(this.#planned.map(({ name }) => name));
-    this.#planned.push(...this.#view.members.filter((one) => this.#isUnstoppable(one) && !planned.has(one.name)));
+  /** Keeps the workers of a per-host fleet whose agents are offline. Outdated ones stay until the other hosts have replaced theirs. */
+  keep(members: readonly Member[]): void {
+    const current = members.filter(({ revision }) => !this.#isComplete || this.#isLatestKind(revision));
+    for (const onHost of Map.groupBy(current, ({ host }) => host).values())
+      this.#planned.push(...sortByKeepPriority(onHost).slice(0, this.#count));
   }
 
-  /** Only its agent stops a worker. On a drained host, it at least gets no new tasks once it has left the plan. */
-  #isUnstoppable({ host }: Member): boolean {
-    return !this.#hosts.agents.has(host) && !this.#hosts.drained.has(host);
-  }
-
-  /** Returns an outdated member that keeps the rollout from completing. */
-  #findUnstoppableOld(): Member | undefined {
-    return this.#view.members.find((member) => this.#isUnstoppable(member) && !this.#isLatestKind(member.revision));
+  get #isComplete(): boolean {
+    return this.#healthy > 0 && this.#healthy === this.#wanted && this.#leaving === 0;
   }
 
   /** @param reason why the attempts of the latest revision fail it, if they do */
   end(reason: string | undefined): FleetPlan {
     const { good: before, failed: known, problem: _, ...rest } = this.#view.state;
-    const hasOld = this.#leaving > 0 || this.#findUnstoppableOld() !== undefined;
-    const isComplete = this.#healthy > 0 && this.#healthy === this.#wanted && !hasOld;
-    const isGood = isComplete && reason === undefined;
+    const isGood = this.#isComplete && reason === undefined;
     const hadFailed = known?.revision === this.#latest.revision;
     const failed = isGood ? undefined : hadFailed ? known : this.#failure(reason);
     const good = isGood ? this.#latest.revision : before;
@@ -202,7 +201,7 @@ class PlanStep {
   /** Whether a member matches the latest revision and is on a suitable host. */
   #isStaying({ revision, host }: Member): boolean {
     if (!this.#isLatestKind(revision)) return false;
-    return !this.#hosts.agents.has(host) || this.#open.has(host);
+    return isOffline(this.#hosts, host) || this.#open.has(host);
   }
 
   #isLatestKind(revision: number): boolean {
@@ -296,11 +295,6 @@ class PlanStep {
     const { memoryMb, resources } = this.#latest.spec;
     const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
     if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;
-    const old = this.#findUnstoppableOld();
-    if (old !== undefined) {
-      const advice = `start the agent, stop the worker, or run "reeve hosts drain ${old.host}"`;
-      return `${old.name} on ${old.host} still runs revision ${old.revision}, because its agent is offline; ${advice}`;
-    }
     if (this.#isPlacing || this.#planned.length >= this.#wanted) return undefined;
     const wanted = [memoryMb > 0 && `${memoryMb} MiB`, resources && formatResources(resources)].filter(Boolean);
     return `no host has ${wanted.join(' and ')} free for another worker`;

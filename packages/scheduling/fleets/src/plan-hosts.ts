@@ -58,6 +58,10 @@ export function planHosts(world: FleetWorld): FleetSteps {
   const capacities = computeCapacities(world, members);
   const byFleet = Map.groupBy(members, ({ fleet }) => fleet);
   const stopping = Map.groupBy(listStopping(world), ({ fleet }) => fleet);
+  const retired = Map.groupBy(
+    [...world.plans.values()].flatMap((plan) => plan.retired ?? []),
+    ({ fleet }) => fleet,
+  );
   const planned: PlannedMember[] = [];
   const states = new Map<string, FleetState>();
   const back = new Map<string, FleetRevision>();
@@ -73,6 +77,7 @@ export function planHosts(world: FleetWorld): FleetSteps {
       members: all.filter(({ pinnedOnly }) => !pinnedOnly),
       keptMembers: all.filter(({ pinnedOnly }) => pinnedOnly),
       stopping: stopping.get(name) ?? [],
+      retired: retired.get(name) ?? [],
     };
     const view: FleetView = { name, record, state, workload, now, ...own };
     const plan = planWorkers(view, { agents, drained, capacities }, pinned && (pinned.get(name) ?? []));
@@ -88,7 +93,8 @@ export function planHosts(world: FleetWorld): FleetSteps {
     if (plan.back !== undefined) back.set(name, plan.back);
   }
   planned.push(...members.filter(({ fleet }) => world.unreadable?.has(fleet)));
-  const hosts = new Set([...world.agents.keys(), ...planned.map(({ host }) => host)]);
+  const inUse = [...world.plans].filter(([, plan]) => listRegistered(world, plan).length > 0).map(([host]) => host);
+  const hosts = new Set([...world.agents.keys(), ...planned.map(({ host }) => host), ...inUse]);
   const lost = [...world.plans.keys()].filter((host) => !hosts.has(host));
   const plans = changedPlans(world, { planned, checks, releases: [...releases].toSorted(), hosts });
   return { plans, lost, states, missing, back };
@@ -122,6 +128,11 @@ function listMembers({ plans, agents, tasksOf }: FleetWorld): readonly Member[] 
       return [{ ...worker, host, running: processes.get(worker.name), tasks }];
     });
   });
+}
+
+/** Lists the planned and retired workers of a host that have a session. */
+function listRegistered({ tasksOf }: FleetWorld, { workers, retired = [] }: HostPlan): readonly PlannedWorker[] {
+  return [...retired, ...workers].filter(({ name }) => tasksOf(name) !== undefined);
 }
 
 function listStopping({ agents, plans }: FleetWorld): readonly WorkerProcess[] {
@@ -168,6 +179,7 @@ function changedPlans(
 ): ReadonlyMap<string, HostPlan> {
   const changed = new Map<string, HostPlan>();
   const onHost = Map.groupBy(planned, ({ host }) => host);
+  const names = new Set(planned.map(({ name }) => name));
   for (const host of hosts) {
     const workers = (onHost.get(host) ?? [])
       .map(({ name, fleet, revision, pinnedOnly }) => ({ name, fleet, revision, ...(pinnedOnly && { pinnedOnly }) }))
@@ -175,7 +187,14 @@ function changedPlans(
     const before = world.plans.get(host) ?? { workers: [], specs: {} };
     const checks = allChecks.filter((check) => check.host === host).map(({ fleet, revision }) => ({ fleet, revision }));
     const specs = collectSpecs(world, { workers: [...workers, ...checks], before });
-    const plan = { workers, specs, ...(checks.length > 0 && { checks }), ...(releases.length > 0 && { releases }) };
+    const retired = listRegistered(world, before).filter(({ name }) => !names.has(name));
+    const plan = {
+      workers,
+      specs,
+      ...(retired.length > 0 && { retired }),
+      ...(checks.length > 0 && { checks }),
+      ...(releases.length > 0 && { releases }),
+    };
     if (!isSame(plan, before)) changed.set(host, plan);
   }
   return changed;
@@ -203,6 +222,8 @@ function isSame(a: HostPlan, b: HostPlan): boolean {
     return other?.name === name && other.fleet === fleet && other.revision === revision;
   };
   if (a.workers.length !== b.workers.length || !a.workers.every(isSameWorker)) return false;
+  const listRetired = ({ retired }: HostPlan) => String(retired?.map(({ name }) => name));
+  if (listRetired(a) !== listRetired(b)) return false;
   if (String(a.releases) !== String(b.releases) || String(a.checks?.map(specKey)) !== String(b.checks?.map(specKey)))
     return false;
   const serialize = (specs: HostPlan['specs']) => Object.entries(specs).map(([key, spec]) => `${key}${specText(spec)}`);

@@ -195,7 +195,8 @@ class KeptStep {
   }
 
   #newNames(revision: number, count: number): readonly string[] {
-    const taken = new Set([...this.#view.keptMembers, ...this.#view.stopping].map(({ name }) => name));
+    const { keptMembers, stopping, retired } = this.#view;
+    const taken = new Set([...keptMembers, ...stopping, ...retired].map(({ name }) => name));
     const names = Array.from(
       { length: taken.size + count },
       (_, at) => `${this.#view.name}-${revision}-pinned-${at + 1}`,

@@ -26,14 +26,13 @@ export interface HostReport {
   /** Absent while the agent is offline. */
   readonly agent?: AgentRecord;
   readonly drain?: HostDrain | undefined;
-  /** The workers in the plan of a host whose agent is offline. The primary removes each one when its session ends. */
-  readonly offlineWorkers?: readonly PlannedWorker[];
+  /** The workers that have outlived their agent. A `stopping` one gets no tasks, and exits once the agent is back. */
+  readonly offlineWorkers?: readonly (PlannedWorker & { readonly phase: 'healthy' | 'stopping' })[];
 }
 
 export type HostedWorker = WorkerProcess & { readonly host: string };
 
-/** As for the planner, a registered worker is healthy while no agent reports otherwise. */
-const WITHOUT_AGENT = { phase: 'healthy', exits: 0, reason: 'its agent is offline' } as const;
+const WITHOUT_AGENT = { exits: 0, reason: 'its agent is offline' } as const;
 
 /** Lists the workers of a fleet, including those that have outlived their agent. */
 export function listFleetWorkers(name: string, hosts: readonly HostReport[]): readonly HostedWorker[] {

@@ -123,6 +123,12 @@ export class FakeCluster {
       .filter((process) => phase === undefined || process.phase === phase);
   }
 
+  /** Lists the running workers that the primary would give tasks. */
+  serving(): ReturnType<FakeCluster['workers']> {
+    const retired = [...this.#plans.values()].flatMap((plan) => plan.retired ?? []).map(({ name }) => name);
+    return this.workers().filter(({ name, phase }) => phase !== 'stopping' && !retired.includes(name));
+  }
+
   /** Runs the planner once and lets the agents apply the plans. */
   step(): void {
     const world = this.#world();

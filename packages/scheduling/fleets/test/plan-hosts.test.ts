@@ -238,47 +238,61 @@ describe('a rollout of a per-host fleet', () => {
 
 describe.each([
   { per: 'host', count: 1, surge: 1 },
+  { per: 'host', count: 1, surge: 0 },
   { per: 'fleet', count: 4, surge: 1 },
   { per: 'fleet', count: 4, surge: 0 },
-] as const)('a rollout of %j with an old worker whose agent is offline', ({ surge, ...size }) => {
-  function roll(): FakeCluster {
+] as const)('a worker of %j whose agent is offline', ({ surge, ...size }) => {
+  function offline(): FakeCluster {
     const cluster = new FakeCluster(hosts);
     cluster.apply('f', fleetSpec(size));
     cluster.settle();
     cluster.away.add('h2');
-    const spec = next('good');
+    return cluster;
+  }
+  function roll(release: Release): FakeCluster {
+    const [cluster, spec] = [offline(), next(release)];
     cluster.apply('f', { ...spec, ...size, roll: { ...spec.roll, surge } });
     expect(cluster.settle()).toBe(true);
     return cluster;
   }
+  const servingOnH2 = (cluster: FakeCluster) => cluster.serving().filter(({ host }) => host === 'h2');
 
-  test('replaces the other workers, and reports that one', () => {
-    const cluster = roll();
-    expect(cluster.workers().filter(({ revision }) => revision === 1)).toMatchObject([{ host: 'h2' }]);
-    expect(cluster.stateOf('f')).toEqual({ good: 1, problem: expect.stringMatching(/^f-1-\d on h2 /) });
+  test('is retired by a rollout, which completes', () => {
+    const cluster = roll('good');
+    expect(cluster.stateOf('f')).toEqual({ good: 2 });
+    expect(cluster.planOf('h2')).toMatchObject({ workers: [], retired: [{ revision: 1 }] });
+    expect(servingOnH2(cluster)).toEqual([]);
   });
 
   test.each<[string, (cluster: FakeCluster) => unknown]>([
-    ['the agent returns', (cluster) => cluster.away.clear()],
-    ['the worker exits', (cluster) => cluster.lose('h2')],
-    ['the host is drained', (cluster) => cluster.drained.add('h2')],
-  ])('completes when %s', (_, resolve) => {
-    const cluster = roll();
-    resolve(cluster);
+    ['its agent returns', (cluster) => cluster.away.clear()],
+    ['it exits', (cluster) => cluster.lose('h2')],
+  ])('is forgotten after that rollout when %s', (_, end) => {
+    const cluster = roll('good');
+    end(cluster);
     expect(cluster.settle()).toBe(true);
-    expect(cluster.stateOf('f')).toEqual({ good: 2 });
-    expect(cluster.planOf('h2')?.workers ?? []).not.toContainEqual(expect.objectContaining({ revision: 1 }));
+    expect(cluster.planOf('h2')?.retired).toBeUndefined();
+    expect(cluster.workers().filter(({ revision }) => revision === 1)).toEqual([]);
   });
-});
 
-test('planHosts() keeps track of a surplus worker whose agent is offline', () => {
-  const cluster = running(4);
-  cluster.away.add('h2');
-  cluster.apply('f', fleetSpec({ count: 0 }));
-  cluster.settle();
-  cluster.apply('f', next('good'));
-  cluster.settle();
-  expect(cluster.stateOf('f').problem).toMatch(/ on h2 /);
+  test('leaves the fleet at full strength after a failed rollout', () => {
+    expect(roll('never healthy').serving()).toMatchObject(Array(4).fill({ release: 'good' }));
+  });
+
+  test.each<[string, (cluster: FakeCluster) => unknown]>([
+    ['its host is drained', (cluster) => cluster.drained.add('h2')],
+    ['the fleet is scaled to zero', (cluster) => cluster.apply('f', fleetSpec({ ...size, count: 0 }))],
+    ['the fleet is deleted', (cluster) => cluster.delete('f')],
+  ])('is retired for good when %s', (_, change) => {
+    const cluster = offline();
+    change(cluster);
+    cluster.settle();
+    cluster.drained.clear();
+    cluster.apply('f', fleetSpec(size));
+    expect(cluster.settle()).toBe(true);
+    expect(servingOnH2(cluster)).toEqual([]);
+    expect(cluster.serving()).toHaveLength(size.per === 'host' ? 3 : 4);
+  });
 });
 
 test('planHosts() converges after any sequence of events', async () => {

@@ -29,7 +29,12 @@ describe('rolloutProgress() of a fleet with two workers per host', () => {
   test('counts the workers of a host whose agent is offline', () => {
     const next = { revision: 2, at: NOW, author: 'ada', spec: { ...spec, release: 'next' } };
     const record = { revisions: [...fleet.record.revisions, next] };
-    const offlineWorkers = [1, 2].map((revision) => ({ name: `images-${revision}-1`, fleet: 'images', revision }));
+    const offlineWorkers = [1, 2].map((revision) => ({
+      name: `images-${revision}-1`,
+      fleet: 'images',
+      revision,
+      phase: 'healthy' as const,
+    }));
     const hosts = [{ host: 'h1', offlineWorkers }];
     expect(rolloutProgress({ ...fleet, record }, hosts, NOW)).toEqual({ healthy: 1, wanted: 1, old: 1 });
   });

@@ -57,10 +57,15 @@ export function waitForFleetWorkers(context: Context, names: readonly string[], 
   return withFleets(context, async (store) => {
     for (;;) {
       const hosts = await store.hosts();
-      const busy = hosts.find(({ host, agent }) => names.includes(host) && (agent?.workers.length ?? 0) > 0);
+      const busy = hosts.find(
+        ({ host, agent, offlineWorkers = [] }) => names.includes(host) && (agent?.workers ?? offlineWorkers).length > 0,
+      );
       if (busy === undefined) return;
       if (performance.now() > giveUpAt) {
-        const advice = 'The host stays drained. Check its workers with "reeve workers".';
+        const advice =
+          busy.agent === undefined
+            ? 'The host stays drained. Its agent is offline, so start the agent or stop the workers yourself.'
+            : 'The host stays drained. Check its workers with "reeve workers".';
         const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice } as const;
         throw new CliError(facts, `Fleet workers are still running on ${busy.host} after ${formatDuration(waitMs)}`);
       }

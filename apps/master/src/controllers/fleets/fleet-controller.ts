@@ -110,6 +110,8 @@ export class FleetController implements Controller {
     const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#options.clock.now();
     const hasChanges = this.#changed.size > 0 || (this.#isStale && this.#hasWork);
     if (this.#phase === 'idle' && !isDue && !hasChanges && !this.#needsWakeUp) return;
+    // A worker whose record is unread would look lost, and leave the plan.
+    if (this.#options.state.workers.hasUnread) return undefined;
     const isNew = this.#phase === 'to load';
     this.#phase = 'busy';
     return async () => {

@@ -55,10 +55,14 @@ export class WorkerRoster {
     return isKnown ? 'known' : 'new';
   }
 
-  /** Treats the matching workers as draining, regardless of their records. */
-  holdBack(isHeldBack: HeldBack): void {
+  /**
+   * Treats the matching workers as draining, regardless of their records.
+   *
+   * @param isAffected selects the workers whose records are read again. Default: all.
+   */
+  holdBack(isHeldBack: HeldBack, isAffected?: (worker: WorkerView) => boolean): void {
     this.#loads.isHeldBack = isHeldBack;
-    this.#readAll();
+    this.#readAll(isAffected);
   }
 
   changed(worker: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void {
@@ -79,7 +83,8 @@ export class WorkerRoster {
     return dead.filter((worker) => worker.tasks.size === 0).map((worker) => worker.workerId);
   }
 
-  #readAll(): void {
-    for (const worker of this.#cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
+  #readAll(isAffected: (worker: WorkerView) => boolean = () => true): void {
+    for (const worker of this.#cluster.workers.values())
+      if (worker.alive && isAffected(worker)) this.#newcomers.add(worker);
   }
 }

@@ -76,7 +76,12 @@ export class FleetStore {
     return hosts.flatMap((host, at): readonly StoredHost[] => {
       const agent = decodeResult('agent', found[3 * at]);
       const drain = decodeResult('host', found[3 * at + 1])?.drain;
-      const workers = decodeResult('host plan', found[3 * at + 2])?.workers ?? [];
+      const { workers: planned = [], retired = [] } = decodeResult('host plan', found[3 * at + 2]) ?? {};
+      // As for the planner, a registered worker is healthy while no agent reports otherwise.
+      const workers = [
+        ...planned.map((worker) => ({ ...worker, phase: 'healthy' as const })),
+        ...retired.map((worker) => ({ ...worker, phase: 'stopping' as const })),
+      ];
       if (agent === undefined && drain === undefined && workers.length === 0) return [];
       const offline = agent === undefined && workers.length > 0 && { offlineWorkers: workers };
       return [{ host, ...(agent && { agent }), ...(drain && { drain }), ...offline }];

@@ -1,3 +1,3 @@
 /** Reads and writes of the znodes of fleets and hosts. */
 export * from './fleet-store.ts';
-export * from './read-drained-hosts.ts';
+export * from './worker-restrictions.ts';

@@ -1,0 +1,91 @@
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import {
+  type DrainedHost,
+  type DrainedHosts,
+  decodeRecord,
+  FleetPaths,
+  type Records,
+  toCoordinatorTime,
+} from '@reeve/fleets';
+import { readAll } from '../read-records.ts';
+
+/** Reads the drained hosts. Takes one request if there are none. */
+export async function readDrainedHosts(
+  client: Coordination,
+  root: string,
+  request: RequestOptions = {},
+): Promise<DrainedHosts> {
+  const fleetPaths = new FleetPaths(root);
+  const [folder] = await client.multiRead([{ op: 'getChildren', path: fleetPaths.folder('hosts') }], request);
+  return readDrains(client, { fleetPaths, hosts: listNames(folder) }, request);
+}
+
+/** The names of the retired workers by host. */
+export type RetiredWorkers = ReadonlyMap<string, readonly string[]>;
+
+/** What keeps registered workers from getting tasks. */
+export interface WorkerRestrictions {
+  readonly drained: DrainedHosts;
+  readonly retired: RetiredWorkers;
+}
+
+/** Takes one request if no host is drained or has a plan. */
+export async function readWorkerRestrictions(client: Coordination, root: string): Promise<WorkerRestrictions> {
+  const fleetPaths = new FleetPaths(root);
+  const folders = (['hosts', 'host-plans'] as const).map((name) => fleetPaths.folder(name));
+  const [hosts, plans] = await client.multiRead(folders.map((path) => ({ op: 'getChildren', path })));
+  const [drained, retired] = await Promise.all([
+    readDrains(client, { fleetPaths, hosts: listNames(hosts) }),
+    readRetiredWorkers(client, root, listNames(plans)),
+  ]);
+  return { drained, retired };
+}
+
+/** Returns an entry for each of `hosts`. */
+export async function readRetiredWorkers(
+  client: Coordination,
+  root: string,
+  hosts: readonly string[],
+): Promise<RetiredWorkers> {
+  const fleetPaths = new FleetPaths(root);
+  const found = await readAll(
+    client,
+    hosts.map((host) => fleetPaths.path('host-plans', host)),
+  );
+  return new Map(hosts.map((host, at) => [host, decodePlan(found[at])?.retired?.map(({ name }) => name) ?? []]));
+}
+
+async function readDrains(
+  client: Coordination,
+  { fleetPaths, hosts }: { readonly fleetPaths: FleetPaths; readonly hosts: readonly string[] },
+  request: RequestOptions = {},
+): Promise<DrainedHosts> {
+  const paths = hosts.flatMap((host) => [fleetPaths.path('hosts', host), fleetPaths.path('host-plans', host)]);
+  const found = await readAll(client, paths, request);
+  const drained = new Map<string, DrainedHost>();
+  for (const [at, host] of hosts.entries()) {
+    const [record, plan] = [found[2 * at], found[2 * at + 1]];
+    if (record === undefined || !('data' in record)) continue;
+    const drain = toCoordinatorTime(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
+    const workers = decodePlan(plan)?.workers;
+    if (drain !== undefined) drained.set(host, { drain, planned: new Set(workers?.map(({ name }) => name)) });
+  }
+  return drained;
+}
+
+function listNames(folder: ReadResult | undefined): readonly string[] {
+  return folder !== undefined && 'children' in folder ? folder.children : [];
+}
+
+function decodePlan(result: ReadResult | undefined): Records['host plan'] | undefined {
+  return result !== undefined && 'data' in result ? tryDecode('host plan', result.data) : undefined;
+}
+
+/** Ignores records that this version cannot decode. */
+function tryDecode<Name extends keyof Records>(name: Name, data: Buffer | null): Records[Name] | undefined {
+  try {
+    return decodeRecord(name, data);
+  } catch {
+    return undefined;
+  }
+}

@@ -155,7 +155,7 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'uncaught':
         return options.logger.warn(
           { event: 'handler_error_uncaught', runner: this.process.pid, taskId: report.taskId, reason: report.message },
-          'uncaught error in handler code that belongs to no running task; replacing the process',
+          'uncaught error in handler code that cannot be traced to a running task; replacing the process',
         );
       default:
         return unreachable(report);

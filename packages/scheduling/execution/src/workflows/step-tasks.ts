@@ -66,7 +66,7 @@ export interface FinishedTask {
 interface PendingTask {
   mode: StepTaskRequest['mode'];
   readonly kind: StepTaskRequest['kind'];
-  /** Set by a halt. Its submit then gives up if there is no room for the task. */
+  /** Set by a halt. Its submit then gives up, unless the task is written already. */
   isUnwanted: boolean;
   /** Resolves when the mode becomes `cancel`. */
   readonly cancelled: Deferred<undefined>;
@@ -164,7 +164,7 @@ export class StepTasks {
     if (link !== undefined) await this.#cancel(link.taskId, { reason, force: true });
   }
 
-  /** Stops the submits that are waiting for room in a full namespace, except those of clean-up steps. */
+  /** Stops the submits that have not written their task yet, except those of clean-up steps. */
   halt(): void {
     this.#isHalted = true;
     for (const pending of this.#pending) pending.isUnwanted ||= pending.mode === 'run';

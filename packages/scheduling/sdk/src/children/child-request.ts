@@ -30,7 +30,10 @@ export type ChildRequest =
       readonly cleanUp?: true;
       readonly ignoresQuota?: boolean;
       readonly shard?: Shard;
-      /** Ends the wait for a full coordinator or for the blob store. Workflows run in the worker's own process. */
+      /**
+       * Once this returns true, the submit fails unless the task is written already. That also ends the wait for a full
+       * coordinator or for the blob store. Workflows run in the worker's own process.
+       */
       readonly isUnwanted?: () => boolean;
     }
   /** Answers the `FamilyRecord` of the asking workflow. */

@@ -367,8 +367,10 @@ export class ChildTasks {
     const task = verb === 'submit_step' ? withoutPredecessors(submission.task) : submission.task;
     const placed = await this.#submitFenced(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
       async (error) => {
-        // A submit that has timed out may have been written, and its workflow must then stop the task.
-        if (!isUnwanted?.() || (await this.#readStep(parent, taskId, signal)) === undefined) throw error;
+        if (!isUnwanted?.()) throw error;
+        // An unanswered write may have been applied, even through another server. Its workflow must then stop the task.
+        await this.#connection.run((client, request) => client.sync(this.#handles.layout.root, request), {});
+        if ((await this.#readStep(parent, taskId, signal)) === undefined) throw error;
         return { taskId, how: 'found' } as const;
       },
     );

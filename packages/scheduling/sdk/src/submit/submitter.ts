@@ -78,7 +78,7 @@ export interface ChildPlan
   readonly shard?: TaskSpec['shard'] | undefined;
   /** Aborted when the parent's attempt ends. That ends the wait for room in a full coordinator. */
   readonly signal: AbortSignal;
-  /** Ends that wait too, after the current try. */
+  /** Ends that wait too, after the current try. Once it returns true, no write of the child begins or is repeated. */
   readonly isUnwanted?: (() => boolean) | undefined;
   /** Once this is aborted, no write of the child begins. */
   readonly abandoned?: AbortSignal | undefined;
@@ -171,7 +171,7 @@ export class Submitter {
    */
   submitChild(request: TaskRequest, plan: ChildPlan): Promise<readonly Placed[]> {
     const { parent, inherited, child, replaces, trace, page, ignoresQuota, signal, onRefused } = plan;
-    const { schedule, attached, cleanUp, shard, abandoned } = plan;
+    const { schedule, attached, cleanUp, shard, abandoned, isUnwanted } = plan;
     // A parent with a family record stores its joins there, and its retry decides whether to repeat them.
     const linked = page && { page, needsReceipt: false };
     const own: OwnTask = Object.assign(newTask(request), linked, ignoresQuota && { ignoresQuota });
@@ -185,17 +185,18 @@ export class Submitter {
     const task: OwnTask =
       child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
     const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
-    const submit = () => this.#submitNow(tasks, {}, inherited.isChild ? parent : undefined);
+    const options = isUnwanted === undefined ? {} : { beforeWrite: () => requireWanted(isUnwanted) };
+    const submit = () => this.#submitNow(tasks, options, inherited.isChild ? parent : undefined);
     const rethrow = async (error: unknown): Promise<never> => {
       if (lacksRoom(error) && !signal.aborted) await onRefused();
       throw error;
     };
     const onError = (error: unknown) => {
-      if (!mayLackRoom(error) || signal.aborted || plan.isUnwanted?.()) throw error;
+      if (!mayLackRoom(error) || signal.aborted || isUnwanted?.()) throw error;
     };
     return submit().catch(async (error: unknown) => {
       await rethrow(error).catch(onError);
-      const submitAgain = () => (plan.isUnwanted?.() ? Promise.reject(error) : submit().catch(rethrow));
+      const submitAgain = () => (isUnwanted?.() ? Promise.reject(error) : submit().catch(rethrow));
       return retry(submitAgain, { backoff: ROOM_BACKOFF, signal, onError });
     });
   }
@@ -248,7 +249,11 @@ export class Submitter {
     });
   }
 
-  #submitNow(tasks: readonly OwnTask[], options: CallOptions, parent: TaskId | undefined): Promise<readonly Placed[]> {
+  #submitNow(
+    tasks: readonly OwnTask[],
+    options: OrderedCallOptions,
+    parent: TaskId | undefined,
+  ): Promise<readonly Placed[]> {
     return this.#replacementOrder.run(tasks, (earlier) =>
       this.#serialOrder.run(tasks, (turn) =>
         this.#admitAndPlace(tasks, (earlier ?? turn) === undefined ? options : { ...options, earlier, turn }, parent),
@@ -457,6 +462,11 @@ function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): Ow
   if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
   if (pinnedTo !== undefined) spec.pinnedTo = pinnedTo;
   return { ...task, spec };
+}
+
+/** The code is not `aborted`, because a workflow would retry that. */
+function requireWanted(isUnwanted: () => boolean): void {
+  if (isUnwanted()) throw new ReeveError({ code: 'refused' }, 'The workflow stopped before this task was submitted.');
 }
 
 /** A full coordinator throttles children, so their writes time out. A worker that is cut off loses its session. */

@@ -17,6 +17,7 @@ export type Duplicates = ReadonlyMap<TaskId, DuplicateOrigin>;
 interface Member {
   readonly task: EncodedTask;
   readonly signal: AbortSignal | undefined;
+  readonly beforeWrite: OrderedCallOptions['beforeWrite'];
   readonly resolve: (duplicates: Duplicates | Promise<Duplicates>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -46,14 +47,16 @@ export class TaskWriter {
 
   write(tasks: readonly LinkedTask[], options: OrderedCallOptions): Promise<Duplicates> {
     const [task] = tasks;
-    const { signal, timeoutMs } = options;
+    const { signal, timeoutMs, beforeWrite } = options;
     requireSignal(signal);
     // Serial tasks are ordered by their transactions.
     if (task === undefined || tasks.length > 1 || timeoutMs !== undefined || hasSerialKey(task.spec)) {
       this.#flush();
       return this.#writeAlone(tasks, options, 0);
     }
-    return new Promise((resolve, reject) => this.#join({ task: encodeTask(task), signal, resolve, reject }));
+    return new Promise((resolve, reject) =>
+      this.#join({ task: encodeTask(task), signal, beforeWrite, resolve, reject }),
+    );
   }
 
   #join(member: Member): void {
@@ -70,13 +73,13 @@ export class TaskWriter {
     this.#group = [];
     this.#groupBytes = 0;
     if (group.length > 1) return void this.#writeGroup(group);
-    first.resolve(this.#writeAlone([first.task], { signal: first.signal }, 0));
+    first.resolve(this.#writeAlone([first.task], { signal: first.signal, beforeWrite: first.beforeWrite }, 0));
     this.onLoneWrite?.(first.task.taskId);
   };
 
   /**
-   * If the coordinator rejects the group, or a caller aborts, each task is written alone, so that each caller gets its own
-   * outcome.
+   * If the coordinator rejects the group, or a caller aborts or gives up, each task is written alone, so that each caller
+   * gets its own outcome.
    */
   async #writeGroup(group: readonly Member[]): Promise<void> {
     const tasks = group.map(({ task }) => task);
@@ -90,6 +93,7 @@ export class TaskWriter {
       await this.#connection.run(
         (client, request) => {
           tries += 1;
+          for (const { beforeWrite } of group) beforeWrite?.();
           return new TaskStore(client, this.#layout).submitAtomically(tasks, request);
         },
         { signal: anyAborted?.signal },
@@ -99,9 +103,9 @@ export class TaskWriter {
       const isFinal = error instanceof ReeveError && ['deadline_exceeded', 'closed'].includes(error.code);
       // An aborted try may still take effect.
       const doubtfulTries = anyAborted?.signal.aborted ? tries : tries - 1;
-      for (const { task, signal, resolve, reject } of group) {
+      for (const { task, signal, beforeWrite, resolve, reject } of group) {
         if (isFinal) reject(error);
-        else resolve(this.#writeAlone([task], { signal }, doubtfulTries));
+        else resolve(this.#writeAlone([task], { signal, beforeWrite }, doubtfulTries));
       }
     } finally {
       for (const unsubscribe of subscriptions) unsubscribe();
@@ -116,6 +120,7 @@ export class TaskWriter {
   ): Promise<Duplicates> {
     let tries = doubtfulTries;
     const send = (client: Coordination, request: RequestOptions) => {
+      options.beforeWrite?.();
       tries += 1;
       return new TaskStore(client, this.#layout).submit(tasks, request);
     };

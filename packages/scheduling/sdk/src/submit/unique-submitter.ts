@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Backoff, backoffMs } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import { type KeyJoin, TaskStore, UniqueStore, type UniqueTask, writeMulti } from '@reeve/task-store';
 import {
   isWorkflow,
@@ -29,6 +30,8 @@ export interface OrderedCallOptions extends CallOptions {
   readonly earlier?: Promise<unknown> | undefined;
   /** Set if a task has a serial key. Every write that creates a task goes through it. */
   readonly turn?: Turn | undefined;
+  /** Called before each try of a write that creates a task. Throws to end the submit. */
+  readonly beforeWrite?: (() => void) | undefined;
 }
 
 /** Backoff when concurrent submits keep winning the race for a key. */
@@ -52,13 +55,15 @@ export async function submitUnique(
   const looped = new Set<UniqueTask>();
   const deleted = new Set<TaskId>();
   await connection.run(async (client, _request, call) => {
-    const { earlier, turn } = options;
+    const { earlier, turn, beforeWrite } = options;
     if (earlier !== undefined) await call.until(earlier);
-    const store = new UniqueStore(
-      client,
-      layout,
-      turn && ((batch) => turn.write({ client, call }, (current, request) => writeMulti(current, batch, request))),
-    );
+    const store = new UniqueStore(client, layout, (batch) => {
+      const send = (current: Coordination, request: RequestOptions) => {
+        beforeWrite?.();
+        return writeMulti(current, batch, request);
+      };
+      return turn === undefined ? send(client, call.request) : turn.write({ client, call }, send);
+    });
     for (let failedRounds = 0; ;) {
       const open = tasks.filter(({ taskId }) => !placed.has(taskId));
       if (open.length === 0) return;

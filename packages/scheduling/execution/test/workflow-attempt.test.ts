@@ -650,6 +650,16 @@ describe('a replay', () => {
     expect([[...world.cancelled], world.asked]).toEqual([['pay'], ['refund']]);
   });
 
+  test('cancels an item that has overtaken the first one, whose submit was still waiting at the halt', async () => {
+    const world = new World({ bad: 'fails', 'all[1]': 'lasts' });
+    for (const key of ['bad', 'all[1]']) world.addStarted(key);
+    world.record.entries.push({ kind: 'halt', run: 0 });
+    const steps = { bad: { task }, all: { task, each: [0, 1, 2], parallel: 2 } };
+    const outcome = await world.begin({ onFailure: 'cancel', steps }).outcome;
+    expect(outcome).toMatchObject({ error: { steps: { all: { state: 'failed' } } } });
+    expect([world.cancelled.has('all[1]'), world.asked]).toEqual([true, []]);
+  });
+
   test('fails after a halt, although the failed task has succeeded since', async () => {
     const { outcome, added } = await replay(new World({ long: 'lasts', bad: 'fails' }), {
       steps: { bad: { task }, next },

@@ -62,7 +62,11 @@ export class StepReuse {
     await this.recallTolerance(name, step);
     if (step.each === undefined) return this.exists(name, undefined);
     const items = orUndefined(() => selectItems(step, this.#state.scope));
-    return items !== undefined && (items.length === 0 || this.exists(name, items[0]));
+    if (items === undefined) return false;
+    const { record } = this.#runLog;
+    // Later items overtake one whose submit waits for the blob store or for room.
+    const hasTask = ({ index }: Item) => record.listTasks(taskKey(name, index))[0]?.run === record.run;
+    return items.length === 0 || items.some(hasTask) || this.exists(name, items[0]);
   }
 
   async recallTolerance(name: StepName, step: AnyStep): Promise<void> {

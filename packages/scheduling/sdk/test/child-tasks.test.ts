@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { BlobClient, toUnavailableError } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import type { ChildPlacement } from '../src/children/child-request.ts';
@@ -42,6 +43,18 @@ describe('ChildTasks.answer() for a submit', () => {
       tags: { customer: '42', step: 'child' },
       fairnessKey: 'own',
     });
+  });
+
+  test('stops retrying the upload of a payload once the parent is interrupted', async () => {
+    const interruption = new AbortController();
+    const store = jest.spyOn(BlobClient.prototype, 'store').mockImplementationOnce(async () => {
+      interruption.abort();
+      throw toUnavailableError('down');
+    });
+    const answer = await createParent({ interrupted: interruption.signal }).ask(1, { payload: 'x'.repeat(300_000) });
+    const tries = store.mock.calls.length;
+    store.mockRestore();
+    expect([answer, tries]).toMatchObject([{ facts: { code: 'aborted' } }, 1]);
   });
 
   test('returns errors as answers', async () => {

@@ -29,7 +29,11 @@ const OPTIONS_BYTES_MAX = 64 * 1024;
 /** Room for the fields that the write of a spec adds. */
 const LATE_FIELDS_BYTES = 256;
 
-type Task = NewTask & { readonly id: 'given' | 'made' };
+interface Task extends NewTask {
+  readonly id: 'given' | 'made';
+  /** Ends the upload of a child, whose submit has no signal of its own. */
+  readonly abandoned?: AbortSignal;
+}
 
 /** Moves large payloads into the blob store before their tasks are written. */
 export class PayloadUploader {
@@ -83,7 +87,7 @@ export class PayloadUploader {
       const ready = [...tasks];
       await eachLimited(tasks.entries(), UPLOADS_IN_FLIGHT, async ([at, task]) => {
         if (this.#isInline(task)) return;
-        const work = await this.#upload(task, options);
+        const work = await this.#upload(task, { ...options, signal: options.signal ?? task.abandoned });
         if (findPayloadBlob(work) !== undefined) noteUploaded();
         ready[at] = { ...task, spec: { ...task.spec, work } };
       });

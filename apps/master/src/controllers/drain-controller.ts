@@ -67,7 +67,7 @@ export class DrainController implements Controller {
       const { client, layout } = this.#options;
       const [drained, retired] = await Promise.all([
         readDrainedHosts(client, layout.root),
-        readRetiredWorkers(client, layout.root, replanned),
+        readRetiredWorkers(client, { root: layout.root, hosts: replanned }),
       ]);
       this.#applyDrains(drained);
       this.#applyRetired(retired);

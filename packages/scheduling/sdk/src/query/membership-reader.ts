@@ -71,20 +71,26 @@ export class MembershipReader {
     });
   }
 
-  /** Returns a function that marks workers on drained hosts. */
+  /** Returns a function that marks workers on drained hosts, and retired fleet workers. */
   async #drains(): Promise<(worker: WorkerSummary) => WorkerSummary> {
-    // Load the fleets package only if a host is drained.
-    if ((await this.#names(`${this.#layout.root}/hosts`)).length === 0) return (worker) => worker;
-    const [{ findDrain }, { readDrainedHosts }] = await Promise.all([
+    const { root } = this.#layout;
+    // Load the fleets package only if a host is drained or has a plan.
+    const folders = await this.#read(
+      ['hosts', 'host-plans'].map((folder) => ({ op: 'getChildren', path: `${root}/${folder}` }) as const),
+    );
+    if (folders.flatMap(toChildNames).length === 0) return (worker) => worker;
+    const [{ findDrain, workerName }, { readWorkerRestrictions }] = await Promise.all([
       import('@reeve/fleets'),
       import('@reeve/task-store/fleets'),
     ]);
-    const drained = await readDrainedHosts(this.#client, this.#layout.root, this.#request);
+    const { drained, retired } = await readWorkerRestrictions(this.#client, root, this.#request);
+    const retiredNames = new Set([...retired.values()].flat());
     return (worker) => {
       const { workerId, record } = worker;
       if (record === undefined || isNotificationWorker(record)) return worker;
       const drain = findDrain(drained, { workerId, host: record.host, labels: record.labels }, Date.now());
-      return drain === undefined ? worker : { ...worker, record: { ...record, phase: 'draining' }, drain };
+      if (drain === undefined && !retiredNames.has(workerName(worker))) return worker;
+      return { ...worker, record: { ...record, phase: 'draining' }, ...(drain && { drain }) };
     };
   }
 

@@ -30,13 +30,20 @@ export interface WorkerRestrictions {
 }
 
 /** Takes one request if no host is drained or has a plan. */
-export async function readWorkerRestrictions(client: Coordination, root: string): Promise<WorkerRestrictions> {
+export async function readWorkerRestrictions(
+  client: Coordination,
+  root: string,
+  request: RequestOptions = {},
+): Promise<WorkerRestrictions> {
   const fleetPaths = new FleetPaths(root);
   const folders = (['hosts', 'host-plans'] as const).map((name) => fleetPaths.folder(name));
-  const [hosts, plans] = await client.multiRead(folders.map((path) => ({ op: 'getChildren', path })));
+  const [hosts, plans] = await client.multiRead(
+    folders.map((path) => ({ op: 'getChildren', path })),
+    request,
+  );
   const [drained, retired] = await Promise.all([
-    readDrains(client, { fleetPaths, hosts: listNames(hosts) }),
-    readRetiredWorkers(client, root, listNames(plans)),
+    readDrains(client, { fleetPaths, hosts: listNames(hosts) }, request),
+    readRetiredWorkers(client, { root, hosts: listNames(plans) }, request),
   ]);
   return { drained, retired };
 }
@@ -44,21 +51,19 @@ export async function readWorkerRestrictions(client: Coordination, root: string)
 /** Returns an entry for each of `hosts`. */
 export async function readRetiredWorkers(
   client: Coordination,
-  root: string,
-  hosts: readonly string[],
+  { root, hosts }: { readonly root: string; readonly hosts: readonly string[] },
+  request: RequestOptions = {},
 ): Promise<RetiredWorkers> {
   const fleetPaths = new FleetPaths(root);
-  const found = await readAll(
-    client,
-    hosts.map((host) => fleetPaths.path('host-plans', host)),
-  );
+  const paths = hosts.map((host) => fleetPaths.path('host-plans', host));
+  const found = await readAll(client, paths, request);
   return new Map(hosts.map((host, at) => [host, decodePlan(found[at])?.retired?.map(({ name }) => name) ?? []]));
 }
 
 async function readDrains(
   client: Coordination,
   { fleetPaths, hosts }: { readonly fleetPaths: FleetPaths; readonly hosts: readonly string[] },
-  request: RequestOptions = {},
+  request: RequestOptions,
 ): Promise<DrainedHosts> {
   const paths = hosts.flatMap((host) => [fleetPaths.path('hosts', host), fleetPaths.path('host-plans', host)]);
   const found = await readAll(client, paths, request);

@@ -221,6 +221,7 @@ class World {
       store,
       keys,
       beforeDelete,
+      onCaughtUp: () => {},
       clock: Date,
       logger: silent,
       retention: RETENTION,

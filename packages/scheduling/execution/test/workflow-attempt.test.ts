@@ -708,6 +708,8 @@ test('a failure gives up the submits that wait for room', async () => {
   await world.ask({ do: 'cancel', taskId: 'bad' as TaskId });
   expect(await outcome).toMatchObject({ error: { code: 'step_failed' } });
   expect(world.asked).toEqual(['first', 'bad']);
+  expect(world.record.open({ run: 0 }).list('failure', 'late')).toEqual([]);
+  expect(world.record.entries).toContainEqual(expect.objectContaining({ kind: 'end', step: 'late', state: 'stopped' }));
 });
 
 test('the error names the step that failed, although a replay first meets one that was stopped for it', async () => {

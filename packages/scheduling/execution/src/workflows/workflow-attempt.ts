@@ -71,7 +71,9 @@ export interface WorkflowAttemptOptions {
   readonly checkResult?: (result: unknown) => TaskError | undefined;
 }
 
-type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure;
+const STOPPED = { kind: 'skipped', why: 'stopped' } as const;
+
+type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure | typeof STOPPED;
 
 /** Limits the results held in memory. Running out of memory would kill the worker and all its tasks. */
 const RESULT_CHARACTERS_MAX = 100_000_000;
@@ -286,7 +288,7 @@ export class WorkflowAttempt {
     const { name, step } = ready;
     if (isWaitStep(step) || (await this.#reuse.hasStarted(name, step))) return this.#runStep(ready);
     this.#reporter.logSkip(name, 'stopped');
-    return this.#finish(name, { kind: 'skipped', why: 'stopped' });
+    return this.#finish(name, STOPPED);
   }
 
   #finish(name: StepName, outcome: StepOutcome): Promise<void> {
@@ -318,7 +320,7 @@ export class WorkflowAttempt {
     if (blocked !== undefined) return this.#failStep(name, [this.#runLog.saveFailure(blocked)]);
     if (step.each !== undefined) return this.#runFanOut(name, step);
     const outcome = await this.#runTask(name, step);
-    return outcome.kind === 'succeeded' ? outcome : this.#failStep(name, [outcome]);
+    return outcome.kind === 'failed' ? this.#failStep(name, [outcome]) : outcome;
   }
 
   /** A halt ends the wait, because a failed workflow should not stay open for days. */
@@ -330,7 +332,7 @@ export class WorkflowAttempt {
       const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#reuse.wasTolerated(name) };
       const onWait = () => this.#logDiscarded(name, signalsSinceRun);
       const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop, onWait });
-      if (entry?.state !== 'succeeded') return { kind: 'skipped', why: 'stopped' };
+      if (entry?.state !== 'succeeded') return STOPPED;
       this.#runs.count(name, run);
       this.#reporter.extendSpan(name, entry);
       const { signal } = entry;
@@ -366,6 +368,7 @@ export class WorkflowAttempt {
       },
       run: async (item) => {
         const outcome = this.#reuse.recallFailure(name, item) ?? (await this.#runTask(name, step, item));
+        if (outcome.kind === 'skipped') return outcome;
         if (outcome.kind === 'failed') failures.push(outcome);
         if (failures.length > failuresMax && !mayFail) this.#applyFailurePolicy(failures[0]);
         else if (outcome.kind === 'failed' && leavesWork(outcome)) this.#applyFailurePolicy(outcome);
@@ -375,8 +378,8 @@ export class WorkflowAttempt {
       },
     });
     // The workflow was stopped just before the first item. A replay would skip the step.
-    if (finished === 0 && items.length > 0) return { kind: 'skipped', why: 'stopped' };
-    const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
+    if (finished === 0 && items.length > 0) return STOPPED;
+    const started = outcomes.some((outcome) => (outcome.kind === 'failed' ? outcome.started : outcome !== STOPPED));
     const stopped = failures.filter(({ isStopped }) => isStopped).length;
     // Items were cancelled although this run has not halted if the primary cancelled them before this worker learned of
     // the workflow's cancellation. The step fails in that case too.
@@ -424,6 +427,8 @@ export class WorkflowAttempt {
       // An earlier run tolerated this failure. Do not mark it as stopped, or it would no longer be tolerated after a
       // halt.
       if (toleratedIn !== undefined) return failure;
+      // The halt has ended the submit. A replay would skip the step.
+      if (this.#isStopped(step) && !(await this.#reuse.exists(name, item))) return STOPPED;
       return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
     const { taskId, status, run, isJoined, isBlocked } = task;

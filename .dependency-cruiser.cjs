@@ -76,7 +76,7 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '(^|/)(dist|apps/console-web|tools/types|test/released/[^/]+/types)/' },
+    exclude: { path: '(^|/)(dist|apps/console-web|tools/types)/' },
     parser: 'swc',
     enhancedResolveOptions: {
       conditionNames: ['source', 'import', 'node', 'default'],

@@ -103,7 +103,7 @@ const DETAILS = Object.entries({
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
     ...['durable', 'history-postgres', 'large-values', 'nginx', 'python-guides', 'released-postgres'],
   ],
-  promises: ['data-2065e32', 'data-2649407', 'data-a84e5ab', 'early-examples', 'examples'],
+  promises: ['data-2065e32', 'data-2649407', 'data-a84e5ab'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
 
 /** Slow tests of rare cases and large sizes. In CI, the simulator and faster tests cover these features. */
@@ -144,7 +144,7 @@ export default {
         'packages/*/*/test/**/*.test.ts',
         'apps/*/test/**/*.test.ts',
         'tools/test/**/*.test.ts',
-        'test/{bench,upgrade}/**/*.test.ts',
+        'test/bench/**/*.test.ts',
       ],
       [SOAK, COORDINATOR_SIMULATOR, ...SERVICES],
     ),

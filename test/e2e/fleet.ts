@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Random } from '@reeve/base';
-import { eventually, type ProcessExit, type ReeveBuild, reeveCommand, TestProcess, thisBuild } from '@reeve/testkit';
+import { eventually, type ProcessExit, reeveCommand, TestProcess, thisBuild } from '@reeve/testkit';
 
 /** Returns the argv of a `reeve` command. */
 export function reeve(...words: readonly string[]): readonly string[] {
@@ -48,17 +48,17 @@ export class Member {
   /**
    * Starts the process. Like a supervisor, restarts it whenever it exits because no coordinator was reachable.
    *
-   * @param build the build to run; default: this checkout. Handlers can import it from `REEVE_ENTRY`.
+   * Handlers can import Reeve from `REEVE_ENTRY`.
    */
-  start(build?: ReeveBuild): void {
+  start(): void {
     this.#starts += 1;
-    const entry = pathToFileURL(join((build ?? thisBuild).directory, 'dist/index.js')).href;
+    const entry = pathToFileURL(join(thisBuild.directory, 'dist/index.js')).href;
     const env = { LEDGER_NAME: this.incarnation, REEVE_ENTRY: entry };
-    this.#process = new TestProcess(reeveCommand([this.role, ...this.#words, '--name', this.name], build), { env });
+    this.#process = new TestProcess(reeveCommand([this.role, ...this.#words, '--name', this.name]), { env });
     void this.#process.exited.then(({ code }) => {
       if (code !== UNREACHABLE) return;
       this.#givenUp += 1;
-      this.start(build);
+      this.start();
     });
   }
 

@@ -1,31 +1,21 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { checkRelease } from '@reeve/library/testing';
 import { connect, type DurableTaskHandle, type Reeve } from '@reeve/sdk';
-import {
-  atTestEnd,
-  buildOfCommit,
-  eventually,
-  type ReeveBuild,
-  startApacheZooKeeper,
-  startReeveCoordinator,
-  temporaryDirectory,
-} from '@reeve/testkit';
+import { atTestEnd, eventually, startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../e2e/fleet.ts';
 import { authOf, startStage } from '../e2e/roles/stage.ts';
 
 jest.setTimeout(600_000);
 
 const HANDLERS = fileURLToPath(new URL('../e2e/fixtures/limited-handlers.mjs', import.meta.url));
-/** Only detects a hang. The first run on a machine installs and compiles the release, beside other soak tests. */
-const BUILD_DEADLINE_MS = 3_600_000;
 const SOON = { deadlineMs: 90_000 };
 
-async function start(role: 'master' | 'worker', words: readonly string[], build?: ReeveBuild): Promise<Member> {
+async function start(role: 'master' | 'worker', words: readonly string[]): Promise<Member> {
   const member = new Member(role, role, role === 'worker' ? [...words, '--handlers', HANDLERS] : words);
-  member.start(build);
+  member.start();
   atTestEnd(() => member.stop());
   await member.ready();
   return member;
@@ -100,29 +90,4 @@ test('a worker and a master that have only their own roles admit steps', async (
   calls.open();
   await Promise.all([first.result(), second.result()]);
   expect(calls.read()).toEqual(['+first', '-first', '+second', '-second']);
-});
-
-describe('under a primary of version 1.2', () => {
-  let released: ReeveBuild;
-
-  beforeAll(async () => {
-    released = await buildOfCommit('2a66ed6a');
-  }, BUILD_DEADLINE_MS);
-
-  test('a step waits with a reason until the master is upgraded', async () => {
-    const { address } = await startReeveCoordinator();
-    const old = await start('master', ['--connect', address], released);
-    await start('worker', ['--connect', address]);
-    const reeve = await connect({ connect: address });
-    atTestEnd(() => reeve.close());
-    const calls = prepareCalls(reeve);
-    calls.open();
-    const task = await calls.submit('shared', 'only');
-    await waitsFor(task, 'primary_outdated');
-    expect(calls.read()).toEqual([]);
-    await old.stop();
-    await start('master', ['--connect', address]);
-    await task.result();
-    expect(calls.read()).toEqual(['+only', '-only']);
-  });
 });

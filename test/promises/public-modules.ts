@@ -32,7 +32,7 @@ export const typeSettings: ts.CompilerOptions = {
 };
 
 /** Returns the declaration file that `name` resolves to when `importer` imports it. */
-export function resolveTypes(name: string, importer: string): string {
+function resolveTypes(name: string, importer: string): string {
   const found = ts.resolveModuleName(name, importer, typeSettings, ts.sys, undefined, undefined, ts.ModuleKind.ESNext);
   if (found.resolvedModule === undefined)
     throw new Error(`Cannot resolve ${name} from ${importer}. Run "npm run build".`);
@@ -42,10 +42,4 @@ export function resolveTypes(name: string, importer: string): string {
 /** Returns the declaration entry point of a public module in a built checkout. */
 export function entryOf(name: string, project: string): string {
   return resolveTypes(name, join(project, 'test/promises/any.ts'));
-}
-
-/** Returns the declaration entry point of a public module in the saved types of a release. */
-export function releasedEntryOf(name: string, types: string): string {
-  const [, packageName = '', part = 'index'] = name.split('/');
-  return join(types, packageName, `${part}.d.ts`);
 }

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { createRunner, print } from './processes.ts';
 import { formatSummary, runStages } from './run-stages.ts';
-import { chooseSeed, listReleases, RUNS_DEFAULT, refuse, WHOLE_NUMBER } from './settings.ts';
+import { chooseSeed, RUNS_DEFAULT, refuse, WHOLE_NUMBER } from './settings.ts';
 import { listStages, SETUP, type Stage } from './stages.ts';
 
 function readArguments(): { readonly names: readonly string[]; readonly runs: string; readonly help: boolean } {
@@ -31,7 +31,7 @@ REEVE_SEED sets the seed, which is otherwise random.`;
 const { names, runs, help } = readArguments();
 const seed = chooseSeed();
 if (!WHOLE_NUMBER.test(runs) || Number(runs) === 0) refuse(`--runs must be an integer such as 5000; got "${runs}".`);
-const stages = listStages({ seed, runs: Number(runs), releases: listReleases() });
+const stages = listStages({ seed, runs: Number(runs) });
 const unknown = names.find((name) => !stages.some((stage) => stage.name === name));
 if (unknown !== undefined) refuse(`Unknown stage "${unknown}".\n\n${formatUsage(stages)}`);
 

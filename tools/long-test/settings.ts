@@ -1,5 +1,4 @@
 import { randomInt } from 'node:crypto';
-import { readdirSync } from 'node:fs';
 
 export const RUNS_DEFAULT = 1_000;
 export const WHOLE_NUMBER = /^\d{1,9}$/;
@@ -17,9 +16,4 @@ export function chooseSeed(earlier?: number): number {
   if (!given) return earlier ?? randomInt(1, SEED_MAX);
   if (!WHOLE_NUMBER.test(given)) refuse(`REEVE_SEED must be an integer such as 42; got "${given}".`);
   return Number(given);
-}
-
-/** Returns the released commits. */
-export function listReleases(): readonly string[] {
-  return readdirSync('test/released').filter((name) => /^[\da-f]{7}$/.test(name));
 }

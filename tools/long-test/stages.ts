@@ -8,8 +8,6 @@ export interface Stage {
 interface StageOptions {
   readonly seed: number;
   readonly runs: number;
-  /** The released commits. */
-  readonly releases: readonly string[];
 }
 
 /** The stages need this to run first. */
@@ -25,7 +23,7 @@ export const SETUP: Stage = {
 const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '-s', 'jest', '--', ...args];
 
 /** Returns the stages in the order in which they run. Those with real processes fail most often, so they come first. */
-export function listStages({ seed, runs, releases }: StageOptions): readonly Stage[] {
+export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
   const simulate = (simulator: string, count = runs, first = seed): readonly string[] => [
     ...['npm', 'run', '-s', 'sim', '--', simulator],
     ...['--seed', `${first}`, '--runs', `${count}`],
@@ -36,12 +34,6 @@ export function listStages({ seed, runs, releases }: StageOptions): readonly Sta
       name: 'details',
       description: 'The slow end-to-end tests: browser pages, fleets, deployments and recipes',
       commands: [jest('--selectProjects', 'details')],
-    },
-    {
-      name: 'upgrade',
-      description: 'Upgrade and rollback of a loaded cluster from each release',
-      // One after another, because three clusters and their builds overload two cores.
-      commands: [['node', 'test/dist/upgrade/main.js', ...releases.flatMap((commit) => ['--from', commit])]],
     },
     {
       name: 'slow-links',

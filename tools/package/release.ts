@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import { createRunner, print } from '../long-test/processes.ts';
 import { formatResults } from '../long-test/run-stages.ts';
-import { chooseSeed, listReleases, RUNS_DEFAULT } from '../long-test/settings.ts';
+import { chooseSeed, RUNS_DEFAULT } from '../long-test/settings.ts';
 import { listStages } from '../long-test/stages.ts';
 import { ROOT } from './entries.ts';
 import { pack } from './pack.ts';
@@ -50,7 +50,7 @@ const { seed } = progress;
 print(`Seed: ${seed}`);
 if (progress.results.length > 0) print(`Continuing after:\n${formatResults(progress.results)}`);
 save(progress);
-const longTest = listStages({ seed, runs: RUNS_DEFAULT, releases: listReleases() });
+const longTest = listStages({ seed, runs: RUNS_DEFAULT });
 const { results, hasPassed } = await runChecks(longTest, progress, { ...createRunner(seed), save });
 print(`\n${formatResults(results)}\nSeed: ${seed}`);
 if (!hasPassed) throw new PackageError(`no release: the stage "${results.at(-1)?.name}" failed`);

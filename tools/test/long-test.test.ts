@@ -34,9 +34,7 @@ test('formatSummary() lists the stages, their durations, the seed and how to rep
 
 test('CI and the long test together run every Jest project', () => {
   const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-  const long = listStages({ seed: 1, runs: 1, releases: [] }).flatMap(({ commands }) =>
-    commands.map((words) => words.join(' ')),
-  );
+  const long = listStages({ seed: 1, runs: 1 }).flatMap(({ commands }) => commands.map((words) => words.join(' ')));
   const scripts = [read('.ci/run'), JSON.parse(read('package.json')).scripts['test:run'], ...long].join('\n');
   const selected = [...scripts.matchAll(/--selectProjects((?: \w[\w-]*)+)/g)].flatMap(([, names = '']) =>
     names.split(' '),

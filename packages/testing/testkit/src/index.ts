@@ -2,7 +2,6 @@
 export * from './apache-ensemble.ts';
 export * from './apache-zookeeper.ts';
 export * from './behind.ts';
-export * from './build-of-commit.ts';
 export * from './certificate-authority.ts';
 export * from './checked-store.ts';
 export * from './data-driven.ts';

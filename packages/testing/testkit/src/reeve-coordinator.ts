@@ -1,6 +1,6 @@
 import { type EngineOptions, EngineProcess } from './engine-process.ts';
 import { freePort } from './free-port.ts';
-import { type ReeveBuild, reeveCommand } from './reeve-build.ts';
+import { reeveCommand } from './reeve-build.ts';
 
 /**
  * Starts a Reeve coordinator from the bundle. It is stopped after the test file.
@@ -21,9 +21,8 @@ export async function startReeveCoordinator(options: EngineOptions = {}): Promis
 /**
  * Returns the argv that runs a coordinator with this `zoo.cfg`.
  *
- * @param build the build to run; default: this checkout
  * @throws TestkitError `not_installed`
  */
-export function coordinatorCommand(configFile: string, build?: ReeveBuild): readonly string[] {
-  return reeveCommand(['coordinator', '--config', configFile], build);
+export function coordinatorCommand(configFile: string): readonly string[] {
+  return reeveCommand(['coordinator', '--config', configFile]);
 }

@@ -1,8 +1,0 @@
-export declare function setTimeout(act: () => void, ms: number): NodeJS.Timeout;
-export declare function setInterval(act: () => void, ms: number): NodeJS.Timeout;
-export interface SleepOptions {
-    readonly signal?: AbortSignal | undefined;
-    readonly ref?: boolean;
-}
-export declare function sleep(ms: number, { signal, ref }?: SleepOptions): Promise<void>;
-export declare function timeoutSignal(ms: number): AbortSignal;

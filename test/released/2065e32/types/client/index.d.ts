@@ -1,8 +1,0 @@
-export * from './client.ts';
-export { ClientError, type ClientErrorCode, type ClientFacts, type Outcome } from './client-error.ts';
-export type { AuthInfo, ClientOptions, ClientTls, SessionKey } from './client-options.ts';
-export * from './coordination.ts';
-export { endSession } from './end-session.ts';
-export { monotonicClock } from './monotonic-clock.ts';
-export { waitPatiently } from './patience.ts';
-export { isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';

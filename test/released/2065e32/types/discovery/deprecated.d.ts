@@ -1,1 +1,0 @@
-export { SERVICE_TYPES as serviceTypes, } from './instance/service-instance.ts';

@@ -1,8 +1,0 @@
-import type { ServiceInstance } from './service-instance.ts';
-export interface UriPart {
-    readonly value: string;
-    readonly variable: boolean;
-}
-export declare function partsOf(text: string): readonly UriPart[];
-export declare function textOf(parts: readonly UriPart[]): string;
-export declare function uriOf(instance: ServiceInstance): string;

@@ -1,2 +1,0 @@
-export { type HandlerRun, type RunHandlerOptions, runHandler } from './testing/run-handler.ts';
-export { type StartReeveOptions, startReeve, type TestReeve } from './testing/start-reeve.ts';

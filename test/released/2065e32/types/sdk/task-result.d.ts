@@ -1,2 +1,0 @@
-import type { TaskId, TaskStatus } from '../tasks/index.ts';
-export declare function resultOf(taskId: TaskId, status: TaskStatus): unknown;

@@ -1,9 +1,0 @@
-export declare class BoundedQueue<T> {
-    #private;
-    readonly limit: number;
-    constructor(limit: number);
-    get length(): number;
-    offer(item: T): boolean;
-    peek(): T | undefined;
-    take(): T | undefined;
-}

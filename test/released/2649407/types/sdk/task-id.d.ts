@@ -1,2 +1,0 @@
-import type { TaskId } from '../tasks/index.ts';
-export declare function newTaskId(): TaskId;

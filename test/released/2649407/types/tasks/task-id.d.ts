@@ -1,5 +1,0 @@
-import type { TaskId } from './task.ts';
-export declare const TASK_ID_RANDOM_BYTES = 10;
-export declare function newTaskId(now: number, random: Uint8Array): TaskId;
-export declare function isTaskId(text: string): text is TaskId;
-export declare function timeOf(taskId: TaskId): number;

@@ -1,7 +1,0 @@
-import type { Codec } from './jute.ts';
-export type SessionId = string & {
-    readonly brand: "SessionId";
-};
-export declare const noSession: SessionId;
-export declare function sessionIdOf(high: number, low: number): SessionId;
-export declare const sessionId: Codec<SessionId>;

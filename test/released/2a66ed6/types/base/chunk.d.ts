@@ -1,1 +1,0 @@
-export declare function chunk<T>(items: readonly T[], size: number): T[][];

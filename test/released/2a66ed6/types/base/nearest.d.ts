@@ -1,1 +1,0 @@
-export declare function nearest(word: string, words: readonly string[]): string | undefined;

@@ -1,2 +1,0 @@
-export * from '../sdk/index.ts';
-export * from './worker.ts';

@@ -1,4 +1,0 @@
-export { InjectReeve, Process, type ProcessOptions, Processor, type ProcessorOptions, TASK_CONTEXT, } from './nestjs/decorators.ts';
-export type * from './nestjs/module-options.ts';
-export { ReeveModule } from './nestjs/reeve-module.ts';
-export { ReeveWorkers } from './nestjs/reeve-workers.ts';

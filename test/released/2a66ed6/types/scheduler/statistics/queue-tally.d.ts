@@ -1,5 +1,0 @@
-export declare class QueueTally {
-    #private;
-    add(queue: string): void;
-    take(): ReadonlyMap<string, number>;
-}

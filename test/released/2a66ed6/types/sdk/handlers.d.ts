@@ -1,7 +1,0 @@
-export type * from './handlers/durable-context.ts';
-export * from './handlers/durable-handler.ts';
-export * from './handlers/handler.ts';
-export * from './handlers/retry-after.ts';
-export * from './handlers/schema.ts';
-export type * from './handlers/task-logger.ts';
-export * from './handlers/worker-definition.ts';

@@ -1,1 +1,0 @@
-export declare function hash32(text: string, seed: number): number;

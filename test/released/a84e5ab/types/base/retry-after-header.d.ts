@@ -1,1 +1,0 @@
-export declare function parseRetryAfterMs(header: string, now: number): number | undefined;

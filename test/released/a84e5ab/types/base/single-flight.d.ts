@@ -1,6 +1,0 @@
-export declare class SingleFlight {
-    #private;
-    constructor(operation: () => Promise<void>);
-    get isRunning(): boolean;
-    run(): Promise<void>;
-}

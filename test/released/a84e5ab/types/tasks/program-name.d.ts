@@ -1,4 +1,0 @@
-import type { Work } from './task.ts';
-export declare function programName({ argv, shell }: Extract<Work, {
-    readonly kind: "command";
-}>): string;

@@ -34,13 +34,6 @@ export function toPythonSdk(name: string, env: Readonly<Record<string, string>> 
 
 /** Every language implements the same handlers. */
 export const languages: readonly Language[] = [
-  {
-    name: 'Python',
-    prepare: async () => ({
-      argv: ['python3', join(here, 'languages/worker.py')],
-      env: { PYTHONPATH: join(clients, 'python'), PYTHONDONTWRITEBYTECODE: '1' },
-    }),
-  },
   toPythonSdk('reeve_tasks'),
   { name: 'Go', prepare: async () => ({ argv: [await buildGo(join(here, 'languages/main.go'))] }) },
 ];

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OUT, ROOT } from './entries.ts';
 import { joinGoFiles } from './go-file.ts';
@@ -9,7 +9,6 @@ import { buildWheel } from './wheel.ts';
 export function bundleClients(): void {
   const folder = join(OUT, 'clients');
   mkdirSync(folder, { recursive: true });
-  copyFileSync(join(ROOT, 'clients/python/reeve_worker.py'), join(folder, 'reeve_worker.py'));
   writeFileSync(join(folder, 'worker.go'), joinGoFiles(join(ROOT, 'clients/go')));
   const { name, content } = buildWheel(join(ROOT, 'clients/python'));
   writeFileSync(join(folder, name), content);

@@ -178,7 +178,7 @@ describe('a task token', () => {
 
 test('the port with the API alone serves no pages, sign-in or administration, even to an administrator', async () => {
   const served: string[] = [];
-  for (const route of [...listRoutes('ID'), 'GET /', 'GET /clients/reeve_worker.py'])
+  for (const route of [...listRoutes('ID'), 'GET /', 'GET /clients/worker.go'])
     if (!/"(not_found|method_not_allowed)"/.test((await send('', route, { body: [] })).text)) served.push(route);
   const tasks = ['POST ', 'GET /ID', 'PUT /ID', 'GET /find', 'POST /batch', 'GET /ID/value', 'GET /ID/steps'];
   const more = ['GET /ID/stream', 'POST /ID/cancel', 'POST /ID/retry', 'POST /ID/signals/approve', 'POST /ID/tokens'];

@@ -1,4 +1,4 @@
-// The Go test worker. Its handlers match those of worker.py.
+// The Go test worker. Its handlers match those of sdk_handlers.py.
 package main
 
 import (

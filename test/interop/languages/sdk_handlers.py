@@ -1,4 +1,4 @@
-"""The test worker of the Python SDK. Its handlers match those of worker.py."""
+"""The test worker of the Python SDK. Its handlers match those of main.go."""
 
 import asyncio
 import os

@@ -102,6 +102,7 @@ const DETAILS = Object.entries({
     ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
     ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
     ...['durable', 'history-postgres', 'large-values', 'nginx', 'python-guides', 'released-postgres'],
+    'unreplicated-blobs',
   ],
   promises: ['data-2065e32', 'data-2649407', 'data-a84e5ab'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));

@@ -47,6 +47,7 @@ services:
   agent-b: { <<: *agent, command: [agent, --label, machine=b, --memory, 1G, --port, "7000", --stop-workers, 30s] }
   agent-c: { <<: *agent, command: [agent, --label, machine=c, --memory, 1G, --port, "7000", --stop-workers, 30s] }
   # SQLite on one machine. While it is down, tasks still run, and archived ones cannot be read.
+  # Large values are refused until you add --blobs s3://BUCKET/PREFIX.
   history:
     <<: *reeve
     command: [history, --data-dir, /data, --port, "7000", --host, "*", --plain]

@@ -108,7 +108,8 @@ history:
   databaseSecretName: ""
   # The number of pods with PostgreSQL.
   replicas: 2
-  # Keeps large values in S3, such as s3://bucket/reeve?region=eu-west-1, instead of PostgreSQL or the volume.
+  # Keeps large values in S3, such as s3://bucket/reeve?region=eu-west-1, instead of PostgreSQL.
+  # With neither, several coordinators refuse large values. If the volume is replicated, `args: [--blobs, disk]` keeps them there.
   # Without a role, `secretName` has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. `caSecretName` has a private CA in ca.crt.
   blobs: { url: "", secretName: "", caSecretName: "" }
   # Creates a service account for history with these annotations, such as eks.amazonaws.com/role-arn.

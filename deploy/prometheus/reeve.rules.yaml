@@ -106,7 +106,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: The blob store of {{ $labels.instance }} fails, returns corrupt data or is the wrong one
+          summary: The blob store of {{ $labels.instance }} fails, refuses uploads, returns corrupt data or is the wrong one
           description: Tasks with large values wait for it, and fail on corrupt data. "reeve history status" shows the cause.
 
       - alert: ReeveBlobsLost

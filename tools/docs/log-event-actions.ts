@@ -103,6 +103,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   blobs_not_collected: 'Fix the database or store problem in `reason`. Erased blobs remain until then.',
   blob_store_corrupt: 'Run `reeve history verify`, and restore the blobs that it lists from a backup.',
   blob_store_failing: 'Fix the disk, database or bucket problem in `reason`.',
+  blob_store_unreplicated: 'Set `history.blobs` or `--blobs` to a bucket, or use PostgreSQL.',
   blob_store_wrong: 'Give the process the store in `reason`. If that is gone, run `reeve history accept-loss`.',
   outbox_failed: 'Fix the cause in `reason`. The relay retries by itself, and the rows wait.',
   outbox_rows_invalid: 'Run `reeve outbox list`, and then retry or discard the rows.',

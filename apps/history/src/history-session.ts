@@ -81,6 +81,7 @@ export class HistorySession {
       ...store,
       guard,
       onTransfer: (kind, error) => this.storeMonitor.noteTransfer(kind, error),
+      onUnreplicated: () => this.storeMonitor.noteUnreplicated(),
       onChecked: (id, verdict) => this.storeMonitor.noteContent(id, verdict),
       onMissing: (namespace, taskId) => this.#auditor?.noteMissing(namespace, taskId),
     });

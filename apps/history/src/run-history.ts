@@ -13,7 +13,7 @@ import { refuseWhileRestoring } from './backup/restore-mark.ts';
 import { SqlBlobCatalog } from './blobs/blob-catalog.ts';
 import { BLOB_TIMES } from './blobs/blob-fate.ts';
 import { openBackend } from './blobs/open-backend.ts';
-import type { S3Location } from './blobs/s3-location.ts';
+import type { BlobPlace } from './blobs/replication.ts';
 import type { StorePlace } from './blobs/store-guard.ts';
 import type { AuditRetention } from './database/audit-table.ts';
 import { HistoryReader, measureDatabase } from './database/history-reader.ts';
@@ -33,14 +33,15 @@ const SESSION_TIMEOUT_MS = 10_000;
 const PROBE_MS_MAX = 2_000;
 const SESSION_BACKOFF: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
-export interface HistoryOptions extends Pick<ClientOptions, 'auth' | 'tls'>, Pick<ListenOptions, 'certificate'> {
+export interface HistoryOptions
+  extends BlobPlace,
+    Pick<ClientOptions, 'auth' | 'tls'>,
+    Pick<ListenOptions, 'certificate'> {
   /** The coordinators: `host:port[,host:port…]`. */
   readonly connect: string;
   /** The cluster root. Default: `/reeve`. */
   readonly root?: string | undefined;
   readonly database: DatabaseOptions;
-  /** Where new blobs go. Default: files beside SQLite, or a table in PostgreSQL. */
-  readonly s3?: S3Location | undefined;
   /** Default: `127.0.0.1`. */
   readonly host?: string | undefined;
   /** Default: a free port. */
@@ -156,6 +157,7 @@ class History {
     const [{ id: databaseId, driver }, logger] = [this.#database, this.#logger];
     await refuseWhileRestoring(driver);
     const backend = await openBackend(driver, this.#options.database, this.#options.s3);
+    const isOnOneDisk = backend.kind === 'files' && this.#options.trustsDisk !== true;
     const intercept = this.#blobApi.accept.bind(this.#blobApi);
     this.#server = await listen({ host, port, certificate, logger, intercept }, (request, path) =>
       this.#answer(request, path),
@@ -175,7 +177,7 @@ class History {
         expectedProcesses: this.#options.expectedProcesses,
       },
       readCertificate: () => this.#readCertificate(),
-      blobs: { backend, catalog: this.#catalog, times: BLOB_TIMES, place: toStorePlace(this.#options) },
+      blobs: { backend, isOnOneDisk, catalog: this.#catalog, times: BLOB_TIMES, place: toStorePlace(this.#options) },
       isFirst: true,
       root: this.#root,
       retention: { ...this.#retention, confirmed: this.#options.confirmed },

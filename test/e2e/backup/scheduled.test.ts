@@ -112,7 +112,12 @@ async function planCluster(password: string, toBackup: (id: number) => object | 
     ...{ auth: `sasl:master:${password}`, roles: { operator: ['sasl:operator'], master: ['sasl:master'] } },
   };
   const files = members.map(({ id }) =>
-    writeConfig({ ...common, id, history: id === 1 && { dataDir: 'history', minFree: 0 }, backup: toBackup(id) }),
+    writeConfig({
+      ...common,
+      id,
+      history: id === 1 && { dataDir: 'history', minFree: 0, blobs: 'disk' },
+      backup: toBackup(id),
+    }),
   );
   const connect = members.map(({ port }) => `127.0.0.1:${port}`).join();
   return {

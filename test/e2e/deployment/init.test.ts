@@ -14,7 +14,7 @@ test('reeve init writes one directory per machine, with secrets readable only by
   const directory = join(temporaryDirectory(), 'cluster');
   expect(await init(directory, 'alpha.example, 10.0.0.2\n::1')).toEqual({
     code: 0,
-    stderr: expect.stringMatching(/^Backups go to [^\n]*\n$/),
+    stderr: expect.stringMatching(/^Backups go to .*\nThis cluster refuses large values.*--blobs.*--database.*\n$/),
   });
   expect(readdirSync(directory)).toEqual(expect.arrayContaining(['alpha.example', '10.0.0.2', '::1', 'operator.env']));
   expect(readFileSync(join(directory, '::1/zoo.cfg'), 'utf8')).toContain('server.3=[::1]:2888:3888');

@@ -33,6 +33,7 @@ import {
 } from './blob-content.ts';
 import type { BlobEntry, BlobTimes } from './blob-fate.ts';
 import { isAwaited } from './missing-blob.ts';
+import { areCoordinatorsReplicated, UNREPLICATED } from './replication.ts';
 import type { StoreGuard } from './store-guard.ts';
 
 const READ = { timeoutMs: 2_000 };
@@ -42,6 +43,8 @@ export interface BlobStore {
   readonly backend: BlobBackend;
   readonly catalog: BlobCatalog;
   readonly times: BlobTimes;
+  /** Whether new blobs would be lost with one machine. */
+  readonly isOnOneDisk?: boolean;
 }
 
 export interface BlobContext extends BlobStore {
@@ -57,6 +60,8 @@ interface ServiceContext extends BlobContext {
   readonly onTransfer?: (kind: 'get' | 'put', error?: unknown) => void;
   /** Called when a download has been compared with the hash that its client expects. */
   readonly onChecked?: (id: string, verdict: BlobVerdict) => void;
+  /** Called when an upload is refused because of `isOnOneDisk`. */
+  readonly onUnreplicated?: () => void;
   /** Called when a task waits for a blob that the store lacks. */
   readonly onMissing?: (namespace: string, taskId: TaskId) => void;
 }
@@ -104,6 +109,11 @@ export class BlobService {
     if (refusal !== undefined)
       return toResponse('unavailable', `History has the wrong blob store. ${refusal.message}.`);
     if (call.do === 'get') return this.#download(call);
+    const { client, isOnOneDisk, onUnreplicated } = this.#context;
+    if (isOnOneDisk && (await areCoordinatorsReplicated(client, READ))) {
+      onUnreplicated?.();
+      return toResponse('unreplicated', UNREPLICATED);
+    }
     return call.do === 'put' ? this.#upload(call, tree) : this.#uploadBatch(call, tree);
   }
 

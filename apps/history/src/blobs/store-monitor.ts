@@ -5,6 +5,7 @@ import type { Driver } from '../database/driver.ts';
 import { describeFailure } from '../database/open-database.ts';
 import { type BlobBackend, writeBlob } from './blob-backend.ts';
 import type { BlobVerdict } from './blob-content.ts';
+import { UNREPLICATED } from './replication.ts';
 import type { StoreGuard } from './store-guard.ts';
 
 /** Writes cost money, and leave versions behind in some buckets. */
@@ -33,6 +34,7 @@ export class StoreMonitor {
   readonly #corrupt = new Map<string, number>();
   #problem: BlobStoreProblem | undefined;
   #writeAt = 0;
+  #refusedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: StoreMonitorOptions) {
     this.#options = options;
@@ -47,6 +49,10 @@ export class StoreMonitor {
   noteTransfer(kind: 'get' | 'put', error?: unknown): void {
     if (error === undefined) this.#failedTransfers.delete(kind);
     else this.#failedTransfers.set(kind, { message: describeFailure(error), at: this.#options.clock.now() });
+  }
+
+  noteUnreplicated(): void {
+    this.#refusedAt = this.#options.clock.now();
   }
 
   noteContent(id: string, verdict: BlobVerdict): void {
@@ -66,9 +72,10 @@ export class StoreMonitor {
     const failure =
       probed ?? [...this.#failedTransfers.values()].find(({ at }) => clock.now() < at + TRANSFER_FAILURE_MS)?.message;
     const message = (guard.refusal?.message ?? failure)?.slice(0, MESSAGE_MAX);
-    this.#report(
-      message === undefined ? this.#findCorruption() : { kind: guard.refusal ? 'wrong' : 'failing', message },
-    );
+    if (message !== undefined) this.#report({ kind: guard.refusal ? 'wrong' : 'failing', message });
+    else if (clock.now() < this.#refusedAt + TRANSFER_FAILURE_MS)
+      this.#report({ kind: 'unreplicated', message: UNREPLICATED });
+    else this.#report(this.#findCorruption());
   }
 
   #findCorruption(): BlobStoreProblem | undefined {
@@ -104,6 +111,11 @@ export class StoreMonitor {
       logger.error(
         { event: 'blob_store_wrong', reason },
         'this is not the blob store of the cluster; refusing to serve it',
+      );
+    else if (problem.kind === 'unreplicated')
+      logger.error(
+        { event: 'blob_store_unreplicated', reason },
+        'large values would be lost with this machine; refusing them until they have a store in S3 or PostgreSQL',
       );
     else if (problem.kind === 'corrupt')
       logger.error(

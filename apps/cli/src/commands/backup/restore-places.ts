@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { readConfiguredFiles } from '@reeve/coordinator';
-import { type HistoryTarget, parseS3Location } from '@reeve/history/backup';
+import { type HistoryTarget, parseBlobPlace } from '@reeve/history/backup';
 import { usageError } from '../../cli-error.ts';
 import { readServeConfig } from '../../serve/config/read-config.ts';
 import type { ServeConfig } from '../../serve/config/schema.ts';
@@ -124,5 +124,5 @@ function toHistoryTarget(
         ? undefined
         : { kind: 'sqlite', directory }
       : { kind: 'postgres', url };
-  return database && { database, s3: blobs === undefined ? undefined : parseS3Location(blobs, env) };
+  return database && { database, s3: parseBlobPlace(blobs, env).s3 };
 }

@@ -79,7 +79,7 @@ export function addHistory(program: Command, act: Act): void {
     .option('--database-file <file>', 'File that holds the PostgreSQL URL')
     .option(
       '--blobs <url>',
-      'Keep large values in s3://BUCKET/PREFIX instead of files or PostgreSQL (env: REEVE_HISTORY_BLOBS)',
+      'Keep large values in s3://BUCKET/PREFIX, or with "disk" beside SQLite although the coordinators are replicated (env: REEVE_HISTORY_BLOBS)',
     )
     .option('--host <address>', 'Address to listen on; "*" for all interfaces', '127.0.0.1')
     .option('--port <port>', 'Port for queries, /healthz and /metrics; 0 picks a free one', port, PORT)
@@ -190,8 +190,10 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
   const { connect, place, auth, tls, logLevel } = context.settings;
   const [database, certificate] = [chooseDatabase(raw), readCertificate(raw)];
   if (raw.retain === 0) throw usageError('--retain must be longer than 0', 'Example: --retain 90d.');
-  const { parseS3Location, runHistory } = await import('@reeve/history');
-  const blobs = raw.blobs ?? (process.env.REEVE_HISTORY_BLOBS || undefined);
+  const { parseBlobPlace, runHistory } = await import('@reeve/history');
+  const blobs = parseBlobPlace(raw.blobs ?? (process.env.REEVE_HISTORY_BLOBS || undefined), process.env);
+  if (blobs.trustsDisk && database.kind !== 'sqlite')
+    throw usageError('--blobs disk applies only to SQLite', 'Remove it: PostgreSQL keeps the large values.');
   const logger = await createLogger({ name: 'history', level: logLevel });
   // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
   setFlagsFromString(HEAP_GROWTH);
@@ -201,7 +203,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     auth,
     ...clientTls(tls),
     database,
-    s3: blobs === undefined ? undefined : parseS3Location(blobs, process.env),
+    ...blobs,
     certificate,
     certificateFile: raw.certFile && resolve(raw.certFile),
     expectedProcesses: chooseExpectedProcesses(raw, database),

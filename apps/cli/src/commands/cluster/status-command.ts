@@ -95,13 +95,9 @@ async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
 }
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {
-  const { output, signal } = context;
-  const { findBlobWarning } = await import('./blob-warning.ts');
-  const [overview, warning] = await withReeve(context, (reeve) =>
-    Promise.all([readStatus(reeve, context), findBlobWarning(reeve, signal)]),
-  );
+  const { output } = context;
+  const overview = await withReeve(context, (reeve) => readStatus(reeve, context));
   await output.show(overview, () => formatOverview(overview, output, Date.now()));
-  if (warning !== undefined) output.note(warning);
   return undefined;
 }
 

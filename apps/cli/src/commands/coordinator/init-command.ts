@@ -40,7 +40,7 @@ export function addInit(program: Command, act: Act): void {
     )
     .option(
       '--blobs <url>',
-      'Keep large values in s3://BUCKET/PREFIX (default: with history)',
+      'Keep large values in s3://BUCKET/PREFIX, or with "disk" on the first host only (default: in --database; without it, several hosts refuse them)',
       optionValue(parseBucket),
     )
     .option('--update', 'Change the hosts of an existing directory, and keep its secrets and edits')
@@ -49,7 +49,7 @@ export function addInit(program: Command, act: Act): void {
     .addHelpText(
       'after',
       examples(
-        'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --backups s3://bucket/reeve --secrets s3.env',
+        'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --backups s3://bucket/reeve --blobs s3://bucket/values --secrets s3.env',
         'reeve init cluster --update --hosts 10.0.0.1,10.0.0.3,10.0.0.4',
       ),
     )
@@ -71,6 +71,8 @@ async function init({ output }: Context, name: string, raw: RawInit): Promise<Ex
 
 async function createFiles(output: Output, directory: string, raw: RawInit): Promise<readonly string[]> {
   if (raw.restore) throw usageError('--restore requires --update', 'Add --update, or remove --restore.');
+  if (raw.blobs === 'disk' && raw.database !== undefined)
+    throw usageError('--blobs disk cannot be used with --database', 'Remove it: PostgreSQL keeps the large values.');
   const { noteLocalBackups, readServeChoices } = await import('../../cluster/serve-choices.ts');
   const choices = await readServeChoices(raw);
   await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -84,6 +86,11 @@ async function createFiles(output: Output, directory: string, raw: RawInit): Pro
   const settingsOf = placeHistory(raw.hosts, raw);
   const files = addServeFiles(await clusterFiles(raw.hosts, directory), { ...choices, settingsOf });
   noteLocalBackups(output, raw);
+  if (raw.hosts.length > 1 && (raw.blobs ?? raw.database) === undefined) {
+    output.note(
+      `This cluster refuses large values, such as payloads and results over 256 KiB, because they would be lost with one host. To keep them in S3 or PostgreSQL, pass --blobs s3://BUCKET/PREFIX or --database postgres://…, or set history.blobs in ${raw.hosts[0]}/reeve.yaml at any time.`,
+    );
+  }
   return writeClusterDirectory(directory, files);
 }
 
@@ -130,6 +137,7 @@ function parseDatabase(given: string): string {
 }
 
 function parseBucket(given: string): string {
+  if (given.trim() === 'disk') return 'disk';
   if (/^\s*s3:/i.test(given)) return parseDestination(given);
-  throw usageError(`Invalid blob store ${quote(given)}`, 'Use s3://BUCKET/PREFIX.');
+  throw usageError(`Invalid blob store ${quote(given)}`, 'Use s3://BUCKET/PREFIX, or "disk".');
 }

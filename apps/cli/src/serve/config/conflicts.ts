@@ -205,7 +205,12 @@ function checkServers({ history, console: web, plain, http }: ServeConfig): read
     ],
     [database && minFree, 'history.minFree', 'history.minFree applies only to SQLite. Remove it.'],
     [retain && !/[1-9]/.test(retain), 'history.retain', 'history.retain must be longer than 0. Example: 90d.'],
-    [blobs && !/^s3:\/\//i.test(blobs), 'history.blobs', 'history.blobs must be a URL such as s3://BUCKET/PREFIX.'],
+    [
+      blobs && !/^s3:\/\//i.test(blobs) && blobs !== 'disk',
+      'history.blobs',
+      'history.blobs must be a URL such as s3://BUCKET/PREFIX, or "disk".',
+    ],
+    [database && blobs === 'disk', 'history.blobs', 'history.blobs: disk applies only to SQLite. Remove it.'],
     [keyFile && sharedKey, 'console.sharedKey', 'console.sharedKey cannot be used with console.keyFile. Remove one.'],
     [apiHost && apiPort === undefined, 'console.apiHost', 'console.apiHost requires console.apiPort.'],
     [

@@ -163,7 +163,9 @@ function history(f: Fields) {
       .transform(attempt(requirePostgresUrl))
       .meta({ title: 'secret' })
       .describe('PostgreSQL URL, instead of SQLite. Default: `$REEVE_HISTORY_DATABASE`.'),
-    blobs: f.text.describe('Keep large values in `s3://BUCKET/PREFIX`. Default: `$REEVE_HISTORY_BLOBS`.'),
+    blobs: f.text.describe(
+      'Keep large values in `s3://BUCKET/PREFIX`, or with `disk` beside SQLite although the coordinators are replicated. Default: `$REEVE_HISTORY_BLOBS`.',
+    ),
     host: f.listenHost.describe('Address to listen on. Default: `host`.'),
     port: f.port.describe('Port for queries and large values. Default: 7181, or a free one on a loopback address.'),
     advertise: f.host.describe('Host name or address that clients connect to'),

@@ -30,7 +30,7 @@ export async function prepareRestart(
     await addBucket(client, layout.requests, taskId);
     const inlineMax = RESTART_INLINE_BYTES_MAX;
     if (blobs.isInline(payload, inlineMax)) return { ...request, payload };
-    const payloadBlob = await blobs.store(payload, { taskId, what: 'payload', inlineMax, signal });
+    const payloadBlob = await blobs.store(payload, { taskId, what: 'payload', inlineMax, signal, waiter: taskId });
     return payloadBlob === undefined ? { ...request, payload } : { ...request, payload: null, payloadBlob };
   } catch (error) {
     if (isFinalBlobError(error)) return refuse('payload_invalid', error.message);

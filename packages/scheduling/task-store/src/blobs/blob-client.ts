@@ -54,6 +54,11 @@ export function isFinalBlobError(error: unknown): error is BlobError {
   return error instanceof BlobError && error.code !== 'blob_store_unavailable';
 }
 
+/** Such a value is finished work, which a refusal would discard or have repeated. So its task waits for a store. */
+function belongsToRunningTask({ what, waiter }: StoreOptions): boolean {
+  return waiter !== undefined || (what !== 'payload' && what !== 'signal payload');
+}
+
 /** Serializes a value for the store. @throws BlobError `value_refused` */
 export function encodeBlob(value: unknown, what: StoreOptions['what']): Buffer {
   if (value instanceof SerializedValue) return Buffer.from(value.json);
@@ -134,8 +139,8 @@ export class BlobClient {
       if (bytes <= Math.min(inlineMax, settings.inlineMax)) return undefined;
       const sha256 = await hashInSlices('sha256', data);
       if (existing?.sha256 === sha256) return existing;
+      const excess = `The ${what} is ${bytes} bytes as JSON; the limit is ${inlineMax}`;
       try {
-        const excess = `The ${what} is ${bytes} bytes as JSON; the limit is ${inlineMax}`;
         if (!settings.hasStore) throw new BlobError({ code: 'blob_store_absent' }, `${excess}. ${BLOB_STORE_ADVICE}`);
         // The primary keeps a task away from old workers only if its spec has a blob.
         const old = what === 'payload' || what === 'result' ? undefined : await this.#policy.findOldWorker(taskId);
@@ -149,8 +154,9 @@ export class BlobClient {
         if (options.isCached === true) this.#keep(id, data);
         return { id, bytes, sha256, preview: data.toString('utf8', 0, PREVIEW_BYTES).replace(/\uFFFD$/, '') };
       } catch (error) {
-        if (bytes > inlineMax) throw error;
-        return undefined;
+        if (bytes <= inlineMax) return undefined;
+        if (!(error instanceof BlobError && error.facts.isUnreplicated) || belongsToRunningTask(options)) throw error;
+        throw new BlobError({ code: 'value_refused' }, `${excess}. ${error.message}`);
       }
     });
   }

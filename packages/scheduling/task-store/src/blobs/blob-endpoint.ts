@@ -4,6 +4,7 @@ import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { type HistoryState, HistoryStore } from '../history-store.ts';
 import type { BlobValue } from './blob-batch.ts';
+import { UNREPLICATED_ADVICE } from './blob-problems.ts';
 import {
   BLOB_STATUS,
   BlobError,
@@ -85,10 +86,10 @@ export class BlobEndpoint {
     const outage = this.#outages.get(direction);
     if (outage !== undefined && performance.now() < outage.until) throw outage.error;
     const endProbe = outage && beginProbe(outage);
+    let response: BlobResponse;
     try {
-      const response = await this.#tryServers(call, signal);
+      response = await this.#tryServers(call, signal);
       this.#outages.delete(direction);
-      return response;
     } catch (cause) {
       if (outage !== undefined) outage.until = 0;
       this.#forget();
@@ -99,6 +100,9 @@ export class BlobEndpoint {
     } finally {
       endProbe?.();
     }
+    if (response.status !== BLOB_STATUS.unreplicated) return response;
+    const message = `${response.body.toString('utf8', 0, 500)} ${UNREPLICATED_ADVICE}`;
+    throw new BlobError({ code: 'blob_store_unavailable', isUnreplicated: true }, message);
   }
 
   #forget(): void {
@@ -152,7 +156,8 @@ export class BlobEndpoint {
           { signal, silenceMsMax, onProgress, onData: this.#options.onData },
         )
         .catch((error: unknown) => ({ status: 0, body: Buffer.from(messageOf(error) || `${codeOf(error)}`) }));
-      if (response.status === BLOB_STATUS.ok || (response.status === BLOB_STATUS.missing && call.do === 'get')) {
+      const refusal = call.do === 'get' ? BLOB_STATUS.missing : BLOB_STATUS.unreplicated;
+      if (response.status === BLOB_STATUS.ok || response.status === refusal) {
         this.#rank(address, RANKS.served);
         return response;
       }

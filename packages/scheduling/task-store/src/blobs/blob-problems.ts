@@ -3,14 +3,26 @@ import type { HistoryState } from '../history-store.ts';
 const NAMED_TASKS_MAX = 3;
 
 export interface BlobProblem {
-  readonly code: 'blob_store_wrong' | 'blob_store_failing' | 'blob_store_corrupt' | 'blobs_lost';
+  readonly code:
+    | 'blob_store_wrong'
+    | 'blob_store_failing'
+    | 'blob_store_corrupt'
+    | 'blob_store_unreplicated'
+    | 'blobs_lost';
   readonly message: string;
   readonly advice: string;
 }
 
 export const LOST_BLOBS_ADVICE = 'Restore the data, or give it up with "reeve history accept-loss".';
 
+export const UNREPLICATED_ADVICE =
+  'Keep them in S3 (history.blobs in reeve.yaml, or "reeve history --blobs s3://BUCKET/PREFIX") or in PostgreSQL (history.database, or --database). If that disk survives its machine, set history.blobs or --blobs to "disk".';
+
 const PROBLEMS = {
+  unreplicated: {
+    subject: 'refuses large values, and running tasks that have one wait',
+    advice: UNREPLICATED_ADVICE,
+  },
   wrong: {
     subject: 'has the wrong blob store',
     advice: 'Bring the right store back, or restart that process with its address.',

@@ -36,6 +36,7 @@ export const BLOB_STATUS = {
   unauthorized: 401,
   lost: 409,
   missing: 410,
+  unreplicated: 412,
   unsupported: 501,
   unavailable: 503,
 } as const;
@@ -48,6 +49,8 @@ export class BlobError extends CodedError<{
   readonly code: 'blob_store_unavailable' | 'blob_missing' | 'blob_store_absent' | 'value_refused';
   /** With `blob_store_unavailable`: the store works, but lacks this blob until it is restored. */
   readonly isLost?: true;
+  /** With `blob_store_unavailable`: the store refuses uploads until an operator has chosen a replicated one. */
+  readonly isUnreplicated?: true;
   /** With `blob_missing`: the store has other data under this id. */
   readonly isCorrupt?: true;
 }> {}

@@ -62,9 +62,12 @@ export interface HistoryServerRecord {
     | undefined;
 }
 
-/** Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. `corrupt`: only some blobs are affected. */
+/**
+ * Why a history process cannot serve blobs. `wrong`: its store is not the one of the cluster. `corrupt`: only some blobs
+ * are affected. `unreplicated`: it has just refused an upload to its own disk.
+ */
 export interface BlobStoreProblem {
-  readonly kind: 'wrong' | 'failing' | 'corrupt';
+  readonly kind: 'wrong' | 'failing' | 'corrupt' | 'unreplicated';
   readonly message: string;
 }
 
@@ -204,7 +207,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       expectedProcesses: number.optional(),
       certificate: z.object({ source: text, subject: text, expiresAt: number, warnAt: number }).optional(),
       blobProblem: z
-        .object({ kind: z.enum(['wrong', 'failing', 'corrupt']).catch('failing'), message: text })
+        .object({ kind: z.enum(['wrong', 'failing', 'corrupt', 'unreplicated']).catch('failing'), message: text })
         .optional(),
     }),
     cursor: z.object({

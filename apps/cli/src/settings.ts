@@ -23,6 +23,8 @@ export interface Settings {
   readonly root: string;
   /** The cluster root and the namespace name. */
   readonly place: NamespaceLocation;
+  /** Whether the user has selected the namespace, even if it is the default one. */
+  readonly isNamespaceNamed: boolean;
   /** Credentials for the coordinator. */
   readonly auth: readonly AuthInfo[];
   /** Undefined for an unencrypted connection. */
@@ -118,15 +120,17 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Resolves each setting from the options, then the environment, then the default. */
 export function resolveSettings(raw: RawSettings, env: Environment): Settings {
+  // An empty variable counts as unset.
+  const named = raw.namespace ?? (env.REEVE_NAMESPACE || undefined);
   const place = {
     root: checkedRoot(raw.root ?? env.REEVE_ROOT ?? DEFAULT_ROOT),
-    // An empty variable counts as unset.
-    namespace: checkedNamespace(raw.namespace ?? (env.REEVE_NAMESPACE || NAMESPACE_DEFAULT)),
+    namespace: checkedNamespace(named ?? NAMESPACE_DEFAULT),
   };
   return {
     connect: raw.connect ?? env.REEVE_CONNECT ?? DEFAULT_CONNECT,
     root: namespaceRoot(place),
     place,
+    isNamespaceNamed: named !== undefined,
     auth: raw.auth ?? parseIdentities(env.REEVE_AUTH ?? '', 'REEVE_AUTH'),
     tls: tlsFiles(raw, env),
     format: raw.json === true ? 'json' : 'text',

@@ -31,9 +31,9 @@ spec:
   $create
   "reeve access grant operator \"$REEVE_AUTH\""
   "reeve access grant master \"$MASTER\""
-  "reeve access grant worker \"$WORKER\""
-  "reeve access grant submitter \"$SUBMITTER\" \"$WORKER\""
-  "reeve access apply --all-namespaces"))) }}
+  "reeve -n default access grant worker \"$WORKER\""
+  "reeve -n default access grant submitter \"$SUBMITTER\" \"$WORKER\""
+  "reeve access apply"))) }}
 apiVersion: batch/v1
 kind: Job
 metadata:

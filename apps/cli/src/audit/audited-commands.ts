@@ -33,7 +33,7 @@ export const AUDITED_COMMANDS: ReadonlyMap<string, AuditedCommand> = new Map(
     'console sign-out': { action: 'session.sign-out', kind: 'user' },
     'access grant': { action: 'role.grant', kind: 'identity', describe: describeRole },
     'access revoke': { action: 'role.revoke', kind: 'identity', describe: describeRole },
-    'access apply': { action: 'role.apply', options: ['allNamespaces'] },
+    'access apply': { action: 'role.apply' },
     'notify add': { action: 'webhook.add', kind: 'webhook', options: ['when'] },
     'notify remove': { action: 'webhook.remove', kind: 'webhook' },
     'notify secret': { action: 'webhook.secret', options: ['new'] },

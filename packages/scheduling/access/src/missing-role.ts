@@ -70,7 +70,8 @@ function accessCommand(namespace: string | undefined): string {
 export function adviceOnRole(roles: string, namespace?: string): string {
   // The last role has the fewest other permissions.
   const role = roles.split(' ').at(-1);
-  const command = accessCommand(namespace);
+  // Without a namespace, the command would grant the role in all of them.
+  const command = accessCommand(namespace ?? 'default');
   const advice = `Authenticate with --auth or REEVE_AUTH, or ask an operator to run: ${command} grant ${role} IDENTITY`;
   // A caller that cannot even read has no role, and may need more than viewer.
   return role === 'viewer' ? `${advice}. Submitting and cancelling tasks requires the submitter role.` : advice;

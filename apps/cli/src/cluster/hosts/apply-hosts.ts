@@ -1,6 +1,6 @@
 import { refusal } from '../../cli-error.ts';
 import { withAccess } from '../../commands/access/actions.ts';
-import { renewOtherNamespaces } from '../../commands/access/other-namespaces.ts';
+import { listSkipped, type NamespaceAccess, visitOtherNamespaces } from '../../commands/access/each-namespace.ts';
 import { readMembers } from '../../commands/coordinator/members-actions.ts';
 import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';
 import type { Deployment } from './deployment.ts';
@@ -38,9 +38,13 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   await deployment.save(markApplied(deployment.files));
   if (!deployment.options.upgrade) return;
   // A new version may add znodes that need their ACLs.
-  await withAccess(deployment.operator, async (store, signal, client) => {
-    if ((await store.read({ signal })).state !== 'planned') await store.apply({ signal });
-    await renewOtherNamespaces(deployment.operator, client, (other) => other.apply({ signal }));
+  const { operator } = deployment;
+  await withAccess(operator, async (own, signal, client) => {
+    const renew = async ({ store }: Pick<NamespaceAccess, 'store'>) =>
+      (await store.read({ signal })).state === 'planned' ? {} : store.apply({ signal });
+    await renew({ store: own });
+    for (const name of listSkipped(await visitOtherNamespaces(operator, client, renew)))
+      operator.output.note(`Skipped namespace ${name}. Ask its operator to run: reeve -n ${name} access apply`);
   });
 }
 

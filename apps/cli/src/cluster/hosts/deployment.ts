@@ -65,7 +65,7 @@ export class Deployment {
     const stdout = new Writable({ write: (_chunk, _encoding, done) => done() });
     const { format, colors } = context.output;
     const output = new Output({ stdout, stderr: process.stderr, format, colors, columns: undefined });
-    this.operator = { ...context, settings, output };
+    this.operator = { ...context, settings: { ...settings, isNamespaceNamed: false }, output };
   }
 
   /** The hosts, in the order of their ids. */

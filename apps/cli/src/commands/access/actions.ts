@@ -15,6 +15,7 @@ import { renderTable } from '../../output/table.ts';
 export const INSPECTED_ZNODES_MAX = 20_000;
 
 interface Holder {
+  readonly namespace: string;
   readonly role: Role;
   readonly identity: string;
 }
@@ -25,91 +26,131 @@ export async function changeAccess(
   how: 'grant' | 'revoke',
   { role, identities }: { readonly role: Role; readonly identities: readonly string[] },
 ): Promise<ExitCode> {
-  return withAccess(context, async (store, signal) => {
-    const record = await store[how](role, identities, { signal });
-    if (record.state === 'in effect') warnAboutSkipped(context, await applyRoles(context, store, signal));
-    await context.output.show({ role, identities: record.roles[role] ?? [], state: record.state }, () => {
-      const holders = (record.roles[role] ?? []).join(', ') || 'none';
-      return `${role}: ${holders}`;
+  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  return withAccess(context, async (own, signal, client) => {
+    const change = async (store: Store) => {
+      const record = await store[how](role, identities, { signal });
+      if (record.state === 'in effect') warnAboutSkipped(context, await applyRoles(context, store, signal));
+      return { identities: record.roles[role] ?? [], state: record.state };
+    };
+    const first = { namespace: context.settings.place.namespace, ...(await change(own)) };
+    const others = await visitOtherNamespaces(context, client, async ({ store, root }) => {
+      const result = await change(store);
+      context.onChange?.({ root });
+      return result;
     });
-    warnIfNotEnforced(context, record);
+    const changed = [first, ...others.filter(isVisited)];
+    await context.output.show({ role, ...first, others }, () =>
+      changed.map((one) => `${role} in namespace ${one.namespace}: ${one.identities.join(', ') || 'none'}`).join('\n'),
+    );
+    warnIfNotEnforced(context, changed);
+    requireNoneSkipped(others);
     return EXIT_CODES.ok;
   });
 }
 
 export async function listAccess(context: Context): Promise<ExitCode> {
-  return withAccess(context, async (store, signal) => {
-    const { output } = context;
-    const record = await store.read({ signal });
-    const holders = listHolders(record);
+  const { isVisited, listSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  return withAccess(context, async (own, signal, client) => {
+    const { output, settings } = context;
+    const first = { namespace: settings.place.namespace, ...(await own.read({ signal })) };
+    const others = await visitOtherNamespaces(context, client, ({ store }) => store.read({ signal }));
+    const records = [first, ...others.filter(isVisited)];
+    const holders = records.flatMap(({ namespace, roles }) =>
+      ROLES.flatMap((role) => (roles[role] ?? []).map((identity) => ({ namespace, role, identity }))),
+    );
     if (output.format === 'json') for (const holder of holders) await output.json(holder);
     else if (holders.length > 0) await output.line(renderTable(COLUMNS, holders, output));
-    warnIfNotEnforced(context, record);
+    warnIfNotEnforced(context, records);
+    noteUnreadable(context, listSkipped(others));
     return EXIT_CODES.ok;
   });
 }
 
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
-  return withAccess(context, async (store, signal, client) => {
-    const { root } = context.settings;
+  const { isVisited, listSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  return withAccess(context, async (own, signal, client) => {
+    const { root, place } = context.settings;
     const exists = (await client.exists(root, { signal })) !== undefined;
-    const record = await store.read({ signal });
-    const openness = await store.openness(INSPECTED_ZNODES_MAX, { signal });
-    const { looked, open, isSample, unreadable } = openness;
-    const checked = isSample ? `a sample of ${looked}` : looked;
-    // A viewer sees no hashes, and can compare only the user name.
-    const everybody = ['world:anyone', identity, maskIdentity(identity)];
-    const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
-    const report = { identity, state: record.state, roles, ...openness };
+    const first = { namespace: place.namespace, ...(await inspect(own, identity, signal)) };
+    const others = await visitOtherNamespaces(context, client, ({ store }) => inspect(store, identity, signal));
+    const report = { identity, ...first, others };
     // The coordinators may refuse to create the root open, so its absence gives no one access.
     if (!exists) {
       await context.output.show(report, () => `Nothing to check: ${root} does not exist yet`);
       context.output.note('To create a cluster with its roles, run "reeve access apply --roles FILE".');
       return EXIT_CODES.ok;
     }
-    await context.output.show(report, () =>
-      [
-        ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
-        ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
-        ...(roles.length === 0 ? [`${identity} has no role`] : []),
-        `In namespace ${context.settings.place.namespace}, ${open} of ${checked} znodes are writable by everyone`,
-        ...(unreadable
-          ? [`Not checked: ${count(unreadable, 'znode')} that you may not read, and any descendants`]
-          : []),
-        'Each other namespace has its own roles. Check it with --namespace.',
-      ].join('\n'),
-    );
-    warnIfNotEnforced(context, record);
+    const checked = [first, ...others.filter(isVisited)];
+    await context.output.show(report, () => checked.map((one) => formatInspection(identity, one)).join('\n\n'));
+    warnIfNotEnforced(context, checked);
+    noteUnreadable(context, listSkipped(others));
     return EXIT_CODES.ok;
   });
 }
 
-export interface RawApply {
-  readonly roles?: string;
-  readonly allNamespaces?: boolean;
+async function inspect(store: Store, identity: string, signal: AbortSignal) {
+  const record = await store.read({ signal });
+  // A viewer sees no hashes, and can compare only the user name.
+  const everybody = ['world:anyone', identity, maskIdentity(identity)];
+  const roles = ROLES.filter((role) => record.roles[role]?.some((holder) => everybody.includes(holder)));
+  return { state: record.state, roles, ...(await store.openness(INSPECTED_ZNODES_MAX, { signal })) };
 }
 
-export async function applyAccess(context: Context, { roles, allNamespaces }: RawApply): Promise<ExitCode> {
+function formatInspection(identity: string, found: NamespaceState & Awaited<ReturnType<typeof inspect>>): string {
+  const { namespace, state, roles, looked, open, isSample, unreadable } = found;
+  return [
+    `In namespace ${namespace}, ${open} of ${isSample ? `a sample of ${looked}` : looked} znodes are writable by everyone`,
+    ...(state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
+    ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
+    ...(roles.length === 0 ? [`${identity} has no role`] : []),
+    ...(unreadable ? [`Not checked: ${count(unreadable, 'znode')} that you may not read, and any descendants`] : []),
+  ].join('\n');
+}
+
+export interface RawApply {
+  readonly roles?: string;
+}
+
+export async function applyAccess(context: Context, { roles }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
-  const { renewOtherNamespaces, warnAboutOtherNamespaces } = await import('./other-namespaces.ts');
+  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
   if (wanted !== undefined) await createCluster(context, wanted);
-  return withAccess(context, async (store, signal, client) => {
-    if (wanted !== undefined) await store.assign(wanted, { signal });
-    const apply = (target: Store) => applyRoles(context, target, signal);
-    const closing = await apply(store);
-    const others = allNamespaces ? await renewOtherNamespaces(context, client, apply) : undefined;
-    const applied = [{ namespace: context.settings.place.namespace, ...closing }, ...(others ?? [])].filter(
-      (result) => 'changed' in result,
-    );
-    await context.output.show({ ...closing, ...(others && { others }) }, () =>
+  return withAccess(context, async (own, signal, client) => {
+    const before = await own.read({ signal });
+    const after = wanted === undefined ? before : await own.assign(wanted, { signal });
+    // The records come first, because a repeated run cannot tell any more whom the file has dropped.
+    await visitOtherNamespaces(context, client, async ({ store }) => {
+      const record = await store.read({ signal });
+      if (wanted === undefined && record.state === 'in effect') return record;
+      return store.assign(followRoles(record.roles, { before: before.roles, after: after.roles }), { signal });
+    });
+    const first = { namespace: context.settings.place.namespace, ...(await applyRoles(context, own, signal)) };
+    const others = await visitOtherNamespaces(context, client, async ({ store, root }) => {
+      const closing = await applyRoles(context, store, signal);
+      context.onChange?.({ root });
+      return closing;
+    });
+    const applied = [first, ...others.filter(isVisited)];
+    await context.output.show({ ...first, others }, () =>
       applied
         .map(({ namespace, changed }) => `Updated the ACLs of ${changed} znodes in namespace ${namespace}`)
         .join('\n'),
     );
     for (const result of applied) warnAboutSkipped(context, result);
-    await warnAboutOtherNamespaces(context, client);
+    requireNoneSkipped(others);
     return EXIT_CODES.ok;
   });
+}
+
+/** Another namespace loses the grants that the default one has lost. Like a new one, it gains its operators and masters. */
+function followRoles(own: RoleHolders, { before, after }: Record<'before' | 'after', RoleHolders>): RoleHolders {
+  const follow = (role: Role) => {
+    const revoked = new Set(before[role]).difference(new Set(after[role]));
+    const inherited = new Set(role === 'operator' || role === 'master' ? after[role] : []);
+    return [...new Set(own[role]).difference(revoked).union(inherited)].toSorted();
+  };
+  return Object.fromEntries(ROLES.map((role) => [role, follow(role)]));
 }
 
 /** Creates a cluster that does not exist yet with its roles in effect. A namespace has its own command. */
@@ -147,14 +188,11 @@ async function readRolesFile(file: string): Promise<RoleHolders> {
 }
 
 const COLUMNS = [
+  { head: 'NAMESPACE', text: ({ namespace }: Holder) => namespace },
   { head: 'ROLE', text: ({ role }: Holder) => role },
   { head: 'IDENTITY', text: ({ identity }: Holder) => identity },
   { head: 'PERMISSIONS', text: ({ role }: Holder) => ROLE_MEANINGS[role] },
 ];
-
-function listHolders({ roles }: AccessRecord): readonly Holder[] {
-  return ROLES.flatMap((role) => (roles[role] ?? []).map((identity) => ({ role, identity })));
-}
 
 /** The creator of a znode can stop operators from changing its ACL, but not from deleting it. */
 function warnAboutSkipped({ output }: Context, { refused }: Closing): void {
@@ -164,8 +202,16 @@ function warnAboutSkipped({ output }: Context, { refused }: Closing): void {
   output.note(`Skipped ${which}: a custom ACL prevents the update. Remove with "reeve znode delete".`);
 }
 
-function warnIfNotEnforced({ output }: Context, { state }: AccessRecord): void {
-  if (state === 'planned') output.note('Access control is not enabled. Run "reeve access apply" to enforce roles.');
+type NamespaceState = { readonly namespace: string } & Pick<AccessRecord, 'state'>;
+
+function warnIfNotEnforced({ output }: Context, states: readonly NamespaceState[]): void {
+  const open = states.filter(({ state }) => state === 'planned').map(({ namespace }) => namespace);
+  if (open.length > 0)
+    output.note(`Access control is not enabled in: ${open.join(', ')}. Run "reeve access apply" to enforce roles.`);
+}
+
+function noteUnreadable({ output }: Context, namespaces: readonly string[]): void {
+  if (namespaces.length > 0) output.note(`Omitted the namespaces in which you have no role: ${namespaces.join(', ')}.`);
 }
 
 type Store = import('@reeve/access').AccessStore;

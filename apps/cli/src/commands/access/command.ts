@@ -1,5 +1,5 @@
 import { ROLES, type Role } from '@reeve/access/roles';
-import { Argument, type Command, Option } from 'commander';
+import { Argument, type Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
 import { withThousands } from '../../output/format.ts';
@@ -12,11 +12,11 @@ export function addAccess(program: Command, act: Act): void {
   const access = program
     .command('access')
     .summary('Manage roles and access control')
-    .description('Manage roles and the znode ACLs that enforce them.');
+    .description('Manage roles and the znode ACLs that enforce them. Covers all namespaces unless one is named.');
   addChange(access, act, {
     how: 'grant',
     summary: 'Grant a role to identities',
-    example: 'reeve access grant submitter sasl:ada',
+    example: 'reeve -n default access grant submitter sasl:ada',
   });
   addChange(access, act, {
     how: 'revoke',
@@ -44,12 +44,9 @@ export function addAccess(program: Command, act: Act): void {
       .command('apply')
       .summary('Enforce the roles')
       .description('Enforce the roles by setting the ACL of every znode. Safe to interrupt and run again.')
-      .option('--roles <file>', 'Replace all role assignments with those in this JSON file, as written by "reeve init"')
-      .addOption(
-        new Option(
-          '--all-namespaces',
-          'Also update the ACLs of every other namespace whose roles are in effect, as an upgrade requires',
-        ).conflicts('roles'),
+      .option(
+        '--roles <file>',
+        'Replace all role assignments with those in this JSON file, as written by "reeve init"',
       ),
   )
     .addHelpText('after', examples('reeve access apply --auth sasl:root:secret'))
@@ -67,7 +64,9 @@ function addChange(access: Command, act: Act, { how, summary, example }: Change)
     access
       .command(how)
       .summary(summary)
-      .description(`${summary}. Takes effect immediately once "reeve access apply" has been run.`)
+      .description(
+        `${summary}, in all namespaces unless one is named. Takes effect immediately once "reeve access apply" has been run.`,
+      )
       .addArgument(new Argument('<role>', 'Role name').choices(ROLES))
       .argument('<identities...>', 'Identities, such as sasl:ada or digest:ada:PASSWORD', addHolder),
   )

@@ -190,7 +190,6 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   status_file_unwritten: "Check the disk and the directory's permissions. The agent treats the worker as not ready.",
   restored_tasks_lost:
     'List them with `reeve tasks list --state lost`, check their side effects, then retry or delete them.',
-  suspension_unsupported: 'Upgrade all masters.',
   stop_not_recorded: 'Check the connection to the coordinator. Tasks that the worker still had may show `worker_lost`.',
   synchronisation_failed: CHECK_DISK,
   task_assigned_twice: 'Report it as a bug, with the logs of all masters.',

@@ -5,15 +5,7 @@ import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
 import { type SessionSubscriber, Sessions } from '@reeve/discovery';
-import {
-  AGENT_FEATURES,
-  type AgentRecord,
-  decodeRecord,
-  encodeRecord,
-  FleetPaths,
-  type FleetSpec,
-  type HostPlan,
-} from '@reeve/fleets';
+import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec, type HostPlan } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
 import { readAll, recordWorkerStop, TaskStoreError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
@@ -318,7 +310,6 @@ class Agent implements RunningAgent, SessionSubscriber {
       ...(devices && { devices }),
       platform: `${process.platform}-${process.arch}`,
       node: process.versions.node,
-      features: AGENT_FEATURES,
       ...(checks.length > 0 && { checks }),
     };
     return encodeRecord('agent', { ...own, workers: this.#supervisor.report() });

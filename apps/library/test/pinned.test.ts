@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
-import { encodePrimary, encodeRetry, type RetryRecord } from '@reeve/tasks';
+import { encodeRetry, type RetryRecord } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
@@ -149,7 +149,7 @@ test('start() skips the backoff of a task whose changed() call was missing', asy
   await next.drain();
 }, 60_000);
 
-test('a worker refuses pinning without a release, or beside a master that would ignore it', async () => {
+test('a worker refuses pinning without a release', async () => {
   const options = { connect: cluster.connect, signals: [] };
   const refusal = (text: string) => ({ code: 'invalid_argument', message: expect.stringContaining(text) });
   const handlers = buildHandlers('v1');
@@ -157,12 +157,4 @@ test('a worker refuses pinning without a release, or beside a master that would 
   await expect(runWorker({ ...options, handlers, pinnedOnly: true })).rejects.toMatchObject(
     refusal('requires a release'),
   );
-  const { connection, layout } = getSession(reeve);
-  const old = encodePrimary({ masterId: 'old', host: 'h', pid: 1, since: 0, features: ['durable'] });
-  const path = `${layout.masters}/old-9999999999`;
-  await connection.run((client) => client.create(path, old));
-  await expect(runWorker({ ...options, handlers, release: 'v1' })).rejects.toMatchObject(
-    refusal('Upgrade all masters'),
-  );
-  await connection.run((client) => client.delete(path));
 });

@@ -267,10 +267,4 @@ describe('on a cluster', () => {
     const task = await reeve.submit('flood', { count: 80 }, { retries: 2 });
     expect(await task.finished()).toMatchObject({ attempts: 1, error: { code: 'stream_limit' } });
   });
-
-  test('a master of an earlier release makes a streaming task fail', async () => {
-    const record = Buffer.from(JSON.stringify({ v: 1, masterId: 'old', host: 'box', pid: 1, since: 1 }));
-    await client.create('/reeve/masters/candidate-', record, { mode: 'ephemeral_sequential' });
-    expect(await (await reeve.submit('flood', {})).finished()).toMatchObject({ error: { code: 'stream_refused' } });
-  });
 });

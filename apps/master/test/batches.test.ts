@@ -166,22 +166,6 @@ describe('batched tasks', () => {
     pass(60_000);
     await stage.isGone(path);
   });
-
-  test.each([
-    ['an earlier', encodePrimary({ masterId: 'old', host: 'test', pid: 1, since: 0 })],
-    ['an unknown', Buffer.from('{"v":9}')],
-  ])('are not used while a master of %s release could take over', async (_which, record) => {
-    const { stage, worker } = await open();
-    await stage.client.create(`${stage.layout.masters}/old-0000009999`, record, { mode: 'ephemeral' });
-    // The primary sees this event before any later submit.
-    const before = await readBatches(stage.client, stage.layout);
-    const taskIds = await Promise.all(Array.from({ length: TASKS }, () => stage.submit()));
-    await eventually(async () => (await worker.store.assigned()).length >= TASKS, {
-      what: 'the worker has all assignments',
-    });
-    expect(new Set(await worker.store.assigned())).toEqual(new Set(taskIds));
-    expect(await readBatches(stage.client, stage.layout)).toEqual(before);
-  });
 });
 
 describe('unique tasks', () => {

@@ -255,7 +255,7 @@ describe('primary', () => {
     await fleet.master('m');
     const later = newId();
     const bad = newId();
-    await fleet.client.create(fleet.layout.task(later), Buffer.from('{"v":4}'));
+    await fleet.client.create(fleet.layout.task(later), Buffer.from('{"v":5}'));
     await fleet.client.create(fleet.layout.task(bad), Buffer.from('nonsense'));
     const status = async (taskId: TaskId) => (await fleet.store.readStatuses([taskId]))[0];
     await eventually(async () => (await status(bad))?.kind === 'found', { what: 'the unreadable task fails' });

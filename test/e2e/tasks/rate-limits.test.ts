@@ -74,7 +74,7 @@ test('a key pays the cost of its tasks, and its own limit outlives that of its f
   await reeve.rates.set({ key: 'llm' }, '5/s');
   const own = { kind: 'key', name: 'llm:a/b', rate: '100/d', limit: 100, periodMs: 86_400_000, burst: 100 };
   const path = `/rates/key/${encodeURIComponent(own.name)}`;
-  expect(await web.ask(path, { rate: '100/day', burst: 100 }, 'PUT')).toEqual({ ...own, warnings: [] });
+  expect(await web.ask(path, { rate: '100/day', burst: 100 }, 'PUT')).toEqual(own);
   expect([await reeve.rates.remove({ key: 'llm' }), await reeve.rates.remove({ key: 'llm' })]).toEqual([true, false]);
   expect(await reeve.rates.list()).toEqual([own]);
   expect(await run('submit defer -p {} --key llm:a/b --cost llm=99 --wait')).toMatchObject({ code: 0 });

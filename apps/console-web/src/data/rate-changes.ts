@@ -19,9 +19,9 @@ export async function changeRate(
   { before, next }: { readonly before: Rate | undefined; readonly next: Rate | undefined },
 ): Promise<void> {
   const path = `/rates/${kind}/${encodeURIComponent(name)}`;
-  const apply = (to: Rate | undefined): Promise<{ readonly warnings?: readonly string[] }> =>
+  const apply = (to: Rate | undefined): Promise<unknown> =>
     to === undefined ? remove(path) : put(path, { rate: to.rate, burst: to.burst });
-  const { warnings = [] } = await apply(next);
+  await apply(next);
   const text = `Rate limit for ${kind} ${name} ${next === undefined ? 'removed' : `set to ${next.rate}`}.`;
-  lastChange.set({ text: [text, ...warnings].join(' '), undo: () => apply(before) });
+  lastChange.set({ text, undo: () => apply(before) });
 }

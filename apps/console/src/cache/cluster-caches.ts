@@ -85,7 +85,7 @@ export class ClusterCaches {
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
           const [throttles, failingHandlers, certificates] = await Promise.all([
-            Throttles.read(client, layout, { primary, request }),
+            Throttles.read(client, layout, { request }),
             readFailingHandlers(client, layout, request),
             readConsoleCertificates(client, layout.root, request),
           ]);

@@ -131,7 +131,6 @@ const PERSISTENT_REASONS: ReadonlySet<string> = new Set([
   'labels_not_offered',
   'memory_not_offered',
   'resources_not_offered',
-  'primary_outdated',
   'slots_held_by_parents',
   'limit_held_by_parents',
 ]);

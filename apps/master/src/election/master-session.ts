@@ -25,7 +25,6 @@ import {
   coordinatorClock,
   encodePrimary,
   Layout,
-  MASTER_FEATURES,
   namespaceAt,
   type PathKind,
   type PrimaryRecord,
@@ -62,7 +61,6 @@ import { inspectServer } from '../scheduling/server-capacity.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
-import { MastersFollower } from './masters-follower.ts';
 import { STABLE_TERM_MS, TermHealth } from './term-health.ts';
 
 /** `primary` schedules tasks, `backup` is on standby, and `away` is disconnected. */
@@ -386,10 +384,9 @@ export class MasterSession {
     const beforeDelete = (ids: readonly TaskId[]) => Promise.all([notices.flush(ids), schedules.flush(ids)]);
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
-    const masters = new MastersFollower(this.#client, this.#layout);
     const audit = new AuditController({ ...parts, logger });
     const { rates, all: limiting } = createLimitControllers({ ...parts, state, limits: this.#limits });
-    const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, masters, rates, clock, logger };
+    const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, rates, clock, logger };
     const batchStore = new BatchStore(parts);
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: batchStore, onCount: this.#onCount });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
@@ -402,7 +399,7 @@ export class MasterSession {
       specs: this.#specs,
       reader: this.#reader,
       limitsFollower: this.#limits,
-      controllers: [...limiting, ...families, schedules, drains, fleets, masters, notices, audit, ...accounting],
+      controllers: [...limiting, ...families, schedules, drains, fleets, notices, audit, ...accounting],
       keys,
       beforeDelete,
       settings: { ...this.#settings, ...retention, clock },
@@ -525,8 +522,7 @@ export class MasterSession {
 
   #record(): PrimaryRecord {
     const { name, clock, rank } = this.#settings;
-    const support = { knows: 'batches', features: MASTER_FEATURES } as const;
-    return { masterId: name, host: hostname(), pid: process.pid, since: clock.now(), rank, ...support };
+    return { masterId: name, host: hostname(), pid: process.pid, since: clock.now(), rank };
   }
 }
 

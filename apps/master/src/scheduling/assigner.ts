@@ -1,21 +1,17 @@
-import { type Clock, chunk, eachLimited, type Logger } from '@reeve/base';
+import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { ClusterState, Decision, GivenBatch, PendingTask, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
-import { findRefusedRun, reopenRecords } from '@reeve/task-store/families';
 import type { Layout, Refusal, TaskId } from '@reeve/tasks';
 import type { RateController } from '../controllers/rate-controller.ts';
-import { type PrimaryCount, toCountedTask } from '../election/master-count.ts';
-import type { MastersFollower } from '../election/masters-follower.ts';
+import type { PrimaryCount } from '../election/master-count.ts';
 import type { RestoreGuard } from '../restore/restore-guard.ts';
 
 /** The delay before replanning a rejected assignment. The event that explains the rejection may still be in flight. */
 const REFUSED_PAUSE_MS = 100;
 
-/** A batch's lifetime. Its remaining tasks then get individual assignments, which every release understands. */
+/** A batch's lifetime. Its remaining tasks then get individual assignments. */
 const BATCH_LIFETIME_MS = 1_000;
-
-const RECORD_READS_IN_FLIGHT = 16;
 
 /** What a handler can add to the spec of its task. */
 type HandlerMark = 'once' | 'pin';
@@ -28,7 +24,6 @@ export interface AssignerOptions {
   readonly store: PrimaryStore;
   readonly batches: BatchStore;
   readonly specs: SpecCache;
-  readonly masters: MastersFollower;
   readonly rates: RateController;
   /** Undefined unless the namespace was restored from a backup. */
   readonly restore?: RestoreGuard | undefined;
@@ -93,41 +88,12 @@ export class Assigner {
     for (const decision of unprepared)
       this.#unprepared.push({ decision, task: cluster.task(decision.taskId)?.pending });
     const ready = unprepared.length === 0 ? given : given.filter((decision) => !hasRequest(decision));
-    const planned = ready.some(({ record }) => record === 'ignored') ? await this.#handToOldWorkers(ready) : ready;
-    const marked = planned.some(({ once }) => once !== undefined) ? await this.#mark(planned, 'once') : planned;
+    const marked = ready.some(({ once }) => once !== undefined) ? await this.#mark(ready, 'once') : ready;
     const decisions = marked.some(({ pin }) => pin !== undefined) ? await this.#mark(marked, 'pin') : marked;
     if (restore?.suspects(decisions) !== true) return this.#assignAll(decisions);
     const { allowed, withheld } = await restore.screen(decisions);
     for (const { decision, refusal } of withheld) this.#withhold(decision, refusal);
     return this.#assignAll(allowed);
-  }
-
-  /** Prepares the parents whose workers would ignore their records. Returns the decisions that stand. */
-  async #handToOldWorkers(decisions: readonly Decision[]): Promise<readonly Decision[]> {
-    const refused = new Set<Decision>();
-    const ignored = decisions.filter(({ record }) => record === 'ignored');
-    await eachLimited(ignored, RECORD_READS_IN_FLIGHT, async (decision) => {
-      if (await this.#failIfRefused(decision)) refused.add(decision);
-    });
-    const taskIds = ignored.flatMap((decision) => (refused.has(decision) ? [] : decision.taskId));
-    await reopenRecords(this.#options, taskIds);
-    return decisions.filter((decision) => !refused.has(decision));
-  }
-
-  /** A run that has begun has the refusal in its checkpoint, and needs the worker for its clean-up steps. */
-  async #failIfRefused(decision: Decision): Promise<boolean> {
-    const { cluster, state, store, clock, onCount } = this.#options;
-    const { taskId, assignment } = decision;
-    const view = cluster.task(taskId);
-    if (view?.hasCheckpoint) return false;
-    const counted = toCountedTask(view, state.workerLoads);
-    const end = { taskId, attempts: assignment.attempt - 1, finishedAt: clock.now() };
-    const status = await findRefusedRun(this.#options, end);
-    if (status === undefined) return false;
-    const [refusal] = await store.endWaiting([{ taskId, status, hasCancelRequest: false }]);
-    if (refusal === undefined) onCount({ kind: 'finished', outcome: status.outcome, ...counted });
-    this.#withhold(decision, refusal);
-    return true;
   }
 
   /** Stores the `once` or the pin of handlers in the specs, where every reader finds it. Returns the decisions that stand. */
@@ -171,8 +137,6 @@ export class Assigner {
   }
 
   async #assignAll(decisions: readonly Decision[]): Promise<void> {
-    const { masters } = this.#options;
-    if (!masters.knowBatches) return this.#assignEach(decisions);
     const { single, together } = sortDecisions(decisions);
     const groups = together.flatMap((some) => chunk(some, this.#options.batches.tasksMax(some[0] as Decision)));
     await Promise.all([this.#assignEach(single), ...groups.map((some) => this.#assignBatch(some))]);

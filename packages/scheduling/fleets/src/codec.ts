@@ -153,7 +153,6 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
     devices: z.record(z.string(), list).exactOptional(),
     platform: z.string(),
     node: z.string(),
-    features: list.exactOptional(),
     checks: z.array(check.extend({ outcome: z.enum(CHECK_OUTCOMES), lines: list })).exactOptional(),
     workers: z.array(
       worker.extend({

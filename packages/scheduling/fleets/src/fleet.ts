@@ -235,17 +235,8 @@ export interface AgentRecord {
   readonly platform: string;
   readonly node: string;
   readonly workers: readonly WorkerProcess[];
-  /** Capabilities that agents of earlier versions lack. */
-  readonly features?: readonly string[];
   /** The planned checks that have finished. */
   readonly checks?: readonly CheckResult[];
-}
-
-/** The features of an agent of this version. `releases`: it runs checks, and workers that take only pinned tasks. */
-export const AGENT_FEATURES: readonly string[] = ['releases'];
-
-export function supportsReleases({ features }: AgentRecord): boolean {
-  return features?.includes('releases') ?? false;
 }
 
 /** A period in which a host gets no new work. Open-ended without `until`. */

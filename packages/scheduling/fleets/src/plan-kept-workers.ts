@@ -6,7 +6,6 @@ import {
   latestRevision,
   PINNED_DEFAULT,
   type PinnedRevision,
-  supportsReleases,
 } from './fleet.ts';
 import type { FleetView, Hosts, PlannedMember } from './fleet-view.ts';
 import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
@@ -80,11 +79,7 @@ class KeptStep {
     this.#turns = (this.#latest.pinned ?? PINNED_DEFAULT).releasesMax;
     const evicted = this.#findEvicted();
     this.#isEvicting = evicted !== undefined;
-    this.#members = view.keptMembers.filter((member) => {
-      const agent = hosts.agents.get(member.host);
-      // An agent that was downgraded would restart the worker as one that takes any task.
-      return member !== evicted && (agent === undefined || supportsReleases(agent));
-    });
+    this.#members = view.keptMembers.filter((member) => member !== evicted);
   }
 
   /** Releases beyond `releasesMax` take turns: one with work to do replaces one whose tasks all sleep. */
@@ -163,16 +158,15 @@ class KeptStep {
       host,
       pinnedOnly: true as const,
     }));
-    const problem =
-      open.length === 0 ? 'no suitable host has an agent of version 1.3 or later' : 'no host has room for its worker';
+    const problem = open.length === 0 ? 'no host suits its worker' : 'no host has room for its worker';
     return { members: [...members, ...started], problem };
   }
 
   /** Prefers the hosts that the release was deployed to, but those may have been retired since. */
   #listOpen(spec: FleetSpec): readonly HostCapacity[] {
-    const capable = this.#hosts.capacities.filter(({ agent }) => supportsReleases(agent));
-    const own = capable.filter(({ agent }) => fits(spec, agent));
-    return own.length > 0 ? own : capable.filter(({ agent }) => fits({ ...spec, hosts: this.#latest.hosts }, agent));
+    const { capacities } = this.#hosts;
+    const own = capacities.filter(({ agent }) => fits(spec, agent));
+    return own.length > 0 ? own : capacities.filter(({ agent }) => fits({ ...spec, hosts: this.#latest.hosts }, agent));
   }
 
   /** Returns a kept worker that takes the room without which the rollout cannot continue. */

@@ -1,5 +1,5 @@
 /* Holds a rollout back until `reeve check-release` has passed on one of the fleet's hosts. */
-import { type FleetRecord, type FleetState, latestRevision, type ReleaseCheck, supportsReleases } from './fleet.ts';
+import { type FleetRecord, type FleetState, latestRevision, type ReleaseCheck } from './fleet.ts';
 import type { FleetView, Hosts } from './fleet-view.ts';
 import { fits } from './placement.ts';
 import { hasLatestKind, listLatestRun } from './worker-kind.ts';
@@ -36,7 +36,7 @@ export function planReleaseCheck(view: FleetView, hosts: Hosts): CheckGate {
   }
   const check = advance(view, hosts);
   if (check === undefined) {
-    const problem = 'check-release needs an undrained host of this fleet with an agent of version 1.3 or later';
+    const problem = 'check-release needs an undrained host of this fleet';
     return { state: { ...rest, problem }, isOpen: false };
   }
   const reason = describeRefusal(check);
@@ -58,12 +58,10 @@ function advance({ name, record, state }: FleetView, { agents, capacities }: Hos
   const own = state.check?.revision === revision ? state.check : undefined;
   if (own !== undefined && own.outcome !== 'running') return own;
   const agent = own && agents.get(own.host);
-  if (own !== undefined && agent !== undefined && supportsReleases(agent)) {
+  if (own !== undefined && agent !== undefined) {
     const result = agent.checks?.find((one) => one.fleet === name && one.revision === revision);
     return result === undefined ? own : { ...own, outcome: result.outcome, lines: result.lines };
   }
-  const [place] = capacities
-    .filter((capacity) => supportsReleases(capacity.agent) && fits(spec, capacity.agent))
-    .toSorted((a, b) => a.workers - b.workers);
+  const [place] = capacities.filter((capacity) => fits(spec, capacity.agent)).toSorted((a, b) => a.workers - b.workers);
   return place && { revision, host: place.agent.host, outcome: 'running' };
 }

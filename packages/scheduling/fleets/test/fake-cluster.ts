@@ -1,5 +1,4 @@
 import {
-  AGENT_FEATURES,
   type AgentRecord,
   type AttemptSummary,
   type CheckOutcome,
@@ -68,7 +67,6 @@ export class FakeCluster {
   /** Workers with an at-most-once task. They do not exit while they are in this set. */
   readonly once = new Set<string>();
   /** Hosts with an agent of version 1.2. */
-  readonly oldAgents = new Set<string>();
   /** By release: the attempts of each of its workers, their handlers, and the result of its check. */
   readonly attempts = new Map<string, AttemptSummary>();
   readonly handlers = new Map<string, readonly string[]>();
@@ -186,8 +184,13 @@ export class FakeCluster {
         const attempts = this.attempts.get(worker.release);
         return { ...worker, ...(attempts && { attempts }) };
       });
-      const current = !this.oldAgents.has(host) && { features: AGENT_FEATURES, checks: this.#checks(host) };
-      agents.set(host, { ...own, ...current, memoryMb, resources: this.resources.get(host) ?? {}, workers: reported });
+      agents.set(host, {
+        ...own,
+        checks: this.#checks(host),
+        memoryMb,
+        resources: this.resources.get(host) ?? {},
+        workers: reported,
+      });
     }
     const alive = new Map(this.workers().map(({ name, release }) => [name, release]));
     const workload: Workload = {

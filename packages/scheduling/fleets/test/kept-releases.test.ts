@@ -120,15 +120,6 @@ test.each<[string, Partial<FleetSpec>, RegExp]>([
   expect(cluster.stateOf('f').kept).toMatchObject([{ release: 'v1', problem: expect.stringMatching(problem) }]);
 });
 
-test('old agents get no kept workers', () => {
-  const cluster = new FakeCluster(hosts);
-  for (const host of hosts) cluster.oldAgents.add(host);
-  expect(keeping({}, cluster).stateOf('f')).toMatchObject({ good: 2, problem: expect.stringMatching(/version 1.3/) });
-  cluster.oldAgents.delete('h3');
-  cluster.settle();
-  expect(listKept(cluster)).toMatchObject([{ host: 'h3' }]);
-});
-
 test('a release is not kept if the files on the hosts are those of its successor', () => {
   const cluster = new FakeCluster(hosts);
   const { release: _, ...spec } = fleetSpec();

@@ -53,11 +53,3 @@ test.each([{ skipsCheck: true }, { isRollback: true }] as const)('%j overrides t
   cluster.settle();
   expect(cluster.stateOf('f')).toEqual({ good: 4 });
 });
-
-test('a rollout waits for an agent that can run its check', () => {
-  const cluster = checking();
-  cluster.oldAgents.add('h1').add('h2');
-  cluster.settle();
-  expect(cluster.stateOf('f').problem).toMatch(/version 1.3/);
-  expect(listReleases(cluster)).toEqual(['v1', 'v1']);
-});

@@ -28,29 +28,6 @@ const signal = (tree: FakeTree, name: string) => tree.created(`${tree.layout.sig
 const finish = (tree: FakeTree, taskId: TaskId) => tree.created(tree.layout.status(taskId));
 const WOKEN = { w: [parent] };
 
-test('a parent with a record goes to a worker of version 1.2 only while no later one accepts it', () => {
-  const tree = new FakeTree();
-  const plan = () => tree.state.plan(limits, 0).decisions.map(({ workerId, record }) => [workerId, record]);
-  const current = { slots: 1, features: ['families'] };
-  tree.worker('new', current);
-  tree.submit(first);
-  tree.plan(0);
-  tree.assign(first, 'new');
-  tree.worker('old');
-  for (const taskId of [parent, second]) tree.created(tree.layout.linksOf(taskId));
-  tree.submit(parent, { repeat: 'once' });
-  tree.read();
-  expect(plan()).toEqual([]);
-  tree.worker('new', { ...current, phase: 'draining' });
-  expect(plan()).toEqual([['old', 'ignored']]);
-  tree.worker('new', current);
-  tree.submit(second, { repeat: 'once' });
-  tree.read();
-  expect(plan()).toEqual([]);
-  tree.finish(first, 'new');
-  expect(plan()).toEqual([['new', undefined]]);
-});
-
 test.each<[string, WakeConditions, (tree: FakeTree) => void, number]>([
   ['the end of its sleep', { until: 5_500 }, () => {}, 5_500],
   ['its signal', { signals: ['approve'] }, (tree) => signal(tree, 'approve'), 5_000],

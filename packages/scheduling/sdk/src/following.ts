@@ -31,7 +31,6 @@ export {
   readQueuePauses,
 } from './query/limits.ts';
 export { MembershipReader } from './query/membership-reader.ts';
-export { warnAboutOldMasters } from './query/old-masters.ts';
 export { explainStranded } from './query/releases.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';

@@ -45,7 +45,7 @@ export type {
   BulkRetryOptions,
   Tasks,
 } from './admin/tasks.ts';
-export type { ChangedWeight, TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
+export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
@@ -66,7 +66,7 @@ export type { ReleaseSummary } from './query/releases.ts';
 export type { SlotShare } from './query/slot-shares.ts';
 export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
 export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';
-export type { RateLimit, SetRateLimit } from './rates/rate-settings.ts';
+export type { RateLimit } from './rates/rate-settings.ts';
 export type { RateOptions, RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
 export * from './reeve.ts';
 export * from './reeve-error.ts';

@@ -11,7 +11,6 @@ let reeve: Reeve;
 beforeAll(async () => {
   stage = await Stage.open();
   reeve = await stage.reeve();
-  // Its record lists no features, like that of an earlier release. It has only the handler "resize".
   await stage.addWorker('w');
 });
 
@@ -46,16 +45,6 @@ describe('sendSignal() to the root of nested workflows', () => {
     const run = await submit();
     await run.sendSignal('approve');
     expect((await readBlobReferences(stage.client, stage.layout, [run.taskId])).get(run.taskId)).toBe('unreadable');
-  });
-
-  test('is refused while a master of an earlier release runs', async () => {
-    const other = await Stage.open();
-    await other.reeve().then(async ({ workflows }) => {
-      const run = await workflows.submit('outer', { steps: { review: { task: inner }, own: { signal: 'own' } } });
-      await other.addPrimary('old');
-      await expect(run.sendSignal('approve')).rejects.toMatchObject({ code: 'invalid_argument' });
-      expect(await run.sendSignal('own')).toEqual({ duplicate: false });
-    });
   });
 });
 
@@ -156,15 +145,7 @@ describe('sendSignal() with wait', () => {
     expect(await answer()).toBe('sent');
   });
 
-  test('refuses a signal that the wait does not accept, and one that an old worker could overlook', async () => {
+  test('refuses a signal that the wait does not accept', async () => {
     expect(await (await beginWait()).answer('maybe')).toBe('invalid_argument');
-    expect(await (await beginWait(WAIT, 'resize')).answer()).toBe('invalid_argument');
-  });
-
-  test('stores nothing that a worker of an earlier release takes for a signal', async () => {
-    const { task, answer } = await beginWait();
-    await answer();
-    const children = await stage.client.getChildren(stage.layout.signalsOf(task.taskId));
-    expect(children.map((child) => child.indexOf('~'))).toEqual([0, 0]);
   });
 });

@@ -10,14 +10,13 @@ import {
   PrimaryStore,
   RetryStore,
   readFamilyTask,
-  readStoredRecord,
   TaskChangesStore,
   UniqueStore,
   type UniqueTask,
   writeMulti,
 } from '@reeve/task-store';
 import { toComparable, toCopy } from '@reeve/task-store/copied-records';
-import { DeletionStore, reopenRecords } from '@reeve/task-store/families';
+import { DeletionStore } from '@reeve/task-store/families';
 import {
   bucketOf,
   encodeFamilyRequest,
@@ -29,7 +28,7 @@ import {
 } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import { getSession, TaskDeleter } from '../src/changing.ts';
-import { ChildTasks, childId, type StepPlacement } from '../src/children/child-tasks.ts';
+import { ChildTasks, type StepPlacement } from '../src/children/child-tasks.ts';
 import type { ChildRequest } from '../src/in-handler.ts';
 import { newTaskId, type Reeve, type RetryOptions, type SubmitOptions } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -52,10 +51,10 @@ beforeAll(async () => {
   await takeOver();
 });
 
-async function takeOver(features = ['families']) {
+async function takeOver() {
   const { client, layout } = stage;
   terms += 1;
-  const record = { masterId: 'test', host: 'box', pid: 8, since: terms, features };
+  const record = { masterId: 'test', host: 'box', pid: 8, since: terms };
   const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath: layout.masters });
   primary = new RetryStore({ ...toTarget(), store, now: Date.now, onSkipped: () => {} });
 }
@@ -181,7 +180,7 @@ test.each([false, true])(
 describe('with a master', () => {
   const path = '/reeve/masters/candidate';
   beforeEach(async () => {
-    const record = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1, features: ['families'] });
+    const record = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1 });
     await stage.client.create(path, record);
   });
   afterEach(() => stage.client.delete(path).catch(ignoreCodes('no_node')));
@@ -610,119 +609,6 @@ test('a step that joins a unique task is recorded with both tasks, also after a 
   expect([...joiners.values()]).toEqual([[workflow]]);
 });
 
-describe('a record from before a rollback', () => {
-  /** Submits a child as a worker of version 1.2 does, without a link. */
-  async function addUnrecorded(parent: TaskId, add: () => Promise<TaskId>): Promise<TaskId> {
-    const folder = stage.layout.linksOf(parent);
-    const known = await stage.client.getChildren(folder);
-    await takeOver([]);
-    const child = await add();
-    for (const page of await stage.client.getChildren(folder))
-      if (!known.includes(page)) await stage.client.delete(`${folder}/${page}`);
-    await takeOver();
-    await takeOver();
-    return child;
-  }
-
-  test('gets the steps that a worker of version 1.2 has run, once', async () => {
-    const workflow = await addWorkflow();
-    const a = await submitStep(workflow, 'a');
-    const b = await addUnrecorded(workflow, () => submitStep(workflow, 'b'));
-    await stage.finish([a, b]);
-    await stage.finish([workflow], FAILED);
-    expect((await reeve.workflows.get(workflow)).steps).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded' }]);
-    await retry(workflow);
-    await ask(workflow, { do: 'open_record' }, 1);
-    await takeOver();
-    const task = await readFamilyTask(toTarget(), workflow);
-    expect(await readStoredRecord(toTarget(), task as NonNullable<typeof task>)).toMatchObject({
-      entries: [{ taskId: a }, { taskId: b }],
-      isComplete: true,
-    });
-  });
-
-  test('is incomplete once the primary has given its task to a worker of version 1.2', async () => {
-    const workflow = await addWorkflow();
-    const a = await submitStep(workflow, 'a');
-    await reopenRecords({ ...toTarget(), store: { write: (batch) => writeMulti(stage.client, batch) } }, [workflow]);
-    const task = await readFamilyTask(toTarget(), workflow);
-    expect(await readStoredRecord(toTarget(), task as NonNullable<typeof task>)).toMatchObject({
-      entries: [{ taskId: a }],
-      isComplete: false,
-    });
-  });
-
-  test('starts a step over by deleting its task, if a worker of version 1.2 may run the workflow', async () => {
-    const workflow = await addWorkflow();
-    const a = await submitStep(workflow, 'a');
-    await stage.finish([a, workflow]);
-    await stage.addWorker('old');
-    const path = stage.layout.worker('old');
-    const record = JSON.parse(String((await stage.client.getData(path)).data));
-    await stage.client.setData(path, Buffer.from(JSON.stringify({ ...record, workflows: 'run' })));
-    await reeve.workflows.retry(workflow, { from: 'a' }).finally(() => stage.client.delete(path));
-    await expect(stateOf(a)).rejects.toMatchObject({ code: 'task_unknown' });
-    expect((await readEntries(workflow)).at(-1)).toEqual({ kind: 'reset', step: 'a', run: 1, hasDeletedTasks: true });
-  });
-
-  test('refuses to continue an earlier retry from a step, if a worker of version 1.2 may run the workflow', async () => {
-    const workflow = await addWorkflow();
-    await stage.finish([await submitStep(workflow, 'a'), workflow]);
-    await reeve.workflows.retry(workflow, { from: 'a' });
-    await stage.finish([workflow]);
-    await stage.addWorker('rolled-back');
-    const path = stage.layout.worker('rolled-back');
-    const record = JSON.parse(String((await stage.client.getData(path)).data));
-    await stage.client.setData(path, Buffer.from(JSON.stringify({ ...record, workflows: 'run' })));
-    const retried = reeve.workflows.retry(workflow).finally(() => stage.client.delete(path));
-    await expect(retried).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining('step "a"') });
-    await reeve.workflows.retry(workflow);
-  });
-
-  test.each(['may run', 'has run'])('starts no wait over that a worker of version 1.2 %s', async (how) => {
-    const steps = { a: job, wait: { after: 'a', signal: 'go' }, b: { ...job, after: 'wait' } };
-    const workflow = await addJournal((await reeve.workflows.submit('flow', { steps })).taskId);
-    const path = stage.layout.worker('older');
-    if (how === 'may run') {
-      await stage.finish([await submitStep(workflow, 'a')]);
-      await stage.addWorker('older');
-      const record = JSON.parse(String((await stage.client.getData(path)).data));
-      const offer = { ...record, workflows: 'run', features: ['durable'] };
-      await stage.client.setData(path, Buffer.from(JSON.stringify(offer)));
-    }
-    await stage.finish([workflow]);
-    await expect(reeve.workflows.retry(workflow, { from: 'wait' })).rejects.toMatchObject({ code: 'refused' });
-    const corrected = { steps: { ...steps, wait: { after: 'a', signal: 'other' } } };
-    await expect(reeve.workflows.retry(workflow, { workflow: corrected })).rejects.toMatchObject({ code: 'refused' });
-    expect(await stateOf(workflow)).toBe('succeeded');
-    await reeve.workflows.retry(workflow, { workflow: corrected, from: 'a' });
-    if (how === 'may run') await stage.client.delete(path);
-    expect(await stateOf(workflow)).toBe('waiting');
-  });
-
-  test('lets a retry reach the children and grandchildren with their own id', async () => {
-    const parent = await addDurable();
-    const child = await addJournal(await addChild(parent));
-    await addChild(child, {});
-    const own = [];
-    for (const above of [parent, child])
-      own.push(await addUnrecorded(above, () => addChild(above, FAILED, { id: newTaskId() })));
-    await stage.finish([child, parent], FAILED);
-    await retry(parent);
-    await prepare(child);
-    expect(await Promise.all(own.map(stateOf))).toEqual(['waiting', 'waiting']);
-  });
-
-  test('lets a retry reach the child that a worker of version 1.2 has submitted', async () => {
-    const parent = await addDurable();
-    await addChild(parent, {});
-    const child = await addUnrecorded(parent, () => addChild(parent, FAILED));
-    await stage.finish([parent], FAILED);
-    await retry(parent);
-    expect(await stateOf(child)).toBe('waiting');
-  });
-});
-
 describe('the retry of a workflow', () => {
   test('from a step, or with a corrected definition, deletes nothing', async () => {
     const workflow = await addWorkflow();
@@ -747,25 +633,6 @@ describe('the retry of a workflow', () => {
     await remove(child);
     await expect(reeve.workflows.retry(workflow)).rejects.toMatchObject({ code: 'task_not_resumable' });
     await reeve.workflows.retry(workflow, { from: 'a' });
-  });
-
-  test('of version 1.2 infers its record, and starts a step over by deleting its task', async () => {
-    const workflow = await addWorkflow();
-    const [a, b] = [await submitStep(workflow, 'a'), await submitStep(workflow, 'b')];
-    const folder = stage.layout.linksOf(workflow);
-    for (const page of await stage.client.getChildren(folder)) await stage.client.delete(`${folder}/${page}`);
-    await stage.client.delete(folder);
-    await stage.finish([a, b, workflow]);
-    expect(await readEntries(workflow)).toMatchObject([
-      { key: 'a', taskId: a, run: 0 },
-      { key: 'b', taskId: b, run: 0 },
-    ]);
-    await reeve.workflows.retry(workflow, { from: 'b' });
-    await ask(workflow, { do: 'open_record' }, 1);
-    expect(await readEntries(workflow)).toMatchObject([
-      { key: 'a', taskId: childId({ taskId: workflow, redriven: 0 }, { key: 'a' }) },
-    ]);
-    expect(await stage.client.getChildren(folder)).toHaveLength(1);
   });
 
   async function resume(workflow: TaskId, taskId: TaskId, task?: object) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { encodeSpec, offers, toRequirements, type WorkerRecord } from '@reeve/tasks';
+import type { WorkerRecord } from '@reeve/tasks';
 import { selectHosts } from '../src/children/broadcast-hosts.ts';
 import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
 import { listStepRequests } from '../src/workflows/workflow-request.ts';
@@ -20,18 +20,6 @@ describe('buildSpec() with shards or eachHost', () => {
     const { workflow } = (work.kind === 'handler' ? work.payload : {}) as { workflow: unknown };
     const [step] = await listStepRequests('shards:mail.send', workflow);
     expect(step?.request).toEqual({ handler: 'mail.send', payload: { $from: 'input' }, queue: 'q', ...ofTasks });
-  });
-
-  test('keeps the workflow and its shards from earlier releases', () => {
-    for (const spec of [
-      build({ shards: 2 }),
-      build({ eachHost: true }),
-      { ...build({}), shard: { index: 0, count: 2 } },
-    ]) {
-      expect(JSON.parse(String(encodeSpec(spec))).v).toBe(2);
-      expect(offers(worker({}), toRequirements(spec))).toBe(false);
-      expect(offers(worker({ features: ['shards'] }), toRequirements(spec))).toBe(true);
-    }
   });
 
   test('treats eachHost: false as a plain task', () => {

@@ -182,7 +182,7 @@ test.each<[TaskRequest, FindQuery]>([
 test("queues.get() waits for the primary's counts to include the latest submit", async () => {
   const { client, layout } = stage;
   await stage.addPrimary('m1');
-  const primary = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1_000, features: ['counts'] });
+  const primary = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1_000 });
   const { version: epoch } = await client.setData(layout.primary, primary);
   const encode = async (ready: number) =>
     encodeCounts({ epoch, zxid: await readChangeZxid(client, layout), queues: new Map([['big', { ready }]]) });

@@ -21,7 +21,6 @@ import {
   findValue,
   type HistoryGap,
   HistoryLayout,
-  hasFeature,
   isStartSignal,
   type Layout,
   type PrimaryRecord,
@@ -112,9 +111,7 @@ export class PrimaryStore {
     client: Coordination,
     { layout, record, candidatePath }: TakeOverOptions,
   ): Promise<PrimaryStore> {
-    const familiesSince = hasFeature(record, 'families')
-      ? (toFamiliesSince((await readAll(client, [layout.primary]))[0]) ?? record.since)
-      : 0;
+    const familiesSince = toFamiliesSince((await readAll(client, [layout.primary]))[0]) ?? 0;
     const data = encodePrimary(familiesSince === 0 ? record : { ...record, familiesSince });
     const results = await client.multi([
       { op: 'check', path: candidatePath },

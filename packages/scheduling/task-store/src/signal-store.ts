@@ -33,7 +33,6 @@ import type { FamilyTask } from './families/family-task.ts';
 import { addPlainFolders } from './initialise.ts';
 import { addBucket, listFolders, toChildren } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
-import { findSuitedWorker, OldProcesses } from './old-processes.ts';
 import { WaitFinder, type WaitTarget } from './open-waits.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
@@ -45,13 +44,11 @@ const CONFLICTS_MAX = 10 * SIGNALS_PENDING_MAX;
 
 const ANY_VERSION = -1;
 
-const oldProcessesByClient = new WeakMap<Coordination, OldProcesses>();
-
 /**
  * `duplicate`: a signal with this name and id was sent before. `full`: too many signals are pending. `audit_full`: too
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
- * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal. `oldProcess`: this master or
- * worker would overlook an answer. `accepted`: the steps of the workflow wait only for these other signals.
+ * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal.
+ * `accepted`: the steps of the workflow wait only for these other signals.
  * `steps_ended`: the steps that wait for this one are over.
  */
 export type SendResult =
@@ -63,8 +60,7 @@ export type SendResult =
   | 'fan_out'
   | 'steps_ended'
   | { readonly accepted: readonly string[] }
-  | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true }
-  | { readonly oldProcess: string };
+  | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true };
 
 /** The sender of a signal, for the audit log. */
 export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by' | 'address'>;
@@ -273,10 +269,7 @@ export class SignalStore {
     const target = found.open.find(({ wait }) => wait.name === to.wait);
     if (target !== undefined && to.startedAt !== undefined && target.wait.startedAt !== to.startedAt)
       return { open: [], isReopened: true };
-    if (target?.wait.signals.includes(name)) {
-      const oldProcess = await this.#findOldProcess(target.task.spec, options);
-      return oldProcess === undefined ? { target } : { oldProcess };
-    }
+    if (target?.wait.signals.includes(name)) return { target };
     const open = target ? [target] : ((await finder.find(taskId, { now }))?.open ?? []);
     // The wait may have opened between the two searches.
     const others = target ? open : open.filter(({ wait }) => wait.name !== to.wait);
@@ -298,10 +291,7 @@ export class SignalStore {
     if (ahead.length === 0) return 'steps_ended';
     if (!ahead.some(({ isNested }) => isNested)) return {};
     const [target] = open;
-    const oldProcess = await this.#findOldProcess(target?.task.spec ?? spec, options);
-    if (oldProcess === undefined) return target === undefined ? {} : { target };
-    const isForOwnStep = target ? target.task.taskId === taskId : ahead.some(({ isNested }) => !isNested);
-    return isForOwnStep ? {} : { oldProcess };
+    return target === undefined ? {} : { target };
   }
 
   #planAnswer(
@@ -321,17 +311,6 @@ export class SignalStore {
       { op: 'check', path: znode.path, version: znode.version },
       { op: 'create', path: `${path}/${toAnswerName(hashEntryName(znode.entry.name), signal.name)}`, data },
     ];
-  }
-
-  async #findOldProcess(spec: TaskSpec, options: RequestOptions | undefined): Promise<string | undefined> {
-    const old = oldProcessesByClient.get(this.#client) ?? new OldProcesses('answers');
-    oldProcessesByClient.set(this.#client, old);
-    const [hasMaster, workers] = await Promise.all([
-      old.hasMaster(this.#client, this.#layout, options),
-      old.readWorkers(this.#client, this.#layout, options),
-    ]);
-    const workerId = findSuitedWorker(workers, spec);
-    return hasMaster ? 'a master' : workerId && `worker ${workerId}`;
   }
 
   /** Returns false after a conflict. @param parts the first one writes the task's folder */
@@ -457,7 +436,7 @@ export class SignalStore {
 }
 
 function isRefusal(route: Route | SendResult): route is SendResult {
-  return typeof route === 'string' || 'open' in route || 'accepted' in route || 'oldProcess' in route;
+  return typeof route === 'string' || 'open' in route || 'accepted' in route;
 }
 
 /** @param version undefined if the folder is missing */

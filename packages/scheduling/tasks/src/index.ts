@@ -57,7 +57,6 @@ export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
 export * from './records/counts.ts';
-export * from './records/features.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';

@@ -96,7 +96,7 @@ describe('record codec', () => {
 
   test('writes the version and omits defaults', () => {
     expect(JSON.parse(encodeSpec(specOf({ submittedAt: 3 })).toString())).toEqual({
-      v: 1,
+      v: 4,
       work: { kind: 'handler', handler: 'echo', payload: null },
       submittedAt: 3,
     });
@@ -115,7 +115,7 @@ describe('invalid records', () => {
     ['100,000 levels', Buffer.from('['.repeat(100_000)), 'record_invalid', 'it has more than 3000 levels'],
     ['a list', bytes([1]), 'record_invalid', 'it is not a JSON object'],
     ['no version', bytes({ work: {} }), 'record_invalid', 'its version is undefined'],
-    ['a later version', bytes({ v: 4 }), 'record_newer', 'it has version 4, and this release supports 3'],
+    ['a later version', bytes({ v: 5 }), 'record_newer', 'it has version 5, and this release supports 4'],
     ['a missing field', bytes({ v: 1, submittedAt: 1 }), 'record_invalid', /^work: /],
     ['a field of another type', bytes({ ...raw(), priority: 'high' }), 'record_invalid', /^priority: /],
     ['a priority out of range', bytes({ ...raw(), priority: 1001 }), 'record_invalid', /^priority: /],
@@ -191,10 +191,4 @@ test('decodeHistoryRecord() reads both kinds of erasure', () => {
 test('decodeProgress() keeps the report of each task', () => {
   const tasks = { [idOf(1)]: { fraction: 0.5, note: 'half', at: 7 } };
   expect(decodeProgress(bytes({ v: 1, tasks }))).toEqual({ tasks });
-});
-
-test('encodeSpec() gives a payload in a blob version 3, so that an earlier release does not run the task without it', () => {
-  const payloadBlob = { id: idOf(1), bytes: 1_000_000, sha256: '0'.repeat(64), preview: '"x' };
-  const spec = specOf({ work: { kind: 'handler', handler: 'echo', payload: null, payloadBlob } });
-  expect(JSON.parse(encodeSpec(spec).toString())).toMatchObject({ v: 3 });
 });

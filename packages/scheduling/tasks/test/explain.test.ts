@@ -56,12 +56,6 @@ describe('explainWaiting()', () => {
       'step "ask" and 1 more wait: customer:42 is limited to 2 at a time: 2 running',
     ],
     ['no_worker', { ...suspended({ steps: [ASK] }), stepLimits: { fullKey: fullOf(2) } }, [], 'no worker is running'],
-    [
-      'primary_outdated',
-      { ...suspended({ steps: [ASK] }), primary: { features: ['durable'] } },
-      [idle],
-      'step "ask" has keys, and the primary master runs an earlier release, which admits no such step; upgrade the masters',
-    ],
     ['awaiting_signal', suspended({ signals: ['yes'] }), [idle], 'awaiting signal yes'],
     [
       'awaiting_signal',
@@ -187,7 +181,7 @@ describe('explainWaiting()', () => {
     [
       'change_not_deployed',
       { ...suspended({ until: NOW, missingChange: 'tax' }), isWoken: true },
-      [{ ...idle, record: { ...idle.record, features: ['durable'] } }],
+      [{ ...idle, record: { ...idle.record, hasDurableFallback: true } }],
       LACKS_TAX,
     ],
     ['awaiting_children', suspended({ allOf: [idOf(1)] }), [idle], `awaiting child task ${idOf(1)}`],
@@ -223,13 +217,6 @@ describe('explainWaiting()', () => {
   ])('weighs a rate limit against %s', (...[, nextAt, different, worker, code]) => {
     const throttle = { kind: 'queue', name: 'default', nextAt } as const;
     expect(explainWaiting({ ...plain, ...different, throttle }, [worker], NOW).code).toBe(code);
-  });
-
-  test('counts old workers for a parent with a record only if there is no new one', () => {
-    const current = { record: workerOf({ slots: 1, features: ['families'] }), assigned: 1 };
-    const explain = (...workers: BusyWorker[]) => explainWaiting({ ...plain, hasLinks: true }, workers, NOW);
-    expect(explain(idle).code).toBe('next_in_line');
-    expect(explain(idle, current).code).toBe('slots_busy');
   });
 
   test('blames resources only if no worker with a free slot has them', () => {

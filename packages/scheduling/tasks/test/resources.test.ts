@@ -106,11 +106,4 @@ describe('explainWaiting() for a task with needs', () => {
       message: expect.stringContaining(words),
     });
   });
-
-  test('blames a primary that skips the task', () => {
-    const codes = [specOf({ needs: { cpu: 1 } }), specOf({})].map(
-      (spec) => explainWaiting({ spec, primary: {} }, workers, 0).code,
-    );
-    expect(codes).toEqual(['primary_outdated', 'next_in_line']);
-  });
 });

@@ -1,13 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import {
-  containsMask,
-  findPathProblem,
-  MASK,
-  maskValue,
-  SensitiveHandlers,
-  SPEC_DEFAULTS,
-  toRequirements,
-} from '../src/index.ts';
+import { containsMask, findPathProblem, MASK, maskValue, SensitiveHandlers } from '../src/index.ts';
 
 const mask = (value: unknown, ...paths: string[]) =>
   maskValue(
@@ -122,13 +114,12 @@ describe('SensitiveHandlers.findMasks()', () => {
     });
   });
 
-  test('honours the paths of a step, which keep the workflow from workers of earlier releases', () => {
+  test('honours the paths of a step', () => {
     const work = toWork('workflow:w', {
       workflow: { steps: { a: { task: { ...charge({ pin: 1 }), sensitive: ['pin'] } } } },
     });
     expect(new SensitiveHandlers().findMasks({ work })?.payload).toEqual([
       ['workflow', 'steps', 'a', 'task', 'payload', 'pin'],
     ]);
-    expect(toRequirements({ ...SPEC_DEFAULTS, work, submittedAt: 0 }).feature).toBe('sensitive');
   });
 });

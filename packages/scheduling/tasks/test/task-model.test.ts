@@ -12,9 +12,7 @@ import {
   encodeEnd,
   FIRST_ATTEMPT,
   findCanceller,
-  hasOrderedSteps,
-  hasUndoSteps,
-  hasWaitSteps,
+  hasSensitiveSteps,
   hasYielded,
   Layout,
   NOT_STARTED,
@@ -121,18 +119,14 @@ test('toNextAssignment() omits a count of zero, which would keep the assignment 
   expect(toNextAssignment(NOT_STARTED, 'repeatable')).toEqual(FIRST_ATTEMPT);
 });
 
-test.each([
-  [hasWaitSteps, { sleep: '1s' }],
-  [hasWaitSteps, { signal: 'approve' }],
-  [hasOrderedSteps, { task: { handler: 'echo', keepOrder: true } }],
-  [hasUndoSteps, { task: { handler: 'echo' }, undoes: 'plain' }],
-])('%p finds the step %j at any depth of a workflow', (has, step) => {
+test('hasSensitiveSteps() finds a step at any depth of a workflow', () => {
+  const step = { task: { handler: 'echo', sensitive: ['pin'] } };
   const plain = { task: { handler: 'echo' } };
   const workflowOf = (steps: unknown) => ({ handler: 'workflow:run', payload: { workflow: { steps } } });
   const found = workflowOf({ plain, step });
-  expect([found, workflowOf({ plain, nested: { task: found } })].map(has)).toEqual([true, true]);
+  expect([found, workflowOf({ plain, nested: { task: found } })].map(hasSensitiveSteps)).toEqual([true, true]);
   const others = [workflowOf({ plain }), workflowOf(null), workflowOf('text'), { ...found, handler: 'echo' }];
-  expect(others.filter(has)).toEqual([]);
+  expect(others.filter(hasSensitiveSteps)).toEqual([]);
 });
 
 test.each<[string, Partial<TaskSpec>, boolean]>([

@@ -1,5 +1,4 @@
 import { describe, expect, test } from '@jest/globals';
-import { type TaskSpec, toRequirements } from '@reeve/tasks';
 import {
   buildTask,
   type Condition,
@@ -246,13 +245,3 @@ function exclusive(left: Condition, right: Condition): Steps {
   const branches = { c: { when: left, task }, d: { when: right, task }, e: { after: 'c', task } };
   return { ...branches, join: { after: 'e', ...reading(from('d')) } };
 }
-
-test('only a worker with the feature gets a workflow of version 3, at any depth', () => {
-  const call = (workflow: object) => ({ handler: 'workflow:w', payload: { workflow } });
-  const findFeature = (workflow: object) =>
-    toRequirements({ work: { kind: 'handler', ...call(workflow) } } as TaskSpec).feature;
-  const steps = { a: { task } };
-  const outer = { steps: { inner: { task: call({ version: 3, steps }) } } };
-  const features = [{ version: 2, steps }, { version: 3, steps }, checkWorkflow(outer)].map(findFeature);
-  expect(features).toEqual([undefined, 'branching', 'branching']);
-});

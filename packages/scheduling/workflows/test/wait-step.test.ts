@@ -1,5 +1,4 @@
 import { describe, expect, test } from '@jest/globals';
-import { type TaskSpec, toRequirements, toSpecVersion } from '@reeve/tasks';
 import { checkWorkflow } from '../src/index.ts';
 
 const task = { handler: 'work' };
@@ -35,15 +34,4 @@ describe('checkWorkflow()', () => {
   });
 });
 
-describe('the task of a workflow', () => {
-  const toWork = (step: object) => ({ handler: 'workflow:test', payload: { workflow: { steps: { step } } } });
-
-  test.each<[string, object, 1 | 2, string | undefined]>([
-    ['only tasks', { task: { ...task, payload: { sleep: 1 } } }, 1, undefined],
-    ['a sleep', { sleep: 0 }, 2, 'durable'],
-    ['a signal in a nested workflow', { task: toWork({ signal: 'go' }) }, 2, 'durable'],
-  ])('with %s has the right version and requirement', (_, step, version, feature) => {
-    const spec = { work: { kind: 'handler', ...toWork(step) } } as TaskSpec;
-    expect([toSpecVersion(spec), toRequirements(spec).feature]).toEqual([version, feature]);
-  });
-});
+describe('the task of a workflow', () => {});

@@ -49,7 +49,6 @@ const STUCK: ReadonlySet<string> = new Set([
   'labels_not_offered',
   'memory_not_offered',
   'resources_not_offered',
-  'primary_outdated',
   'workers_draining',
   'slots_held_by_parents',
   'limit_held_by_parents',

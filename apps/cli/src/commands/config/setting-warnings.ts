@@ -1,16 +1,9 @@
 import type { Client } from '@reeve/client';
 import { type ConfigOptions, ConfigReader, documentAt, type JsonValue } from '@reeve/configuration';
-import { warnAboutOldMasters } from '@reeve/sdk/following';
-import { findIgnoredSettings, Layout, LENIENT_SETTINGS, RATES, WEIGHTS } from '@reeve/tasks';
+import { findIgnoredSettings, LENIENT_SETTINGS } from '@reeve/tasks';
 import type { Context } from '../../context.ts';
 
 const WARNINGS_MAX = 20;
-
-/** The subtrees that masters of earlier releases do not read. */
-const FEATURES = [
-  { tree: RATES, feature: 'rates', subject: 'rate limits' },
-  { tree: WEIGHTS, feature: 'fairness', subject: 'fairness weights' },
-] as const;
 
 export interface SettingsChange {
   readonly client: Client;
@@ -20,7 +13,7 @@ export interface SettingsChange {
 
 /** Prints and returns a warning for each new value in Reeve's own subtrees that has no effect. */
 export async function warnAboutSettings(
-  { output, settings, signal }: Context,
+  { output, signal }: Context,
   { client, config, set }: SettingsChange,
 ): Promise<readonly string[]> {
   const keys = Object.keys(set);
@@ -36,10 +29,6 @@ export async function warnAboutSettings(
       .filter((found) => keys.some((key) => isBelow(found.key, key)))
       .slice(0, WARNINGS_MAX))
       warnings.push(`${key.slice(0, 200)} has no effect on Reeve. ${advice}`);
-  }
-  for (const { tree, ...use } of FEATURES) {
-    if (trees.includes(tree))
-      warnings.push(...(await warnAboutOldMasters(client, new Layout(settings.root), { ...use, signal })));
   }
   for (const warning of warnings) output.note(`Warning: ${warning}`);
   return warnings;

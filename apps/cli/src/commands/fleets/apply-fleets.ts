@@ -4,7 +4,6 @@ import {
   fits,
   isSwitchedOff,
   latestRevision,
-  supportsReleases,
   withRevision,
   workerKind,
 } from '@reeve/fleets';
@@ -85,7 +84,6 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
     const before = await store.fleet(name);
     change = describeChange(before, spec) ?? describeRepeat(before, raw);
     if (change === undefined) return 'written';
-    await requireSupport(store, { name, spec }, raw);
     if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return 'written';
@@ -151,31 +149,6 @@ function requireCompatibleHosts(
   const advice = `Upgrade these hosts, select others with "hosts" in the fleet file, or correct the release's package.json.`;
   const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
   throw new CliError(facts, `Some hosts cannot run the release of fleet ${name}:\n${unfit.join('\n')}`);
-}
-
-/** Refuses the settings that the masters or agents would ignore. @throws CliError `refused` */
-async function requireSupport(
-  store: FleetStore,
-  { name, spec }: Pick<PackedFleet, 'name' | 'spec'>,
-  { skipCheck }: RawApply,
-): Promise<void> {
-  const checks = spec.roll.checkRelease && !skipCheck;
-  const [setting] = [
-    checks && 'roll.checkRelease',
-    spec.pinned && 'pinned',
-    spec.roll.watchMs !== undefined && 'roll.watchMs',
-  ].filter(Boolean);
-  if (setting === undefined) return;
-  const refuse = (processes: string) =>
-    new CliError(
-      { code: 'refused', exitCode: EXIT_CODES.refused, advice: `Upgrade the ${processes}, or remove the setting.` },
-      `Fleet ${name} sets "${setting}", which requires ${processes} of version 1.3 or later`,
-    );
-  if (await store.hasOldMaster()) throw refuse('masters');
-  const agents = (await store.hosts()).flatMap(({ agent }) =>
-    agent !== undefined && fits(spec, agent) ? [agent] : [],
-  );
-  if (agents.length > 0 && !agents.some(supportsReleases)) throw refuse('agents');
 }
 
 interface Change {

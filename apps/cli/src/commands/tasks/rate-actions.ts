@@ -18,11 +18,11 @@ interface RateUpdate extends RawRate {
   readonly target: RateTarget;
 }
 
-/** Applies `--rate` and `--burst` to one target, and prints any warnings. `--burst` alone keeps the current rate. */
+/** Applies `--rate` and `--burst` to one target. `--burst` alone keeps the current rate. */
 export async function updateRate(
-  { output, signal }: Context,
+  { signal }: Context,
   { client, layout, target, rate, burst }: RateUpdate,
-): Promise<RateFields & { readonly warnings?: readonly string[] }> {
+): Promise<RateFields> {
   if (rate === undefined && burst === undefined) return {};
   const change = { target, by: localIdentity(), signal };
   if (rate === 'none') {
@@ -37,9 +37,8 @@ export async function updateRate(
       'Example: --rate 10/s --burst 1.',
     );
   const wanted = { ...base, burst: burst ?? base.burst };
-  const { warnings } = await setRateLimit(client, layout, { ...change, rate: wanted });
-  for (const warning of warnings) output.note(`Warning: ${warning}`);
-  return { ...toRateFields(wanted), ...(warnings.length > 0 && { warnings }) };
+  await setRateLimit(client, layout, { ...change, rate: wanted });
+  return toRateFields(wanted);
 }
 
 export function toRateFields(rate: Rate | undefined): RateFields {

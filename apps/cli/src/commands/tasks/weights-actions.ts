@@ -42,10 +42,7 @@ export async function setWeight(context: Context, fairnessKey: string, text: str
   const weight = Number(text);
   if (!/^(?:\d*\.)?\d+$/.test(text) || !isWeight(weight))
     throw usageError(`Invalid weight ${JSON.stringify(text.slice(0, 200))}`, `Use ${WEIGHT_RULE}.`);
-  const { warnings } = await withReeve(context, (reeve) =>
-    reeve.weights.set(fairnessKey, weight, { by: localIdentity(), signal }),
-  );
-  for (const warning of warnings) output.note(`Warning: ${warning}`);
+  await withReeve(context, (reeve) => reeve.weights.set(fairnessKey, weight, { by: localIdentity(), signal }));
   await output.show({ fairnessKey, weight }, () => `${fairnessKey}  weight ${weight}`);
   return EXIT_CODES.ok;
 }

@@ -132,11 +132,11 @@ function WeightDialog({ given, weights, onClose }: DialogProps) {
   const key = typedKey.trim();
   const save = async () => {
     const [path, before] = [`/weights/${encodeURIComponent(key)}`, weights.get(key) ?? false];
-    const { weight, warnings = [] } = await patch<Weight & { readonly warnings?: readonly string[] }>(path, {
+    const { weight } = await patch<Weight>(path, {
       weight: text === '' ? false : Number(text),
     });
     lastChange.set({
-      text: [`Weight of ${key} set to ${weight}.`, ...warnings].join(' '),
+      text: `Weight of ${key} set to ${weight}.`,
       undo: () => patch(path, { weight: before }),
     });
     onClose();

@@ -55,9 +55,7 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
         .optional()
         .meta({ description: "How many may start at once. Default: one second's worth." }),
     }),
-    response: rateLimit.extend({
-      warnings: z.array(z.string()).meta({ description: 'Reasons why it may not be enforced, such as old masters.' }),
-    }),
+    response: rateLimit,
     about: ({ params, body }) => ({ ...params, ...body }),
     run: async ({ state, caller, params, body, signal }) => {
       const change = {

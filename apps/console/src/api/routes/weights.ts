@@ -43,16 +43,14 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
         .union([z.number().min(WEIGHT_MIN, RULE).max(WEIGHT_MAX, RULE), z.literal(false)], RULE)
         .meta({ description: 'The weight of the fairness key. false restores the default of 1.' }),
     }),
-    response: tenantWeight
-      .extend({ warnings: z.array(z.string()).describe('Reasons why the weight may have no effect.') })
-      .meta({ id: 'ChangedWeight' }),
+    response: tenantWeight,
     about: ({ params: { name }, body }) => ({ fairnessKey: name, ...body }),
     run: async ({ state, caller, params: { name: fairnessKey = '' }, body: { weight }, signal }) => {
       const options = { by: formatAuthor(caller), signal };
       const changed = weight === false ? undefined : await state.reeve.weights.set(fairnessKey, weight, options);
       if (changed === undefined) await state.reeve.weights.remove(fairnessKey, options);
       state.shared.forget('weights');
-      return changed ?? { fairnessKey, weight: 1, warnings: [] };
+      return changed ?? { fairnessKey, weight: 1 };
     },
   }),
   route({

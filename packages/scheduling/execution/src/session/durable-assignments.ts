@@ -69,7 +69,7 @@ export class DurableAssignments {
     this.#options = options;
     setMaxListeners(0, this.#over.signal);
     this.#waiter = new WakeWaiter(options);
-    this.#gate = new SuspensionGate({ ...options, waiter: this.#waiter });
+    this.#gate = new SuspensionGate(options);
   }
 
   /** Whether the assignment has begun to run, and so may have consumed the signal that woke it. */
@@ -202,15 +202,13 @@ export class DurableAssignments {
     const task = this.#tasks.get(active);
     if (task === undefined) return undefined;
     const { cancellation, server } = task;
-    // A record that claims keys which no master enforces would let an older debounced payload run after a newer one.
-    const keepsKeys = this.#gate.masters.had('kept_keys') || (result.kind === 'failed' && result.wake !== undefined);
     const failure = server?.undo.finalFailure;
     const step = failure === undefined ? server?.incompleteCleanUpStep : failure.incompleteStep;
     const hasFailedFirst = failure?.isCancelled === false;
     const mustCleanUp =
       cancellation !== undefined && cancellation.force !== true && !isWorkflow(active) && !hasFailedFirst;
     return {
-      durable: keepsKeys ? toKind(active) : undefined,
+      durable: toKind(active),
       isCleaningUp: isCleaningUp(task),
       cleanUp: mustCleanUp ? { step } : undefined,
       restart: server?.restart,
@@ -230,7 +228,7 @@ export class DurableAssignments {
     return pool.handlers?.isDurable(attemptSpec) === true && pool.wasDelivered?.(attemptSpec) !== true;
   }
 
-  /** Requeues the tasks whose suspension an old master holds up. */
+  /** Requeues the tasks whose suspension is still being checked. */
   drain(): void {
     this.#isDraining = true;
     for (const [active, { suspending }] of this.#tasks) {
@@ -288,8 +286,6 @@ export class DurableAssignments {
   #createServer(active: ActiveAssignment, task: DurableTask): DurableServer {
     const { client, layout, workerId, clock, logger } = this.#options;
     const { taskId, submittedAt, retry: policy, attemptSpec } = active;
-    // The answer is cached by the time that the attempt ends.
-    this.#gate.masters.read().catch(() => {});
     const store = new JournalStore(client, layout, {
       taskId,
       workerId,
@@ -307,7 +303,7 @@ export class DurableAssignments {
       values: new JournalValues(this.#options.blobs, taskId),
       holdsSlot: !isWorkflow(active),
       restarts: attemptSpec?.restarts,
-      prepareRestart: (next) => prepareRestart({ ...this.#options, masters: this.#gate.masters }, active, next),
+      prepareRestart: (next) => prepareRestart(this.#options, active, next),
       waiter: this.#waiter,
       onRunningSteps: (steps) => this.#options.progress.updateSteps(taskId, steps),
       toPermitOptions: () => ({

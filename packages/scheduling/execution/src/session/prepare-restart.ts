@@ -4,13 +4,11 @@ import { addBucket, type BlobClient, isFinalBlobError } from '@reeve/task-store'
 import { type Layout, RESTART_INLINE_BYTES_MAX, type RestartRequest } from '@reeve/tasks';
 import type { DurableAnswer } from '../durable-rpc/durable-messages.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
-import type { MasterSupport } from './master-support.ts';
 
 interface RestartServices {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly blobs: BlobClient;
-  readonly masters: MasterSupport;
 }
 
 type Refused = Extract<DurableAnswer, { kind: 'refused' }>;
@@ -19,12 +17,10 @@ type Refused = Extract<DurableAnswer, { kind: 'refused' }>;
  * Builds the request that ends a run, and does all that could otherwise fail its write. Rejects only if another try may succeed.
  */
 export async function prepareRestart(
-  { client, layout, blobs, masters }: RestartServices,
+  { client, layout, blobs }: RestartServices,
   { taskId, attemptSpec }: ActiveAssignment,
   { payload, signal }: { readonly payload: unknown; readonly signal: AbortSignal },
 ): Promise<RestartRequest | Refused> {
-  if (!(await masters.read()).includes('restarts'))
-    return refuse('restart_refused', 'That requires masters of version 1.3. Upgrade them all, then retry the task.');
   const request = { do: 'restart', run: attemptSpec?.redriven ?? 0, count: (attemptSpec?.restarts ?? 0) + 1 } as const;
   try {
     await addBucket(client, layout.requests, taskId);

@@ -1,10 +1,8 @@
-import type { Logger } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { WaitChecker } from '@reeve/task-store';
 import {
   type DurableKind,
-  type Feature,
   isSerialKey,
   type KeyDeadlock,
   type Layout,
@@ -12,15 +10,11 @@ import {
   toAncestorDeadlock,
   type WakeConditions,
 } from '@reeve/tasks';
-import type { WakeWaiter } from '../durable-rpc/wake-waiter.ts';
 import { retryBackoff } from '../retry-backoff.ts';
-import { MasterSupport } from './master-support.ts';
 
 export interface SuspensionGateOptions {
   readonly client: Coordination;
   readonly layout: Layout;
-  readonly waiter: WakeWaiter;
-  readonly logger: Logger;
 }
 
 /** A suspension that is about to be recorded. */
@@ -39,45 +33,28 @@ export type Verdict =
   | { readonly kind: 'resume' }
   | ({ readonly kind: 'deadlock' } & KeyDeadlock);
 
-/** Checks that a suspension will end, and that every master can enforce it, before it is recorded. */
+/** Checks that a suspension will end before it is recorded. */
 export class SuspensionGate {
-  readonly masters: MasterSupport;
   readonly #options: SuspensionGateOptions;
-  #hasWarned = false;
 
   constructor(options: SuspensionGateOptions) {
     this.#options = options;
-    this.masters = new MasterSupport(options.client, options.layout);
   }
 
   /** Whether the suspension needs no `check`. */
   isOpen(suspension: Suspension): boolean {
-    return this.masters.has(toFeature(suspension)) && listSuspects(suspension).length === 0;
+    return listSuspects(suspension).length === 0;
   }
 
-  /** While a master is too old, this lasts until that master has left or the task's wait is over. Never rejects. */
-  async check(suspension: Suspension, abort: AbortSignal): Promise<Verdict> {
-    const { taskId, wake } = suspension;
-    const over = new AbortController();
-    const signal = AbortSignal.any([abort, over.signal]);
-    const retrying = { backoff: retryBackoff, signal };
+  /** Never rejects. */
+  async check(suspension: Suspension, signal: AbortSignal): Promise<Verdict> {
     try {
-      const verdict = await retry(() => this.#checkWaits(suspension), retrying);
+      const verdict = await retry(() => this.#checkWaits(suspension), { backoff: retryBackoff, signal });
       // A workflow must run its clean-up steps. The wait of its next attempt finds the deadlock, and fails only the step.
-      if (verdict.kind === 'deadlock') return suspension.kind === 'workflow' ? { kind: 'resume' } : verdict;
-      const isSupported = async () =>
-        (await retry(() => this.masters.read(), retrying)).includes(toFeature(suspension));
-      if (await isSupported()) return verdict;
-      this.#warn(taskId);
-      void this.#options.waiter.wait(taskId, wake, signal).then(() => over.abort());
-      do await this.masters.changed(signal);
-      while (!signal.aborted && !(await isSupported()));
-      return signal.aborted ? { kind: 'resume' } : verdict;
+      return verdict.kind === 'deadlock' && suspension.kind === 'workflow' ? { kind: 'resume' } : verdict;
     } catch {
       // The retries end only when they are aborted.
       return { kind: 'resume' };
-    } finally {
-      over.abort();
     }
   }
 
@@ -94,19 +71,6 @@ export class SuspensionGate {
     const [deadlock] = deadlocks.values();
     return deadlock === undefined ? { kind: 'suspend', blockedSince } : { kind: 'deadlock', ...deadlock };
   }
-
-  #warn(taskId: TaskId): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
-    this.#options.logger.warn(
-      { event: 'suspension_unsupported', taskId },
-      'a master is too old to suspend a task, which holds its slot and keys while it waits; upgrade the masters',
-    );
-  }
-}
-
-function toFeature({ keptKeys, isCleaningUp }: Suspension): Feature {
-  return keptKeys.length > 0 || isCleaningUp ? 'kept_keys' : 'durable';
 }
 
 /** The awaited tasks that may need a serial key of the task or an ancestor, or may have taken over its deduplication key. */

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { type TaskId, WORKER_FEATURES, type WorkerRecord } from '@reeve/tasks';
+import type { TaskId, WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 import type { WorkerSessionOptions } from './session-options.ts';
 
@@ -22,7 +22,7 @@ export function workerRecord(settings: WorkerSettings, state: WorkerState): Work
     pid: process.pid,
     announces: 'starts',
     takes: 'batches',
-    features: hasDurableFallback ? [...WORKER_FEATURES, 'durable_fallback'] : WORKER_FEATURES,
+    ...(hasDurableFallback && { hasDurableFallback }),
   } as const;
   const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
   const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };

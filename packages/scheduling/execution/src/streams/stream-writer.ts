@@ -5,7 +5,6 @@ import { addBucket, failedMultiPart, measureParts } from '@reeve/task-store';
 import { type Layout, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { ActiveAssignment } from '../session/active-assignment.ts';
-import { MasterSupport } from '../session/master-support.ts';
 import { TaskStream } from './task-stream.ts';
 
 /** The minimum time between the starts of two transactions. */
@@ -17,10 +16,6 @@ const MULTI_BYTES_TARGET = 256 * 1024;
 /** About ten seconds. The poll of an HTTP worker waits for its writes, and has to end well within its lease. */
 const REFUSALS_MAX = { local: 10, remote: 5 };
 const FINAL_CODES: ReadonlySet<string | undefined> = new Set(['no_auth', 'stream_unreadable', 'not_initialisable']);
-const OLD_MASTER: StreamFailure = {
-  code: 'stream_refused',
-  message: 'Streams and published state require masters of release 1.2 or later. Upgrade all masters.',
-};
 
 export interface StreamWriterOptions {
   readonly client: Coordination;
@@ -40,7 +35,6 @@ interface Share {
 /** Stores the streams of all tasks of a worker session, with one fenced transaction in flight at a time. */
 export class StreamWriter {
   readonly #options: StreamWriterOptions;
-  readonly #masters: MasterSupport;
   readonly #streams = new Map<ActiveAssignment, TaskStream>();
   /** In the order of their turns. */
   readonly #ready = new Set<TaskStream>();
@@ -48,7 +42,6 @@ export class StreamWriter {
 
   constructor(options: StreamWriterOptions) {
     this.#options = options;
-    this.#masters = new MasterSupport(options.client, options.layout);
   }
 
   has(active: ActiveAssignment): boolean {
@@ -83,8 +76,6 @@ export class StreamWriter {
     // The attempt starts again if its process crashes.
     if (active.attemptSpec !== undefined) active.attemptSpec.hasStreams = true;
     void this.#pause(stream, async () => {
-      // An older primary would delete the task and leave its streams.
-      if (!(await this.#masters.read()).includes('streams')) return stream.fail(OLD_MASTER);
       await addBucket(client, layout.streams, active.taskId);
       await stream.load(client);
     });

@@ -10,7 +10,7 @@ import { wasInterrupted } from '../attempt/attempt-result.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
-import { requirePinningMasters, requireRelease } from '../session/pinned-work.ts';
+import { requireRelease } from '../session/pinned-work.ts';
 import { WorkerSession } from '../session/worker-session.ts';
 import type { RunningWorker, WorkerReport } from './running-worker.ts';
 import { SelfCheck } from './self-check.ts';
@@ -154,7 +154,6 @@ class Worker implements RunningWorker {
       await access.follow(client, root);
       await initialiseForWorker(client, layout);
       await requireRoomForWorker(client, layout);
-      await requirePinningMasters(client, this.#settings, this.#pool);
       this.#workerId = `${name}-${randomBytes(5).toString('hex')}`;
       await this.#begin(client, new WorkerStore(client, this.#workerId, layout));
     } catch (error) {

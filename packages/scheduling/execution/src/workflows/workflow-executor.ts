@@ -1,5 +1,4 @@
 import { messageOf } from '@reeve/base';
-import { refuseResetSteps } from '@reeve/task-store';
 import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
 import {
   type AttemptResult,
@@ -108,14 +107,13 @@ export class WorkflowExecutor implements Executor {
     const suspender = new Suspender({ journal, onSuspend });
     running.suspender = suspender;
     const saved = checkpoint?.state;
-    const refusals = refuseResetSteps(record);
     const timer = new WorkflowTimer({
       journal,
       suspender,
       timeoutMs,
       redriven,
       saved,
-      save: (state) => requests.save(spec, { ...state, ...refusals }),
+      save: (state) => requests.save(spec, state),
     });
     try {
       const payload = work.kind === 'handler' ? work.payload : undefined;

@@ -105,7 +105,7 @@ function rebuildSpec(task: HeldFields, requirements: TaskRequirements, copy: Cop
 
 /** Drops the requirements that follow from other znodes than the spec. */
 function toSpecRequirements(requirements: TaskRequirements): TaskRequirements {
-  if (!requirements.hasJournal && !requirements.hasLinks) return requirements;
-  const { hasJournal: _hasJournal, hasLinks: _hasLinks, ...ofSpec } = requirements;
+  if (!requirements.hasJournal) return requirements;
+  const { hasJournal: _hasJournal, ...ofSpec } = requirements;
   return ofSpec;
 }

@@ -46,10 +46,7 @@ export class ReadyQueues {
 }
 
 function toKey(requirements: TaskRequirements): string {
-  const { queue, repeat, prefetch, handler, hasJournal, hasLinks, on, memoryMb, needs, feature, isPinned } =
-    requirements;
-  const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''}${hasLinks ? '+links' : ''} ${handler ?? ''}`;
-  return (on ?? memoryMb ?? needs ?? feature) === undefined
-    ? key
-    : `${JSON.stringify([on, memoryMb, needs, feature, isPinned])} ${key}`;
+  const { queue, repeat, prefetch, handler, hasJournal, on, memoryMb, needs, isPinned } = requirements;
+  const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''} ${handler ?? ''}`;
+  return (on ?? memoryMb ?? needs) === undefined ? key : `${JSON.stringify([on, memoryMb, needs, isPinned])} ${key}`;
 }

@@ -113,19 +113,13 @@ export class TaskBacklog {
     this.shares.enrol(task, spec.value);
   }
 
-  /** Restricts a task to the workers that can continue its journal and its family record. Call it before `enter`. */
-  requireResumer(task: PendingTask, { hasJournal, hasLinks }: Pick<TaskView, 'hasJournal' | 'hasLinks'>): void {
+  /** Restricts a task to the workers that can continue its journal. Call it before `enter`. */
+  requireResumer(task: PendingTask): void {
     const previous = this.#readyQueues.ofTask(task);
     if (previous === undefined || !ENTERS_FROM.has(task.stage)) return;
     const { requirements } = previous;
-    const lacksJournal = hasJournal && !requirements.hasJournal && !requirements.isWorkflow;
-    const lacksLinks = hasLinks && !requirements.hasLinks;
-    if (!lacksJournal && !lacksLinks) return;
-    task.requirements = this.#addMember({
-      ...requirements,
-      ...(lacksJournal && { hasJournal }),
-      ...(lacksLinks && { hasLinks }),
-    });
+    if (requirements.hasJournal || requirements.isWorkflow) return;
+    task.requirements = this.#addMember({ ...requirements, hasJournal: true });
     this.#removeMember(previous);
   }
 

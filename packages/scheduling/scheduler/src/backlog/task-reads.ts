@@ -143,7 +143,7 @@ export class TaskReads {
     else {
       this.#backlog.leave(task);
       // Whether a step gets an offer depends on the workers that can resume its task.
-      if (view !== undefined && suspended.steps !== undefined) this.#backlog.requireResumer(task, view);
+      if (view?.hasJournal && suspended.steps !== undefined) this.#backlog.requireResumer(task);
       this.#waiting.suspended.add(task, suspended, signals);
     }
   }

@@ -109,7 +109,7 @@ export class WaitingTasks {
   /** Adds a task to the backlog, unless it has to wait for a request on its family or for its predecessor. */
   enter(task: PendingTask): void {
     const view = this.#cluster.task(task.taskId);
-    if (view?.hasJournal || view?.hasLinks) this.#backlog.requireResumer(task, view);
+    if (view?.hasJournal) this.#backlog.requireResumer(task);
     // Hold a task back for its request only once its spec is read. An unread parent holds back its children, which it
     // may be waiting for.
     const isPreparing = view !== undefined && task.requirements !== undefined && this.#requests.holdBack(view);

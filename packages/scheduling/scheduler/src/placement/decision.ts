@@ -1,4 +1,4 @@
-import { type Assignment, findNewPin, hasFeature, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import { type Assignment, findNewPin, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -14,8 +14,6 @@ export interface Decision {
   readonly batch?: 'possible';
   /** Set if only its handler makes it an at-most-once task. Its spec must record that before it is assigned. */
   readonly once?: 'by_handler';
-  /** Set if its worker would not continue its family record, which has to be marked as incomplete first. */
-  readonly record?: 'ignored';
   /** The release to which its handler pins it. Its spec must record that before it is assigned. */
   readonly pin?: string;
   /** What it takes from rate limits, if anything. */
@@ -34,7 +32,6 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
     assignment,
   };
   if (becomesOnce) decision.once = 'by_handler';
-  if (task.requirements?.hasLinks && !hasFeature(load.record, 'families')) decision.record = 'ignored';
   const pin = findNewPin(load.record, task.requirements as TaskRequirements);
   if (pin !== undefined) decision.pin = pin;
   if (unstarted !== undefined) decision.unstarted = unstarted;

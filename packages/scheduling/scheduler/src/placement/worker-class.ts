@@ -1,11 +1,21 @@
-import { hasFeature, meets, offers, type TaskRequirements, type WorkerRecord } from '@reeve/tasks';
+import { meets, offers, type TaskRequirements, type WorkerRecord } from '@reeve/tasks';
 import { type GroupOwner, type ServedQueue, WorkerGroup } from './worker-group.ts';
 import type { WorkerLoad } from './worker-load.ts';
 
 /** Identifies a class by every field that `offers` reads, except for labels and the host, which may differ in each worker. */
 export function toClassKey(record: WorkerRecord): string {
-  const { queues, handlers, runs, workflows, features, memoryMb, resources, devices, pinnedOnly } = record;
-  return JSON.stringify([queues, handlers, runs, workflows, features, memoryMb, resources, devices, pinnedOnly]);
+  const { queues, handlers, runs, workflows, hasDurableFallback, memoryMb, resources, devices, pinnedOnly } = record;
+  return JSON.stringify([
+    queues,
+    handlers,
+    runs,
+    workflows,
+    hasDurableFallback,
+    memoryMb,
+    resources,
+    devices,
+    pinnedOnly,
+  ]);
 }
 
 /** Workers with equal offers. Eligibility is computed once per class, so a worker joins or leaves in O(log n). */
@@ -29,10 +39,6 @@ export class WorkerClass implements GroupOwner {
     return this.#offer.queues;
   }
 
-  get continuesRecords(): boolean {
-    return hasFeature(this.#offer, 'families');
-  }
-
   get isEmpty(): boolean {
     return this.#everyone.members.size === 0;
   }
@@ -50,21 +56,14 @@ export class WorkerClass implements GroupOwner {
   }
 
   /** Connects a ready queue to these workers, if they are eligible for it. */
-  link(readyQueue: ServedQueue, { on, ...others }: TaskRequirements = readyQueue.requirements): void {
+  link(readyQueue: ServedQueue): void {
+    const { on, ...others } = readyQueue.requirements;
     if (!offers(this.#offer, others)) return;
     const group = this.#ensureGroup(on);
     group.readyQueues.add(readyQueue);
     readyQueue.groups.push(group);
     readyQueue.workersChanged();
     if (readyQueue.ready > 0) this.waiting.set(readyQueue, group);
-  }
-
-  unlink(readyQueue: ServedQueue): void {
-    const at = readyQueue.groups.findIndex(({ workerClass }) => workerClass === this);
-    if (at < 0) return;
-    for (const group of readyQueue.groups.splice(at, 1)) group.readyQueues.delete(readyQueue);
-    this.waiting.delete(readyQueue);
-    readyQueue.workersChanged();
   }
 
   /** Disconnects all ready queues, after the last worker has left. */

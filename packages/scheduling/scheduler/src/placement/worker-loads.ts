@@ -15,8 +15,6 @@ export type HeldBack = (worker: WorkerView, record: WorkerRecord) => boolean;
 export class WorkerLoads {
   readonly #loads = new Map<string, WorkerLoad>();
   readonly #classes = new Map<string, WorkerClass>();
-  /** The classes that cannot continue a family record. */
-  readonly #oldClasses = new Set<WorkerClass>();
   readonly #classesByLoad = new Map<WorkerLoad, WorkerClass>();
   readonly #classesByQueue = new MultiMap<string, WorkerClass>();
   readonly #readyQueues: ReadyQueues;
@@ -67,7 +65,6 @@ export class WorkerLoads {
     workerClass.add(load);
     load.markChanged();
     if (before?.isEmpty) this.#removeClass(before);
-    this.#relinkOldWorkers(record.queues);
   }
 
   remove(workerId: string): void {
@@ -79,13 +76,11 @@ export class WorkerLoads {
     workerClass.remove(load);
     load.markChanged();
     if (workerClass.isEmpty) this.#removeClass(workerClass);
-    this.#relinkOldWorkers(workerClass.queues);
   }
 
   /** Finds the eligible workers of a new ready queue. */
   addQueue(readyQueue: ReadyQueue): void {
     for (const workerClass of this.#classesByQueue.get(readyQueue.requirements.queue)) workerClass.link(readyQueue);
-    this.#linkOldWorkers(readyQueue);
   }
 
   removeQueue(readyQueue: ReadyQueue): void {
@@ -125,22 +120,6 @@ export class WorkerLoads {
     }
   }
 
-  #relinkOldWorkers(queues: readonly string[]): void {
-    if (this.#oldClasses.size === 0) return;
-    for (const queue of queues)
-      for (const readyQueue of this.#readyQueues.ofQueue(queue)) this.#linkOldWorkers(readyQueue);
-  }
-
-  /** Workers of version 1.2 get the parents that have a family record only while no later worker accepts them, as after a rollback. */
-  #linkOldWorkers(readyQueue: ReadyQueue): void {
-    if (!readyQueue.requirements.hasLinks || this.#oldClasses.size === 0) return;
-    const { hasLinks: _, ...requirements } = readyQueue.requirements;
-    for (const workerClass of this.#oldClasses) workerClass.unlink(readyQueue);
-    if (readyQueue.isServed) return;
-    for (const workerClass of this.#oldClasses) workerClass.link(readyQueue, requirements);
-    if (readyQueue.ready > 0) readyQueue.wake();
-  }
-
   #involve(workerClass: GroupOwner): void {
     if (this.#involved.has(workerClass)) return;
     this.#involved.add(workerClass);
@@ -154,7 +133,6 @@ export class WorkerLoads {
     const workerClass = new WorkerClass(key, record);
     this.version += 1;
     this.#classes.set(key, workerClass);
-    if (!workerClass.continuesRecords) this.#oldClasses.add(workerClass);
     for (const queue of new Set(record.queues)) {
       this.#classesByQueue.add(queue, workerClass);
       for (const readyQueue of this.#readyQueues.ofQueue(queue)) workerClass.link(readyQueue);
@@ -165,7 +143,6 @@ export class WorkerLoads {
   #removeClass(workerClass: WorkerClass): void {
     this.version += 1;
     this.#classes.delete(workerClass.key);
-    this.#oldClasses.delete(workerClass);
     for (const queue of workerClass.queues) this.#classesByQueue.delete(queue, workerClass);
     workerClass.close();
   }

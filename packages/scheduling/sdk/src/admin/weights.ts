@@ -15,7 +15,6 @@ import {
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnAboutOldMasters } from '../query/old-masters.ts';
 import { type SlotShare, SlotShares } from '../query/slot-shares.ts';
 import { scanAssignments } from '../query/task-scan.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
@@ -25,12 +24,6 @@ import { removeSetting, setSetting } from './queue-changes.ts';
 export interface TenantWeight {
   readonly fairnessKey: string;
   readonly weight: number;
-}
-
-/** The result of `set`. */
-export interface ChangedWeight extends TenantWeight {
-  /** Reasons why the weight may have no effect, such as a master of an earlier release. */
-  readonly warnings: readonly string[];
 }
 
 /** Options for changing a weight. */
@@ -64,18 +57,18 @@ export class TenantWeights {
     fairnessKey: string | number,
     weight: number,
     { by = 'sdk', ...options }: WeightOptions = {},
-  ): Promise<ChangedWeight> {
+  ): Promise<TenantWeight> {
     const key = requireSetting(fairnessKey);
     if (!isWeight(weight)) throw invalidArgument(`Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
-    const warnings = await this.#audited(
+    await this.#audited(
       { action: 'weight.set', call: 'weights.set()', object: `tenant:${fairnessKey}`, by, about: { weight } },
       () =>
-        this.#connection.run(async (client, request) => {
-          await setSetting(client, this.#layout, { key, value: weight, by, ...request });
-          return warnAboutOldMasters(client, this.#layout, { feature: 'fairness', subject: 'weights', ...request });
-        }, options),
+        this.#connection.run(
+          (client, request) => setSetting(client, this.#layout, { key, value: weight, by, ...request }),
+          options,
+        ),
     );
-    return { fairnessKey: `${fairnessKey}`, weight, warnings };
+    return { fairnessKey: `${fairnessKey}`, weight };
   }
 
   /** Restores the default weight of a tenant, and returns whether it had another. */

@@ -12,7 +12,6 @@ import {
   type TaskId,
   type TaskStatus,
   VALUE_BYTES_MAX,
-  WAIT_PATH_SEPARATOR,
 } from '@reeve/tasks';
 import { findCleanUpEntries, isStepEntry } from '@reeve/tasks/journal';
 import { ReeveError } from '../reeve-error.ts';
@@ -101,15 +100,7 @@ export function toRefusal(
     const message = `No step of workflow ${taskId} waits for the signal "${name}".`;
     return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
   }
-  if ('open' in result) return toWaitError(result, signal);
-  if (signal.wait === undefined || signal.wait.includes(WAIT_PATH_SEPARATOR)) {
-    const advice = 'Upgrade that process, or send the signal to the nested workflow without naming a wait.';
-    const message = `Cannot send a signal through task ${taskId} to a nested workflow, because ${result.oldProcess} is older than version 1.3.`;
-    return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
-  }
-  const advice = 'Upgrade that process, or send the signal without naming a wait.';
-  const message = `Cannot send a signal to one wait of task ${taskId}, because ${result.oldProcess} is older than version 1.3.`;
-  return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
+  return toWaitError(result, signal);
 }
 
 function toWaitError(

@@ -1,6 +1,5 @@
 import { deferred } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { OldProcesses } from '@reeve/task-store';
 import type { Layout } from '@reeve/tasks';
 import type { Call } from '../connection/call.ts';
 
@@ -13,7 +12,7 @@ interface AwaitedRequest {
 
 /**
  * Waits until the primary has carried out a request, which it then deletes. A standby that takes over does so too. Returns
- * `unattended` as soon as no master is running, or one of version 1.2, which ignores requests.
+ * `unattended` as soon as no master is running.
  */
 export async function awaitPrimary(
   client: Coordination,
@@ -27,8 +26,7 @@ export async function awaitPrimary(
     try {
       if ((await client.exists(path, { ...call.request, watch })) === undefined) return 'done';
       const masters = await client.getChildren(layout.masters, { ...call.request, watch });
-      if (masters.length === 0 || (await new OldProcesses('families').hasMaster(client, layout, call.request)))
-        return 'unattended';
+      if (masters.length === 0) return 'unattended';
       await call.until(changed.promise);
       call.check({ what });
     } finally {

@@ -1,31 +1,18 @@
-import { AccessStore } from '@reeve/access';
-import { chunk, eachLimited } from '@reeve/base';
+import { eachLimited } from '@reeve/base';
 import {
   type Family,
   type FamilyTask,
-  forgetSteps,
   type KeyedChild,
-  listRewinds,
-  OldProcesses,
   readFamilyOutlines,
   TaskChangesStore,
   toPrepareRequest,
 } from '@reeve/task-store';
-import { findSuitedWorker, listHidingSteps } from '@reeve/task-store/families';
-import {
-  bucketOf,
-  findFanOutKind,
-  listOwnTasks,
-  type RecordPage,
-  type Retried,
-  type TaskId,
-  toResets,
-} from '@reeve/tasks';
+import { findFanOutKind, listOwnTasks, type RecordPage, type Retried, type TaskId, toResets } from '@reeve/tasks';
 import { LEFTOVERS_MAX, type RetryStart } from '@reeve/tasks/journal';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { UnreversedStep } from '../results/task-handle.ts';
-import { requireForgettable, requireStep } from '../workflows/require-step.ts';
+import { requireStep } from '../workflows/require-step.ts';
 import { awaitPrimary } from './await-primary.ts';
 import { findDiscardedCleanUps } from './failed-clean-ups.ts';
 import type { FamilySession } from './family-session.ts';
@@ -51,7 +38,6 @@ import type { SignalsAtRisk } from './signals-at-risk.ts';
 import { isSupersededError } from './superseded.ts';
 
 const CHECKS_IN_FLIGHT = 16;
-const PATHS_PER_CALL = 1_000;
 /** Another task may hold a key for hours. */
 const KEY_WAIT_MS = 2_000;
 
@@ -127,19 +113,14 @@ export class TaskRetrier {
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
     const hasChildren = family?.children.length || found || root?.pendingStop;
     const prepare = root && hasChildren ? toPrepareRequest(root, { fresh, found }) : undefined;
-    if (prepare !== undefined || resumed.length > 0) {
-      await this.#requirePrimary(taskId, options);
-      await this.#admitMasters(taskId, resumed, options);
-    }
     const steps = fresh ? [] : (changes.resetSteps ?? []);
-    if (root && family && !fresh) await this.#requireResetsKnown({ root, family, steps }, options);
     const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
     const discardedCleanUps = startsOver ? await this.#findDiscardedCleanUps({ root, family, resumed }, options) : [];
     const parentWarning = isById && root?.spec.parent ? await this.#findReaction(root, options) : undefined;
     const pages = rewind
       ? family?.writer?.toPages(rewind.entries)
-      : root && family && (await this.#reset({ root, family, steps }, { ...options, finishedUntil }));
+      : root && family && (await this.#reset({ root, family, steps }, options));
     const leftovers = undos.leftovers.map((step) => ({ kind: 'leftover', step, run: (root?.run ?? 0) + 1 }) as const);
     const recorded =
       root?.kind === 'workflow'
@@ -201,10 +182,7 @@ export class TaskRetrier {
       throw unknownStartError(start, known);
     }
     requireUnblocked(rewind);
-    const rewound = listRewinds(rewind).flatMap(({ task, label }) => (label === undefined ? [] : task));
-    if (rewound.length === 0 || !(await this.#mayGetOldWorker(rewound, options))) return { rewind };
-    const message = `Cannot retry task ${root.taskId} from a step, because a worker older than version 1.3 could run it.`;
-    throw new ReeveError({ code: 'refused', taskId: root.taskId, advice: 'Upgrade its workers first.' }, message);
+    return { rewind };
   }
 
   #findReused(restart: Restart, options: CallOptions): Promise<string | undefined> {
@@ -265,10 +243,7 @@ export class TaskRetrier {
 
   /** Like `check`, for a step that its workflow resumes. Returns undefined if the task has been retried since it was read. */
   async checkStep(task: FamilyTask, options: CallOptions): Promise<Pick<Inspection, 'found'> | undefined> {
-    await this.#requirePrimary(task.taskId, options);
-    const { resumed, found } = await this.#inspect(task, {}, options);
-    // Version 1.2 required the role `operator` of this worker, so it can do so until the roles are applied again.
-    await this.#admitMasters(task.taskId, [task, ...resumed], options);
+    const { found } = await this.#inspect(task, {}, options);
     return (
       (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => ({ found }), ignoreChanged)) ??
       undefined
@@ -301,45 +276,12 @@ export class TaskRetrier {
     return failed.filter((child) => !rerun.has(child));
   }
 
-  /** Returns the pages that start steps over. @throws ReeveError `task_not_finished`, `refused` */
-  async #reset(
-    { root, family, steps }: ResetSteps,
-    { finishedUntil, ...options }: Pick<RetryRequest, 'finishedUntil'> & CallOptions,
-  ): Promise<readonly RecordPage[] | undefined> {
+  /** Returns the pages that start steps over. @throws ReeveError `task_not_finished` */
+  async #reset({ root, family, steps }: ResetSteps, options: CallOptions): Promise<readonly RecordPage[] | undefined> {
     if (steps.length === 0) return undefined;
-    const { connection } = this.#session;
-    const { toTarget } = this.#inspector;
     // The primary stops the tasks of a cancelled run. Those of a lost one would run beside their replacements.
     if (root.status?.outcome !== 'cancelled') await this.#requireFinished(family, steps, options);
-    const { writer } = family;
-    const resets = toResets(steps, root.run + 1);
-    if (writer !== undefined && !(await this.#mayGetOldWorker([root], options))) return writer.toPages(resets);
-    await this.#checkRedrive(root, { ...options, finishedUntil });
-    // Without a journal, no wait has begun.
-    if (root.journalZxid !== undefined) await requireForgettable(root, steps);
-    await connection.runGuarded(
-      (client, call) => forgetSteps(toTarget(client), { workflow: root, steps }, call),
-      options,
-    );
-    return writer?.toPages(resets.map((reset) => ({ ...reset, hasDeletedTasks: true })));
-  }
-
-  /** @throws ReeveError `refused` if an earlier retry has started a step over, and an old worker could keep its result */
-  async #requireResetsKnown({ root, family, steps }: ResetSteps, options: CallOptions): Promise<void> {
-    if (root.kind !== 'workflow') return;
-    const step = listHidingSteps(family.record.toRetried()).find((name) => !steps.includes(name));
-    if (step === undefined || !(await this.#mayGetOldWorker([root], options))) return;
-    const message = `Cannot continue the retry of workflow ${root.taskId} from step "${step}", because a worker older than version 1.3 could run it.`;
-    const advice = 'Upgrade its workers first, or start over with `fresh` (--fresh).';
-    throw new ReeveError({ code: 'refused', taskId: root.taskId, advice }, message);
-  }
-
-  /** A worker of version 1.2 would ignore the record, and keep the steps. */
-  async #mayGetOldWorker(tasks: readonly FamilyTask[], options: CallOptions): Promise<boolean> {
-    const { connection, layout } = this.#session;
-    const old = new OldProcesses('families');
-    const workers = await connection.run((client, request) => old.readWorkers(client, layout, request), options);
-    return tasks.some(({ spec }) => findSuitedWorker(workers, spec) !== undefined);
+    return family.writer?.toPages(toResets(steps, root.run + 1));
   }
 
   async #requireFinished({ record }: Family, steps: readonly string[], options: CallOptions): Promise<void> {
@@ -371,31 +313,9 @@ export class TaskRetrier {
       options,
     );
   }
-
-  /** With roles, the ACLs that a process of version 1.2 sets let the primary neither retry a task nor delete a request. */
-  async #admitMasters(
-    root: TaskId,
-    tasks: readonly { readonly taskId: TaskId }[],
-    options: CallOptions,
-  ): Promise<void> {
-    const { connection, layout } = this.#session;
-    const paths = [`${layout.requests}/${bucketOf(root)}`, ...tasks.map(({ taskId }) => layout.task(taskId))];
-    for (const some of chunk(paths, PATHS_PER_CALL))
-      await connection.run((client, request) => new AccessStore(client, layout.root).update(some, request), options);
-  }
-
-  /** An older master would run the parent without its children. */
-  async #requirePrimary(taskId: TaskId, options: CallOptions): Promise<void> {
-    const { connection, layout } = this.#session;
-    const masters = new OldProcesses('families');
-    if (!(await connection.run((client, request) => masters.hasMaster(client, layout, request), options))) return;
-    const advice = 'Upgrade all masters first, or retry the task with a client of their version.';
-    const message = `Cannot retry task ${taskId} with its children, because a master is older than version 1.3.`;
-    throw new ReeveError({ code: 'refused', taskId, advice }, message);
-  }
 }
 
-/** A sharded task or a broadcast has only one step. Unlike a reset of that step, a fresh run works on every version. */
+/** A sharded task or a broadcast has only one step. Starting it over is a fresh run. */
 function restartsFanOut(root: FamilyTask | undefined, { resetSteps = [] }: WorkflowChanges): boolean {
   return root !== undefined && resetSteps.length > 0 && findFanOutKind(root.spec.work) !== undefined;
 }

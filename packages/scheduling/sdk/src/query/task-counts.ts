@@ -9,7 +9,6 @@ import {
   classifyWaiting,
   decodeCounts,
   findValue,
-  hasFeature,
   type QueueTallies,
   type StateTally,
   type TaskId,
@@ -50,7 +49,7 @@ export async function readPublishedCounts(
   scan: ScanOptions,
   primary: PrimarySummary | undefined,
 ): Promise<CountsRecord | undefined> {
-  const isCounting = primary !== undefined && primary.failing === undefined && hasFeature(primary, 'counts');
+  const isCounting = primary !== undefined && primary.failing === undefined;
   return isCounting ? await awaitPublished(client, scan, primary.epoch) : undefined;
 }
 

@@ -1,11 +1,9 @@
 import type { Coordination } from '@reeve/client';
-import { existAll, listFolders, SignalStore } from '@reeve/task-store';
+import { existAll, SignalStore } from '@reeve/task-store';
 import {
   type BusyWorker,
-  bucketOf,
   explainWaiting,
   findNextCost,
-  hasFeature,
   type TaskId,
   type TaskSpec,
   type WaitingReason,
@@ -39,18 +37,15 @@ export interface WaitingFacts {
   readonly held: HeldResources;
   /** The suspended tasks whose signal or children have arrived. */
   readonly woken: ReadonlySet<OwnRecords>;
-  /** The tasks that have a family record. Empty if all workers can continue one. */
-  readonly recorded: ReadonlySet<OwnRecords>;
   /** For each worker, the number of its tasks that have a waiting child. */
   readonly parents: ReadonlyMap<string, number>;
 }
 
 /** Stands in for the facts that need reads of single tasks, when a whole kind of task is explained. */
-export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'recorded' | 'parents'> = {
+export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'parents'> = {
   keys: { findLimits: () => ({ fullKey: undefined, share: undefined, heldByAncestors: undefined }) },
   held: new Map(),
   woken: new Set(),
-  recorded: new Set(),
   parents: new Map(),
 };
 
@@ -67,19 +62,18 @@ export async function readWaitingFacts(
   const specs = tasks.map(({ spec }) => spec);
   const limited = [...specs, ...tasks.flatMap((task) => toStepSpec(task) ?? [])];
   const settings = await readPausesAndLimits(client, layout, request);
-  const [keys, throttles, held, woken, recorded] = await Promise.all([
+  const [keys, throttles, held, woken] = await Promise.all([
     KeyLoads.read(client, layout, { specs: limited, queueLimits: settings.limits, request }),
-    Throttles.read(client, layout, { specs: limited, primary: known.primary, request }),
+    Throttles.read(client, layout, { specs: limited, request }),
     readHeldResources(client, scan, { specs, workers: known.workers }),
     findWoken(client, scan, tasks),
-    findRecorded(client, scan, { tasks, workers: known.workers }),
   ]);
-  return { ...known, settings, keys, throttles, held, woken, recorded };
+  return { ...known, settings, keys, throttles, held, woken };
 }
 
 /** Returns the function that explains why a task waits at `now`. */
 export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnRecords) => WaitingReason {
-  const { primary, settings, keys, throttles, woken, recorded, parents, held } = facts;
+  const { settings, keys, throttles, woken, parents, held } = facts;
   const workers = facts.workers.flatMap(({ workerId, record, assigned }): BusyWorker[] =>
     record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
   );
@@ -87,13 +81,11 @@ export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnReco
     const step = toStepSpec(task);
     // Required, so that a new fact does not compile until it is gathered here.
     const found: Required<Omit<WaitingTask, keyof OwnRecords>> = {
-      primary,
       ...findPausesAndLimits(settings, task.spec),
       ...keys.findLimits(task.spec, task.retry),
       throttle: throttles.find(task.spec, now, findNextCost(task.spec, task.retry)),
       stepLimits: step && { ...keys.findLimits(step, task.retry), throttle: throttles.findOfKeys(step, now) },
       isWoken: woken.has(task),
-      hasLinks: recorded.has(task),
     };
     return explainWaiting({ ...task, ...found }, workers, now);
   };
@@ -103,18 +95,6 @@ export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnReco
 function toStepSpec({ spec, retry }: OwnRecords): TaskSpec | undefined {
   const step = retry?.suspended?.steps?.[0];
   return step && { ...spec, keys: step.keys, cost: step.cost };
-}
-
-/** Lists buckets instead of probing each task, because most waiting tasks have no record. */
-async function findRecorded(
-  client: Coordination,
-  { layout, request }: ScanOptions,
-  { tasks, workers }: Pick<WaitingFacts, 'workers'> & { readonly tasks: readonly StoredTask[] },
-): Promise<ReadonlySet<StoredTask>> {
-  if (workers.every(({ record }) => record === undefined || hasFeature(record, 'families'))) return new Set();
-  const folders = [...new Set(tasks.map(({ taskId }) => bucketOf(taskId)))].map((name) => `${layout.links}/${name}`);
-  const parents = new Set((await listFolders(client, folders, request)).flatMap((names) => names ?? []));
-  return new Set(tasks.filter(({ taskId }) => parents.has(taskId)));
 }
 
 /** A task that is woken keeps its retry record until it has run, so the record alone would hide why it does not start. */

@@ -18,7 +18,6 @@ import {
   toRateSetting,
 } from '@reeve/tasks';
 import { createPublisher } from '../admin/queue-changes.ts';
-import { warnAboutOldMasters } from '../query/old-masters.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
 /** A configured rate limit. */
@@ -33,12 +32,6 @@ export interface RateLimit {
   readonly periodMs: number;
   /** How many may start at once after an idle time. */
   readonly burst: number;
-}
-
-/** A rate limit that has been set. */
-export interface SetRateLimit extends RateLimit {
-  /** Reasons why it may not be enforced, such as masters of an earlier release. */
-  readonly warnings: readonly string[];
 }
 
 /** The rate limit to change, and the author of the change. */
@@ -93,7 +86,7 @@ export async function setRateLimit(
   client: Coordination,
   layout: Layout,
   { target, rate, by, ...request }: RateChange & { readonly rate: Rate },
-): Promise<SetRateLimit> {
+): Promise<RateLimit> {
   const setting = toRateSetting(checkRateTarget(target));
   // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
   const isFamily = target.kind === 'key' && !target.name.includes(':');
@@ -103,8 +96,7 @@ export async function setRateLimit(
   const remove = Object.keys(stored).filter((key) => !(key in set));
   // Applications set their limits on every start, which must not fill the history.
   if (!isDeepStrictEqual(stored, set)) await (await createPublisher(client, layout, by))({ set, remove }, request);
-  const warnings = await warnAboutOldMasters(client, layout, { feature: 'rates', subject: 'rate limits', ...request });
-  return { ...toRateLimit(target, rate), warnings };
+  return toRateLimit(target, rate);
 }
 
 /** Removes a rate limit, and reports whether it existed. Removing that of a family keeps the overrides of its keys. */

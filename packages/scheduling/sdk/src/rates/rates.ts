@@ -2,7 +2,7 @@ import type { Layout, RateTarget } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnOnce, warnUnknownOptions } from '../options/warnings.ts';
+import { warnUnknownOptions } from '../options/warnings.ts';
 import { invalidArgument, requireOptions } from '../submit/argument-checks.ts';
 import {
   checkRate,
@@ -11,7 +11,6 @@ import {
   type RateLimit,
   readRateLimits,
   removeRateLimit,
-  type SetRateLimit,
   setRateLimit,
 } from './rate-settings.ts';
 
@@ -52,11 +51,11 @@ export class Rates {
    * await reeve.rates.set({ queue: 'mail' }, '10/s', { burst: 1 });
    * await reeve.rates.set({ key: 'api' }, '100/m'); // Each `api:…` key separately.
    */
-  async set(subject: RateSubject, rate: string, options: SetRateOptions = {}): Promise<SetRateLimit> {
+  async set(subject: RateSubject, rate: string, options: SetRateOptions = {}): Promise<RateLimit> {
     requireOptions(options, "Example: rates.set({ queue: 'mail' }, '10/s', { burst: 1 }).");
     warnUnknownOptions(options, SET_OPTIONS);
     const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: options.by ?? 'sdk' };
-    const limit = await this.#audited(
+    return await this.#audited(
       {
         action: 'rate.set',
         call: 'rates.set()',
@@ -70,8 +69,6 @@ export class Rates {
           options,
         ),
     );
-    for (const warning of limit.warnings) warnOnce(warning);
-    return limit;
   }
 
   /** Lists all rate limits. */

@@ -4,10 +4,8 @@ import {
   costOfKey,
   findKeyBucket,
   findSharedBuckets,
-  hasFeature,
   type Layout,
   NO_RATE_LIMITS,
-  type PrimaryRecord,
   type RateBucket,
   type RateLimits,
   type RateUsage,
@@ -23,7 +21,6 @@ import { readRateLimits } from './rate-settings.ts';
 interface ThrottlesQuery {
   /** The waiting tasks to explain. Without them, only the limits of queues and handlers are read. */
   readonly specs?: readonly TaskSpec[];
-  readonly primary: PrimaryRecord | undefined;
   readonly request: RequestOptions;
 }
 
@@ -43,13 +40,7 @@ export class Throttles {
     this.#limits = limits;
   }
 
-  /** Finds nothing under a primary of an earlier release, which enforces neither. */
-  static async read(
-    client: Coordination,
-    layout: Layout,
-    { specs, primary, request }: ThrottlesQuery,
-  ): Promise<Throttles> {
-    if (primary === undefined || !hasFeature(primary, 'rates')) return new Throttles(NO_RATE_LIMITS);
+  static async read(client: Coordination, layout: Layout, { specs, request }: ThrottlesQuery): Promise<Throttles> {
     // A failure to read the settings must not fail the explanation.
     const limits = await readRateLimits(client, layout, request).catch(() => NO_RATE_LIMITS);
     const throttles = new Throttles(limits);

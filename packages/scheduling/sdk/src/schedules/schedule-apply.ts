@@ -3,7 +3,6 @@ import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import { findKeepOrderRefusal, usesKeepOrder } from '../options/keep-order.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { type AnyScheduleRequest, buildSchedule } from './schedule-request.ts';
 import { type Library, requireWritten, TRIES_MAX, WriteConflict } from './schedule-writes.ts';
@@ -81,13 +80,6 @@ export async function putSchedule(
   return isSame({ ...before.schedule, ...(wanted.source && { source: wanted.source }) }) ? 'unchanged' : 'changed';
 }
 
-/** @throws ReeveError `refused` if the primary would drop an option from the tasks of a schedule */
-export async function requireFeatures(store: ScheduleStore, schedules: readonly Schedule[]): Promise<void> {
-  if (!schedules.some(({ task }) => usesKeepOrder(task))) return;
-  const refusal = findKeepOrderRefusal(await store.readPrimary());
-  if (refusal !== undefined) throw refusal;
-}
-
 /** Writes schedules, and prunes or reports the others from the same source. */
 export async function applyAll(
   context: WriteContext,
@@ -95,7 +87,6 @@ export async function applyAll(
   { source = SOURCE_DEFAULT, conflicts, prune, mode }: ApplyOptions,
 ): Promise<readonly ApplyReport[]> {
   const { store, library, layout } = context;
-  await requireFeatures(store, wanted);
   const now = Date.now();
   const found = await store.read(wanted.map(({ name }) => name));
   if (conflicts !== undefined) await refuseConflicts(context, { wanted, found, source });

@@ -22,7 +22,6 @@ import {
   buildSchedules,
   type PutResult,
   putSchedule,
-  requireFeatures,
   type WriteContext,
 } from './schedule-apply.ts';
 import { buildReport, listRelevantTasks, type ScheduleReport } from './schedule-report.ts';
@@ -80,11 +79,7 @@ export class Schedules {
     const schedule = await buildSchedule(name, request);
     return this.#audited(
       { action: 'schedule.put', call: 'schedules.put()', object: `schedule:${name}`, isChange: isChanged },
-      () =>
-        this.#change(name, options, async (context, before) => {
-          await requireFeatures(context.store, [schedule]);
-          return putSchedule(context, schedule, { before });
-        }),
+      () => this.#change(name, options, (context, before) => putSchedule(context, schedule, { before })),
     );
   }
 

@@ -1,20 +1,16 @@
 import type { Coordination } from '@reeve/client';
-import { existAll, findCleanUpTasks, TaskStoreError, toRecordResult } from '@reeve/task-store';
+import { existAll, findCleanUpTasks, TaskStoreError } from '@reeve/task-store';
 import {
   type Backlogs,
   decodeFullness,
   decodeFullQueues,
-  decodePrimary,
   type Fullness,
-  findValue,
   type Layout,
   type NewTask,
   namespaceAt,
-  type PrimaryRecord,
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { findKeepOrderRefusal, usesKeepOrder } from '../options/keep-order.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 /** How long the published limits are cached. */
@@ -32,11 +28,9 @@ interface Published {
   readonly namespace: Fullness | undefined;
   /** Undefined if no queue has a maximum backlog. */
   readonly queues: Backlogs | undefined;
-  /** The primary itself. Undefined if no master has run yet. */
-  readonly primary: PrimaryRecord | undefined;
 }
 
-/** Checks the namespace quota, the maximum backlogs of queues and the features of the primary before a submit. */
+/** Checks the namespace quota and the maximum backlogs of queues before a submit. */
 export class Admission {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
@@ -69,12 +63,11 @@ export class Admission {
   }
 
   #isKnownOpen(tasks: readonly Applicant[]): boolean {
-    const needsFeature = tasks.some(({ spec }) => usesKeepOrder(spec));
-    if (this.#namespace === undefined && !needsFeature && !tasks.some(obeysBacklog)) return true;
+    if (this.#namespace === undefined && !tasks.some(obeysBacklog)) return true;
     const published = this.#published;
     if (published === undefined) return false;
     const isFresh = performance.now() < this.#freshUntil;
-    const isLimited = this.#namespace !== undefined || published.queues !== undefined || needsFeature;
+    const isLimited = this.#namespace !== undefined || published.queues !== undefined;
     if (isLimited) return isFresh && this.#findRefusal(tasks, published) === undefined;
     if (!isFresh) this.#refreshInBackground();
     return true;
@@ -131,24 +124,18 @@ export class Admission {
   }
 
   async #readNow(client: Coordination): Promise<Published> {
-    const { full, fullQueues, primary } = this.#layout;
-    const found = await client.multiRead([full, fullQueues, primary].map((path) => ({ op: 'getData', path })));
+    const { full, fullQueues } = this.#layout;
+    const found = await client.multiRead([full, fullQueues].map((path) => ({ op: 'getData', path })));
     const [namespace, queues] = found.map((result) => ('data' in result ? result.data : null));
     this.#published = {
       namespace: namespace ? decodeFullness(namespace) : undefined,
       queues: queues ? decodeFullQueues(queues) : undefined,
-      primary: findValue(toRecordResult('primary', found[2], decodePrimary)),
     };
     this.#freshUntil = performance.now() + CACHE_MS;
     return this.#published;
   }
 
-  #findRefusal(
-    tasks: readonly Applicant[],
-    { namespace: fullness, queues, primary }: Published,
-  ): ReeveError | undefined {
-    const outdated = tasks.some(({ spec }) => usesKeepOrder(spec)) ? findKeepOrderRefusal(primary) : undefined;
-    if (outdated !== undefined) return outdated;
+  #findRefusal(tasks: readonly Applicant[], { namespace: fullness, queues }: Published): ReeveError | undefined {
     const namespace = this.#namespace;
     if (namespace !== undefined && fullness !== undefined && tasks.some(({ ignoresQuota }) => !ignoresQuota)) {
       const cause = new TaskStoreError({ code: 'namespace_full', namespace, ...fullness });

@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, measureJson } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { OldProcesses, type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
+import { type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
 import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, toRefusal } from '../durable/signals.ts';
@@ -69,9 +69,7 @@ export async function submitSignalled(
     overtakeAt ??= performance.now() + FORWARD_WAIT_MS;
     return submitWithSignal({ client, layout }, submit, { ...request, mayOvertake: performance.now() >= overtakeAt });
   };
-  const outcome = await connection.run(async (client, request, call) => {
-    if (await new OldProcesses('signal_starts').hasMaster(client, layout, request))
-      throw invalid('A submit with `signal` requires masters of version 1.3.', 'Upgrade all masters.');
+  const outcome = await connection.run(async (client, _request, call) => {
     for (let tries = 1; ; tries += 1) {
       call.check();
       const tried = await (options.turn?.write({ client, call }, send) ?? send(client, call.request));

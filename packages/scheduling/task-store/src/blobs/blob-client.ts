@@ -142,13 +142,6 @@ export class BlobClient {
       const excess = `The ${what} is ${bytes} bytes as JSON; the limit is ${inlineMax}`;
       try {
         if (!settings.hasStore) throw new BlobError({ code: 'blob_store_absent' }, `${excess}. ${BLOB_STORE_ADVICE}`);
-        // The primary keeps a task away from old workers only if its spec has a blob.
-        const old = what === 'payload' || what === 'result' ? undefined : await this.#policy.findOldWorker(taskId);
-        if (old !== undefined)
-          throw new BlobError(
-            { code: 'value_refused' },
-            `${excess} while worker ${old} runs an earlier release. Upgrade it.`,
-          );
         const blob = { taskId, sha256, data };
         const id = await (isSmall ? this.#batcher.upload(blob, signal) : uploadAlone(this.#endpoint, blob, signal));
         if (options.isCached === true) this.#keep(id, data);

@@ -1,15 +1,14 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { configPath, HistoryLayout, INLINE_MAX_KEY, parseInlineMax, type TaskId } from '@reeve/tasks';
-import { findSuitedWorker, OldProcesses } from '../old-processes.ts';
-import { existAll, readAll, toSpecResult } from '../read-records.ts';
+import { configPath, HistoryLayout, INLINE_MAX_KEY, parseInlineMax } from '@reeve/tasks';
+import { existAll } from '../read-records.ts';
 import type { BlobEndpointOptions } from './blob-endpoint.ts';
 
 const FRESH_MS = 5_000;
 
 interface Settings {
   readonly hasStore: boolean;
-  /** Infinite unless `storage/inlineMax` is set and every master and worker can read blobs. */
+  /** Infinite unless `storage/inlineMax` is set. */
   readonly inlineMax: number;
 }
 
@@ -19,7 +18,6 @@ export class BlobPolicy {
   #known: Settings | undefined;
   #freshUntil = 0;
   #reading: Promise<Settings> | undefined;
-  readonly #old = new OldProcesses('blobs');
 
   constructor(options: BlobEndpointOptions) {
     this.#options = options;
@@ -44,16 +42,6 @@ export class BlobPolicy {
     return this.#reading;
   }
 
-  /** Returns the id of a worker that could get the task, and cannot read blobs. */
-  findOldWorker(taskId: TaskId): Promise<string | undefined> {
-    return this.#options.run(async (client) => {
-      const old = await this.#old.readWorkers(client, this.#options.layout);
-      if (old.size === 0) return undefined;
-      const spec = toSpecResult((await readAll(client, [this.#options.layout.task(taskId)]))[0]);
-      return spec.kind === 'found' ? findSuitedWorker(old, spec.value) : undefined;
-    });
-  }
-
   async #readSettings(client: Coordination): Promise<Settings> {
     const { root, blobs } = this.#options.layout;
     const [, found] = await Promise.all([
@@ -67,11 +55,6 @@ export class BlobPolicy {
       .read(INLINE_MAX_KEY)
       .catch(ignoreCodes('key_unknown'));
     const inlineMax = parseInlineMax(values?.[0]?.value);
-    return inlineMax === undefined || (await this.#hasOldProcess(client)) ? unset : { ...unset, inlineMax };
-  }
-
-  async #hasOldProcess(client: Coordination): Promise<boolean> {
-    const { layout } = this.#options;
-    return (await this.#old.hasMaster(client, layout)) || (await this.#old.readWorkers(client, layout)).size > 0;
+    return inlineMax === undefined ? unset : { ...unset, inlineMax };
   }
 }

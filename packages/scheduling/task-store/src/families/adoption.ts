@@ -19,14 +19,8 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 import { listFolders } from '../journal-folders.ts';
-import { writeMulti } from '../multi-write.ts';
-import { OldProcesses } from '../old-processes.ts';
 import { readJournal } from '../read-journal.ts';
 import { readAll, toRecordResult } from '../read-records.ts';
-import { RerunStore } from '../rerun-store.ts';
-import type { GuardedOptions } from '../run-guard.ts';
-import { TaskChangesStore } from '../task-changes-store.ts';
-import { TaskStoreError } from '../task-store-error.ts';
 import { childId, type Parent } from './child-id.ts';
 import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
 import { readCheckpoint } from './former-checkpoint.ts';
@@ -103,42 +97,6 @@ export function withPredecessorsOf(stored: TaskSpec | undefined, payload: unknow
 }
 
 /**
- * Starts steps over in the only way that a worker of version 1.2 understands: by deleting what they have left. Idempotent.
- *
- * @throws TaskStoreError `task_not_finished`, before it changes anything
- */
-export async function forgetSteps(
-  target: AdoptionTarget,
-  { workflow, steps }: { readonly workflow: FamilyTask; readonly steps: readonly string[] },
-  options: GuardedOptions,
-): Promise<void> {
-  const { client, layout, scan } = target;
-  const { guard: _, ...request } = options;
-  const isForgotten = (key = '') => steps.includes(key.replace(/\[.*/, ''));
-  const entries = await inferSteps(target, workflow, request);
-  const taskIds = listOwnTasks(entries.filter((entry) => entry.kind === 'child' && isForgotten(entry.key)));
-  const changes = new TaskChangesStore(client, layout);
-  const [needed] = await changes.findNeeded(taskIds, request);
-  if (needed !== undefined) throw new TaskStoreError({ code: 'task_not_finished', taskId: needed });
-  // Mark the children of the tasks to delete as rerun. Once their parents are gone, a bulk retry could not tell that
-  // they belong to an earlier run.
-  const deleted = new Set(taskIds);
-  const candidates = new Set((await Promise.all(taskIds.map((id) => scan.listCandidates(id, request)))).flat());
-  const reruns = (await readFamilyOutlines(target, [...candidates], request)).flatMap(({ taskId, spec: { parent } }) =>
-    parent !== undefined && deleted.has(parent) ? [{ taskId: parent, original: taskId }] : [],
-  );
-  await new RerunStore(client, layout).mark(reruns, request);
-  const markers = await listMarkers(target, listRuns(workflow), request);
-  const joins = await readJoins(target, markers, request);
-  const items = [
-    ...markers.filter(({ name }) => isForgotten(FACT_MARKER.exec(name)?.[3])),
-    ...joins.filter(({ key }) => isForgotten(key)),
-  ];
-  await writeMulti(client, { items, toParts: ({ path }) => [{ op: 'delete', path }] }, request);
-  await changes.remove(taskIds, { ...options, isRerun: true });
-}
-
-/**
  * Finds the children of a durable task that have their own id, which only their specs connect to it. That takes a read of
  * every task, so only the check before a retry does it, and passes the result to the primary.
  */
@@ -148,7 +106,7 @@ export async function findOwnIdChildren(
   options?: RequestOptions,
 ): Promise<readonly TaskId[]> {
   const journal = await readJournalHead(target, parent, options);
-  if (!hasRecord && (await isChildless(target, journal, options))) return [];
+  if (!hasRecord && journal?.hasSchema !== undefined) return [];
   const children = await readFamilyOutlines(
     target,
     await target.scan.listOwnIds(target, parent.taskId, options),
@@ -162,20 +120,6 @@ async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTas
   return findValue(toRecordResult('journal', stored, decodeJournal));
 }
 
-/**
- * Whether a durable task without a record certainly has no children. Current workers create the record with the first
- * child, so for a task begun after version 1.2, only a worker of 1.2 can have submitted an unrecorded one. If that
- * worker is gone, the next replay records the child.
- */
-async function isChildless(
-  { client, layout }: Target,
-  journal: ReturnType<typeof decodeJournal> | undefined,
-  options?: RequestOptions,
-): Promise<boolean> {
-  if (journal?.hasSchema === undefined) return false;
-  return (await new OldProcesses('families').readWorkers(client, layout, options)).size === 0;
-}
-
 async function inferChildren(
   target: AdoptionTarget,
   { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
@@ -183,7 +127,7 @@ async function inferChildren(
 ): Promise<readonly ChildLink[]> {
   const { scan } = target;
   const journal = await readJournalHead(target, parent, options);
-  if (!hasRecord && (await isChildless(target, journal, options))) return [];
+  if (!hasRecord && journal?.hasSchema !== undefined) return [];
   const candidates = await readFamilyOutlines(target, await scan.listCandidates(parent.taskId, options), options);
   return candidates
     .filter(({ spec }) => spec.parent === parent.taskId && spec.attached !== undefined)

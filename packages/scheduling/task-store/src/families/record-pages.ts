@@ -8,7 +8,6 @@ import {
   encodeRecordOwner,
   type FamilyEntry,
   findValue,
-  hasFeature,
   type Layout,
   type LinkedTask,
   type RecordOwner,
@@ -17,7 +16,7 @@ import {
   toPagePart,
 } from '@reeve/tasks';
 import { addBucket, listFolders, toChildren } from '../journal-folders.ts';
-import { type WriteItems, writeMulti, writeOne } from '../multi-write.ts';
+import { writeMulti, writeOne } from '../multi-write.ts';
 import { readAll, toRecordResult } from '../read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import type { FamilyTask, Target } from './family-task.ts';
@@ -73,7 +72,7 @@ export interface StoredRecord {
 export function toFamiliesSince(primary: ReadResult | undefined): number | undefined {
   if (primary === undefined || !('data' in primary) || !primary.data?.length) return 0;
   const record = findValue(toRecordResult('primary', primary, decodePrimary));
-  return record && hasFeature(record, 'families') ? (record.familiesSince ?? 0) : undefined;
+  return record?.familiesSince ?? 0;
 }
 
 /** Returns undefined if the task has no record, or its creation was interrupted. */
@@ -119,20 +118,6 @@ export async function completeRecord(
   const { client, layout } = target;
   await writePages(target, pages, options);
   await writeOne(client, [{ op: 'setData', path: layout.linksOf(taskId), data: encodeRecordOwner(owner) }], options);
-}
-
-/** Marks records as incomplete, so that readers infer what a worker of version 1.2 is about to add. Idempotent. */
-export async function reopenRecords(
-  { client, layout, store }: Target & { readonly store: { readonly write: WriteItems } },
-  taskIds: readonly TaskId[],
-): Promise<void> {
-  const paths = taskIds.map((taskId) => layout.linksOf(taskId));
-  const items = (await readAll(client, paths)).flatMap((head, at): TransactionPart[] => {
-    const owner = 'data' in head ? decodeRecordOwner(head.data) : undefined;
-    if (owner?.familiesSince === undefined) return [];
-    return [{ op: 'setData', path: paths[at] as string, data: encodeRecordOwner({ submittedAt: owner.submittedAt }) }];
-  });
-  await store.write({ items, toParts: (part) => [part], skipsDenied: true });
 }
 
 /** Creates a record, or replaces what is left of one. Its owner is written last, so readers never see a part of it. */

@@ -11,7 +11,7 @@ import {
   type HostReport,
   type Records,
 } from '@reeve/fleets';
-import { decodeCounts, decodePrimary, hasFeature, Layout, type PinCount } from '@reeve/tasks';
+import { decodeCounts, Layout, type PinCount } from '@reeve/tasks';
 import { readAll } from '../read-records.ts';
 
 export interface StoredFleet {
@@ -104,18 +104,6 @@ export class FleetStore {
   async pins(): Promise<readonly PinCount[]> {
     const [found] = await readAll(this.#client, [this.#layout.counts]);
     return (found !== undefined && 'data' in found ? decodeCounts(found.data)?.pins : undefined) ?? [];
-  }
-
-  /** Whether a running master would ignore the settings for pinned tasks and for checks. */
-  async hasOldMaster(): Promise<boolean> {
-    const { masters } = this.#layout;
-    const [listed] = await this.#client.multiRead([{ op: 'getChildren', path: masters }]);
-    const names = listed !== undefined && 'children' in listed ? listed.children : [];
-    const found = await readAll(
-      this.#client,
-      names.map((name) => `${masters}/${name}`),
-    );
-    return found.some((result) => 'data' in result && !hasFeature(decodePrimary(result.data), 'pinning'));
   }
 
   /** Returns the fleet token, storing `fresh` if there is none yet. */

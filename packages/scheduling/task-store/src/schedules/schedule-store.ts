@@ -12,18 +12,15 @@ import {
   buildClaimedSpec,
   buildClaimParts,
   decideClaim,
-  decodePrimary,
   encodeSpec,
-  findValue,
   type Layout,
   type NewTask,
   newTaskParts,
-  type PrimaryRecord,
   type TaskId,
 } from '@reeve/tasks';
 import { readKeys } from '../key-holders.ts';
 import { writeOne } from '../multi-write.ts';
-import { existAll, readAll, toRecordResult } from '../read-records.ts';
+import { existAll, readAll } from '../read-records.ts';
 
 /** The limits of one transaction. */
 const TRANSACTION_TASKS_MAX = 500;
@@ -58,12 +55,6 @@ export class ScheduleStore {
     const paths = names.flatMap((name) => [this.#paths.schedule(name), this.#paths.ticks(name)]);
     const found = await readAll(this.#client, paths, this.#request);
     return names.map((_, at) => toStoredSchedule(found[2 * at], found[2 * at + 1]));
-  }
-
-  /** Reads the master that runs the schedules. Undefined if none has run yet. */
-  async readPrimary(): Promise<PrimaryRecord | undefined> {
-    const [found] = await readAll(this.#client, [this.#layout.primary], this.#request);
-    return findValue(toRecordResult('primary', found, decodePrimary));
   }
 
   /** Creates a definition, or replaces the version that was read. */

@@ -6,16 +6,7 @@ import { RELEASE_LABEL } from '../names/release-name.ts';
 import { describeUnservedPin } from '../placement/pins.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from '../placement/task-requirements.ts';
 import { hasLabels, readLabel } from '../placement/worker-demands.ts';
-import { hasFeature, toSpecVersion, toSpecVersionMax } from '../records/features.ts';
-import type {
-  PrimaryRecord,
-  Resources,
-  RetryRecord,
-  TaskId,
-  TaskSpec,
-  WakeConditions,
-  WorkerRecord,
-} from '../records/task.ts';
+import type { Resources, RetryRecord, TaskId, TaskSpec, WakeConditions, WorkerRecord } from '../records/task.ts';
 import { toTaskProgress } from '../records/task-progress.ts';
 import type { QueuePause } from '../settings/live-settings.ts';
 import { BLOB_WAIT, BLOB_WAIT_KEEP_MS } from './blob-wait.ts';
@@ -50,11 +41,8 @@ export interface WaitingTask {
   /** Its last manual retry. */
   readonly retried?: Retried;
   readonly cancel?: 'requested';
-  readonly primary?: Pick<PrimaryRecord, 'features'> | undefined;
   /** It is suspended, but the signal or the tasks that it waits for have arrived. */
   readonly isWoken?: boolean;
-  /** It has a family record, so a worker of an earlier release gets it only if no other accepts it. */
-  readonly hasLinks?: boolean;
   /** Its queue's concurrency limit, if any. */
   readonly limit?: number | undefined;
   /** Present while its queue is paused. */
@@ -95,7 +83,6 @@ export interface WaitingReason {
     | 'memory_not_offered'
     | 'resources_not_offered'
     | 'resources_busy'
-    | 'primary_outdated'
     | 'workers_draining'
     | 'slots_busy'
     | 'fair_share'
@@ -191,13 +178,9 @@ function describeWait(task: WaitingTask, workers: readonly BusyWorker[], now: nu
 
 /** Returns undefined if no limit is known to block the step, so that the task only has to resume. */
 function describeStepWait(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason | undefined {
-  const { primary, retry, stepLimits: { fullKey, heldByAncestors, throttle } = {} } = task;
+  const { retry, stepLimits: { fullKey, heldByAncestors, throttle } = {} } = task;
   const [first, ...others] = toTaskProgress(retry).wake?.steps ?? [];
   const subject = `step ${JSON.stringify(first?.step)}`;
-  if (primary !== undefined && !hasFeature(primary, 'step_limits')) {
-    const message = `${subject} has keys, and the primary master runs an earlier release, which admits no such step; upgrade the masters`;
-    return { code: 'primary_outdated', message };
-  }
   if (describeStandstill(task, workers) !== undefined) return undefined;
   if (heldByAncestors !== undefined) {
     const message = `parent tasks use the whole concurrency limit of key ${heldByAncestors}, which is a deadlock if they wait for ${subject}; give the step another key, or raise the limit`;
@@ -218,17 +201,6 @@ function describeCancelled(task: WaitingTask, workers: readonly BusyWorker[], no
   return { code: 'cancel_requested', message: `${isBlocked ? 'will' : 'about to'} be cancelled${detail}` };
 }
 
-const FEATURE_NAMES = {
-  blobs: 'large payloads',
-  branching: 'workflows of version 3',
-  durable: 'sleep or signal steps',
-  keep_order: 'steps or shards with keepOrder',
-  restarts: 'tasks that have restarted',
-  sensitive: 'steps or shards with sensitive paths',
-  shards: 'shards or broadcasts',
-  undo_steps: 'undo steps',
-} as const;
-
 function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   return describeStandstill(task, workers) ?? describeRateOrCapacity(task, workers, now);
 }
@@ -236,28 +208,16 @@ function describeDue(task: WaitingTask, workers: readonly BusyWorker[], now: num
 /** Explains why a task would not start although all its limits had room. */
 function describeStandstill(task: WaitingTask, workers: readonly BusyWorker[]): WaitingReason | undefined {
   const { work, queue } = task.spec;
-  if (task.primary !== undefined && toSpecVersion(task.spec) > toSpecVersionMax(task.primary))
-    return {
-      code: 'primary_outdated',
-      message: 'the primary master runs an earlier release, which skips this task; upgrade the masters',
-    };
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return describeMissingWorker(toCurrentRequirements(task, workers), workers);
+  return describeMissingWorker(toCurrentRequirements(task), workers);
 }
 
 /** Includes what a worker needs to continue a task that has begun. */
-function toCurrentRequirements(
-  { spec, retry, hasLinks }: WaitingTask,
-  workers: readonly BusyWorker[],
-): TaskRequirements {
+function toCurrentRequirements({ spec, retry }: WaitingTask): TaskRequirements {
   const hasJournal = (retry?.suspended ?? retry?.resumptions ?? retry?.cleaningUp) !== undefined;
-  const requirements = { ...toRequirements(spec), ...(hasJournal && { hasJournal }) };
-  const recorded = { ...requirements, hasLinks: true } as const;
-  return hasLinks && workers.some(({ record }) => record.phase === 'accepting' && offers(record, recorded))
-    ? recorded
-    : requirements;
+  return { ...toRequirements(spec), ...(hasJournal && { hasJournal }) };
 }
 
 /** A fast rate limit leaves no record, so it counts as the cause only if nothing else explains a free slot. */
@@ -330,12 +290,6 @@ export function describeMissingWorker(
       code: 'queue_not_served',
       message: `the workers of queue ${queue} that could run it take only pinned tasks; start a worker of the current release`,
     };
-  const { feature, ...withoutFeature } = requirements;
-  if (feature !== undefined && workers.some(({ record }) => runsWork(record, withoutFeature)))
-    return {
-      code: 'handler_not_loaded',
-      message: `no worker of queue ${queue} supports ${FEATURE_NAMES[feature]}; upgrade them`,
-    };
   if (handler === undefined) return { code: 'commands_not_run', message: `no worker of queue ${queue} runs commands` };
   return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };
 }
@@ -375,7 +329,7 @@ function describeCapacity(task: WaitingTask, workers: readonly BusyWorker[]): Wa
     const message = `parent tasks use the whole concurrency limit of ${name}, which is a deadlock if they wait for their children; give the children another key or queue, or raise the limit`;
     return { code: 'limit_held_by_parents', message };
   }
-  const requirements = toCurrentRequirements(task, workers);
+  const requirements = toCurrentRequirements(task);
   const eligible = workers.filter(({ record }) => offers(record, requirements));
   const accepting = eligible.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0)

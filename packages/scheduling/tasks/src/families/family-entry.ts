@@ -79,8 +79,6 @@ export interface StepReset {
   readonly kind: 'reset';
   readonly step: string;
   readonly run: number;
-  /** The retry has also deleted the step's earlier tasks, so a worker of version 1.2 can continue it. */
-  readonly hasDeletedTasks?: true;
 }
 
 /** The step starts over in this run, although its earlier work is in place and its undo step has not run. */

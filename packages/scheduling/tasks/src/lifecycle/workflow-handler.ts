@@ -73,20 +73,6 @@ export function listPartKeys(work: Parameters<typeof classifyWork>[0]): readonly
   return Array.isArray(keys) ? keys : [];
 }
 
-/** Whether this is a workflow with a sleep or signal step, at any depth. Workers of earlier releases cannot run those. */
-export function hasWaitSteps(task: HandlerCall): boolean {
-  return listSteps(task).some(
-    (step) => (read(step, 'sleep') ?? read(step, 'signal')) !== undefined || hasWaitSteps(read(step, 'task') ?? {}),
-  );
-}
-
-/** Whether this is a workflow or fan-out in which a task has `keepOrder`, at any depth. */
-export function hasOrderedSteps(task: HandlerCall): boolean {
-  return listSteps(task)
-    .map((step) => read(step, 'task') ?? {})
-    .some((step) => read(step, 'keepOrder') === true || hasOrderedSteps(step));
-}
-
 /** Whether this is a workflow or fan-out in which a task has `sensitive`, at any depth. */
 export function hasSensitiveSteps(task: HandlerCall): boolean {
   return listSteps(task)
@@ -94,19 +80,13 @@ export function hasSensitiveSteps(task: HandlerCall): boolean {
     .some((step) => read(step, 'sensitive') !== undefined || hasSensitiveSteps(step));
 }
 
-/** Whether this is a workflow with an undo step, at any depth. Workers of earlier releases reject those. */
+/** Whether this is a workflow with an undo step, at any depth. */
 export function hasUndoSteps(task: HandlerCall): boolean {
   return listSteps(task).some((step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}));
 }
 
-/** The first workflow format in which a skip passes to later steps. Release 1.2 stores other workflows as version 2. */
+/** The first workflow format in which a skip passes to later steps. */
 export const BRANCHING_VERSION = 3;
-
-/** Whether this is a workflow of that format, or contains one at any depth. Workers of earlier releases reject those. */
-export function hasBranchingVersion(task: HandlerCall): boolean {
-  const version = isWorkflow({ work: task }) ? read(read(task.payload, 'workflow'), 'version') : undefined;
-  return version === BRANCHING_VERSION || listSteps(task).some((step) => hasBranchingVersion(read(step, 'task') ?? {}));
-}
 
 /** Whether this is a workflow with a clean-up or undo step of its own. */
 export function hasCleanUpSteps(task: HandlerCall): boolean {

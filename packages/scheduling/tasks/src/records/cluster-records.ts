@@ -50,8 +50,8 @@ export interface WorkerRecord {
   readonly takes?: 'batches';
   /** `run`: it runs workflows, which need no loaded handler. */
   readonly workflows?: 'run';
-  /** The features that it supports. Workers of earlier releases list none. */
-  readonly features?: readonly string[];
+  /** Its fallback handler is durable, so it can continue a task that has a journal. */
+  readonly hasDurableFallback?: true;
 }
 
 /** A worker's host and release, kept for after it is gone. */
@@ -75,10 +75,6 @@ export interface PrimaryRecord {
   readonly since: number;
   /** Its election priority; lower ranks lead. Masters of earlier releases have none. */
   readonly rank?: number;
-  /** `batches`: it treats the tasks in a batch as assigned. */
-  readonly knows?: 'batches';
-  /** The features that it supports. Masters of earlier releases list none. */
-  readonly features?: readonly string[];
   /** When the last primary without the feature `families` was replaced. Absent if there was none. */
   readonly familiesSince?: number;
   /** Present while the terms of this master keep failing. */

@@ -5,7 +5,6 @@ import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import { isWorkflow } from '../lifecycle/workflow-handler.ts';
 import { isQueueName } from '../names/queue-name.ts';
 import { findEntryBlob, withInput } from './blobs.ts';
-import { toSpecVersion } from './features.ts';
 import { toRecordLines, VALUE_PATHS } from './record-lines.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
@@ -36,11 +35,13 @@ import {
 
 export { RECORD_BYTES_MAX } from './task.ts';
 
-/** The version of every record, except those with a field that earlier releases must not ignore. */
+/** The version of a record, unless its encoder says otherwise. */
 export const PAYLOAD_VERSION = 1;
 
+const SPEC_VERSION = 4;
+
 const VERSIONS_MAX: { readonly [Name in RecordName]?: number } = {
-  spec: 3,
+  spec: SPEC_VERSION,
   status: 2,
   checkpoint: 2,
   step: 2,
@@ -78,7 +79,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
   const { work, queue, priority, notBefore, timeoutMs, retry, explicit, repeat, submittedAt } = spec;
   const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
   return toSpecBytes({
-    v: toSpecVersion(spec),
+    v: SPEC_VERSION,
     work,
     queue: queue === SPEC_DEFAULTS.queue ? undefined : queue,
     priority: priority === 0 ? undefined : priority,

@@ -324,7 +324,7 @@ const worker = z.object({
   logs: z.string().exactOptional(),
   takes: z.literal('batches').exactOptional(),
   workflows: z.literal('run').exactOptional(),
-  features: z.array(z.string()).exactOptional(),
+  hasDurableFallback: z.literal(true).exactOptional(),
 });
 
 const primary = z.object({
@@ -333,8 +333,6 @@ const primary = z.object({
   pid: z.int(),
   since: z.number(),
   rank: count.exactOptional(),
-  knows: z.literal('batches').exactOptional(),
-  features: z.array(z.string()).exactOptional(),
   familiesSince: z.number().exactOptional(),
   failing: z.object({ terms: count, reason: z.string() }).exactOptional(),
 });

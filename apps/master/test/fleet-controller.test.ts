@@ -84,26 +84,27 @@ test('a host is drained for as long as was said, whatever the clock of who said 
   expect(master.report().term?.missingWorkers).toEqual(new Map([['f', 0]]));
 });
 
-test('workers of a fleet take tasks on a drained host as long as there is no other; all others there do not', async () => {
-  const { client, places, join, apply, runs, stage } = await open();
+test('the workers of a fleet get no tasks on a drained host, although no other host can replace them', async () => {
+  const { client, places, join, apply, runs, stage, master } = await open();
   await join('h1');
   await apply('f');
   await runs('h1', 'f');
   await new FleetStore(client, stage.layout.root).drain(['h1'], { since: Date.now() });
   const { data } = await client.getData(places.path('host-plans', 'h1'));
   const [{ name } = { name: '' }] = decodeRecord('host plan', data).workers;
-  const own = await stage.worker('own-0123456789', { host: 'h1' });
-  const planned = await stage.worker(`${name}-0123456789`, { host: 'h1', fleet: 'f' });
-  await eventually(
-    async () => {
-      const tasks = [await stage.submit(), await stage.submit()];
-      for (const task of tasks) await stage.stands(task, 'running');
-      const given = await planned.store.assigned();
-      return tasks.every((task) => given.includes(task));
-    },
-    { what: "all tasks are assigned to the fleet's worker" },
-  );
-  await own.leave();
+  // A new primary reads the drains before it assigns a task.
+  await stage.master('second');
+  await master.stop();
+  const planned = await stage.worker(`${name}-0123456789`, { host: 'h1', fleet: 'f', slots: 100 });
+  const other = await stage.worker('other-0123456789', { host: 'h2', slots: 1 });
+  const [first, second] = [await stage.submit(), await stage.submit()];
+  await other.has(first);
+  await other.end(first);
+  await other.has(second);
+  expect(await planned.store.assigned()).toEqual([]);
+  await other.leave();
+  await new FleetStore(client, stage.layout.root).drain(['h1'], undefined);
+  await planned.has(second);
 });
 
 describe('a worker that has outlived its agent', () => {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { type DrainedHosts, FleetPaths, findDrain, isDrained, workerName } from '@reeve/fleets';
@@ -20,8 +21,8 @@ export interface DrainControllerOptions {
 }
 
 /**
- * Stops assigning tasks to workers on drained hosts, and to retired fleet workers. Other fleet workers go on, so that their
- * replacements start first. Notification workers are exempt, so that draining a console's host loses no alerts.
+ * Stops assigning tasks to workers on drained hosts, and to retired fleet workers. Notification workers are
+ * exempt, so that draining a console's host loses no alerts.
  */
 export class DrainController implements Controller {
   readonly #options: DrainControllerOptions;
@@ -45,7 +46,7 @@ export class DrainController implements Controller {
 
   get dueAt(): number | undefined {
     if (this.#drained.size === 0) return undefined;
-    const dues = [...this.#drained.values()].flatMap(({ drain }) => drain.until ?? []);
+    const dues = [...this.#drained.values()].flatMap((drain) => drain.until ?? []);
     return dues.length === 0 ? undefined : Math.min(...dues);
   }
 
@@ -78,10 +79,10 @@ export class DrainController implements Controller {
   #applyDrains(read: DrainedHosts): void {
     const { clock, state, logger } = this.#options;
     const now = clock.now();
-    const drained = new Map([...read].filter(([, host]) => isDrained(host, now)));
-    if (serialize(drained) === serialize(this.#drained)) return;
+    const drained = new Map([...read].filter(([, drain]) => isDrained({ drain }, now)));
+    if (isDeepStrictEqual(drained, this.#drained)) return;
     this.#drained = drained;
-    const hosts = Object.fromEntries([...drained].map(([host, { drain }]) => [host, drain]));
+    const hosts = Object.fromEntries(drained);
     logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
     state.workers.holdBack(this.#isHeldBack);
   }
@@ -100,11 +101,6 @@ export class DrainController implements Controller {
 
   readonly #isHeldBack = ({ workerId }: WorkerView, record: WorkerRecord): boolean => {
     if (this.#retired.has(workerName({ workerId }))) return true;
-    const location = { workerId, host: record.host, labels: record.labels };
-    return !isNotificationWorker(record) && findDrain(this.#drained, location, this.#options.clock.now()) !== undefined;
+    return !isNotificationWorker(record) && findDrain(this.#drained, record, this.#options.clock.now()) !== undefined;
   };
-}
-
-function serialize(drained: DrainedHosts): string {
-  return JSON.stringify([...drained].map(([host, { drain, planned }]) => [host, drain, ...planned]));
 }

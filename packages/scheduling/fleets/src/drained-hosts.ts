@@ -5,31 +5,18 @@ import { type HostDrain, isDrained } from './fleet.ts';
 /** A worker id is the worker name followed by a hyphen and ten digits. */
 const SUFFIX_LENGTH = 11;
 
-/** A drained host. The drain may have expired. */
-export interface DrainedHost {
-  readonly drain: HostDrain;
-  /** Workers in the host's plan. They keep taking tasks until their replacements have started elsewhere. */
-  readonly planned: ReadonlySet<string>;
-}
+/** By host name. A drain may have expired. */
+export type DrainedHosts = ReadonlyMap<string, HostDrain>;
 
-export type DrainedHosts = ReadonlyMap<string, DrainedHost>;
-
-interface WorkerLocation extends Pick<WorkerRecord, 'host' | 'labels'> {
-  readonly workerId: string;
-}
-
-/**
- * Returns the drain that stops a worker from getting new tasks. Fleet workers are exempt, because their agent stops
- * them.
- */
+/** Returns the drain that stops a worker from getting new tasks. */
 export function findDrain(
   drained: DrainedHosts,
-  { workerId, host, labels }: WorkerLocation,
+  { host, labels }: Pick<WorkerRecord, 'host' | 'labels'>,
   now: number,
 ): HostDrain | undefined {
   const findOn = (name: string) => {
-    const found = drained.get(name);
-    return found && isDrained(found, now) && !found.planned.has(workerName({ workerId })) ? found.drain : undefined;
+    const drain = drained.get(name);
+    return isDrained({ drain }, now) ? drain : undefined;
   };
   // An agent that is not named after its machine gives its workers that name as a label.
   return findOn(host) ?? findOn(labels[HOST_LABEL] ?? host);
@@ -41,7 +28,7 @@ export function toCoordinatorTime({ drain }: Records['host'], writtenAt: number)
   return { drain: { ...drain, since: writtenAt, until: writtenAt + drain.until - drain.since } };
 }
 
-export function workerName({ workerId }: Pick<WorkerLocation, 'workerId'>): string {
+export function workerName({ workerId }: { readonly workerId: string }): string {
   return workerId.slice(0, -SUFFIX_LENGTH);
 }
 

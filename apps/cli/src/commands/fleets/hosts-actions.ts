@@ -92,7 +92,7 @@ async function changeHosts(context: Context, names: readonly string[], drain: Ho
     const hasFleets = hosts.some(({ host, agent }) => names.includes(host) && (agent?.workers.length ?? 0) > 0);
     if (drain !== undefined && hasFleets && !(await store.hosts()).some(isAvailable)) {
       output.note(
-        'No other host can run fleet workers. The workers of a "perHost" fleet stop, and the others keep running. Start an agent elsewhere, or scale to 0.',
+        'No other host can run fleet workers, so their tasks wait. Start an agent elsewhere. To stop idle workers here, scale their fleet to 0.',
       );
     }
     return EXIT_CODES.ok;

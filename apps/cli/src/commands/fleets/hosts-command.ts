@@ -27,8 +27,7 @@ export function addHosts(program: Command, act: Act): void {
       .command('drain')
       .summary('Stop assigning tasks to hosts')
       .description(
-        'Drain hosts: their workers finish running tasks and get no new ones. Fleet workers are first replaced on ' +
-          'other hosts.',
+        'Drain hosts: their workers finish running tasks and get no new ones. Fleet workers move to other hosts.',
       )
       .addArgument(nameArgument('host', '<hosts...>', 'Host names'))
       .option(

@@ -54,9 +54,7 @@ export function DrainDialog({
         Workers on this host receive no new tasks until you resume it.{' '}
         {tasks > 0 && `${countText(tasks, 'assigned task')} will finish.`}
       </p>
-      {hasFleetWorkers && (
-        <p>Fleet workers keep running until their replacements start. They stay here if no other host has capacity.</p>
-      )}
+      {hasFleetWorkers && <p>Fleet workers move to other hosts that have capacity.</p>}
       {!hasOtherHosts && <p class="error-text">No other host accepts tasks, so new tasks will wait.</p>}
     </HoldDialog>
   );

@@ -86,9 +86,9 @@ export class MembershipReader {
     const { drained, retired } = await readWorkerRestrictions(this.#client, root, this.#request);
     const retiredNames = new Set([...retired.values()].flat());
     return (worker) => {
-      const { workerId, record } = worker;
+      const { record } = worker;
       if (record === undefined || isNotificationWorker(record)) return worker;
-      const drain = findDrain(drained, { workerId, host: record.host, labels: record.labels }, Date.now());
+      const drain = findDrain(drained, record, Date.now());
       if (drain === undefined && !retiredNames.has(workerName(worker))) return worker;
       return { ...worker, record: { ...record, phase: 'draining' }, ...(drain && { drain }) };
     };

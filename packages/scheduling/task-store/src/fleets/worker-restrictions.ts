@@ -1,9 +1,9 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
-  type DrainedHost,
   type DrainedHosts,
   decodeRecord,
   FleetPaths,
+  type HostDrain,
   type Records,
   toCoordinatorTime,
 } from '@reeve/fleets';
@@ -65,15 +65,14 @@ async function readDrains(
   { fleetPaths, hosts }: { readonly fleetPaths: FleetPaths; readonly hosts: readonly string[] },
   request: RequestOptions,
 ): Promise<DrainedHosts> {
-  const paths = hosts.flatMap((host) => [fleetPaths.path('hosts', host), fleetPaths.path('host-plans', host)]);
+  const paths = hosts.map((host) => fleetPaths.path('hosts', host));
   const found = await readAll(client, paths, request);
-  const drained = new Map<string, DrainedHost>();
+  const drained = new Map<string, HostDrain>();
   for (const [at, host] of hosts.entries()) {
-    const [record, plan] = [found[2 * at], found[2 * at + 1]];
+    const record = found[at];
     if (record === undefined || !('data' in record)) continue;
     const drain = toCoordinatorTime(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
-    const workers = decodePlan(plan)?.workers;
-    if (drain !== undefined) drained.set(host, { drain, planned: new Set(workers?.map(({ name }) => name)) });
+    if (drain !== undefined) drained.set(host, drain);
   }
   return drained;
 }

@@ -44,8 +44,7 @@ function options(module: string, esModuleInterop?: boolean): string {
 /** The code of a file, its value, and the projects in which the value is another one. */
 const ROWS: readonly (readonly [string, string, unknown, Partial<Record<keyof typeof PROJECTS, unknown>>?])[] = [
   ["import G from 'compiled'", 'typeof G', 'function', { esm: 'object' }],
-  ["import G from 'compiled'", 'new G().constructor.name', 'Greeter'],
-  ["import * as f from 'function'", 'typeof f', 'object', { plain: 'function', none: 'function' }],
+  ["import G from 'compiled'", 'G.id ?? [G.default.id, G.named]', 1, { esm: [1, 2] }],
   ["import * as f from 'function'; import g from 'function'", '[f(), g()]', ['called', 'called']],
   ["import * as assert from 'node:assert'", 'assert(true) ?? 1', 1],
   ["import { hidden } from 'function'", 'hidden', 3],
@@ -61,20 +60,20 @@ const ROWS: readonly (readonly [string, string, unknown, Partial<Record<keyof ty
     '[r.result, r.instance === instance]',
     ['called', true],
   ],
-  ["#!/usr/bin/env node\n@((c) => c) class A {}\nimport G from 'compiled'", 'G.id', 1],
-  // Written for release 1.2, whose default import was `module.exports`.
-  ["import G from 'compiled'", '[(G as any).default.id, G.named]', [1, 2]],
-  ["import G from 'compiled'; const alias = G as any; const { default: H } = alias", 'H.id', 1],
-  ["import * as G from 'compiled'", 'G.default.default.id', 1],
+  ['#!/usr/bin/env node\nenum E { a = 1 }', 'E.a', 1],
   ["import n from 'named'; import * as f from 'function'", '[typeof n.add, f.default()]', ['function', 'called']],
-  ['', "await import('compiled').then((m) => m.default.default.id)", 1],
   ['const load = (name: string) => import(name)', "(await load('function')).default()", 'called'],
   [
     "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url)",
     "require('compiled').default.id",
     1,
   ],
-  ["import n from '../compiled.cts'", '[n, typeof import.meta.url]', [4, 'string']],
+  [
+    "import n from '../compiled.cts'",
+    '[n, typeof import.meta.url]',
+    [4, 'string'],
+    { esm: [{ default: 4 }, 'string'] },
+  ],
 ];
 
 test('TypeScript files import CommonJS modules by the rules of their project', async () => {

@@ -2,7 +2,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
-import { needsCompiler } from '../src/runner/typescript/compile.ts';
 import { PoolHarness } from './pool-harness.ts';
 
 const tsconfig = (compilerOptions: object) => JSON.stringify({ compilerOptions });
@@ -82,11 +81,8 @@ test('a decorator that the compiler would drop is an error with its location', a
 });
 
 test.each([
-  ["import a from '@scope/a'; /** @param b */ class A extends Error { code = 1 }", false],
-  ['@Entity() class A {}', true],
-  ['class A { /** Id. */ @Column() id!: string }', true],
-  ['class A { accessor id = 1 }', true],
-  ['namespace A { export let b = 1 }', true],
-])('needsCompiler(%j) is %s', (source, expected) => {
-  expect(needsCompiler(source, { useDefineForClassFields: true })).toBe(expected);
+  ['decorators without a tsconfig.json', '@((c) => c) class A {}', /handlers\.ts has decorators.*tsconfig\.json/],
+  ['a namespace whose variable would not stay live', 'namespace A { export let b = 1 }', /handlers\.ts:1:\d+: .*const/],
+])('the loader refuses %s', async (_title, source, error) => {
+  await expect(createPool({ 'handlers.ts': source }).pool.start()).rejects.toThrow(error);
 });

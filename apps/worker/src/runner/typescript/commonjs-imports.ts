@@ -4,6 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { isAbsolute } from 'node:path';
 import { types } from 'node:util';
+import { HELPERS } from './compile.ts';
 import { type ImportRule, isInEsPackage, type ModuleRules } from './module-rules.ts';
 
 type Namespace = Record<PropertyKey, unknown>;
@@ -14,27 +15,15 @@ interface JitiRequire {
   resolve(specifier: string, options: { readonly conditions: readonly string[] }): string;
 }
 
-/** What `link-imports.ts` has found out about a file. */
-export interface FileImports {
-  readonly rules: ModuleRules;
-  /** By specifier. All computed specifiers share the empty one. */
-  readonly uses: Readonly<Record<keyof ModuleRules, readonly (readonly [string, readonly string[]])[]>>;
-}
-
 interface ImportSite {
-  readonly kind: keyof ModuleRules;
   readonly rule: ImportRule;
-  readonly uses: readonly string[];
   readonly file: string;
 }
 
 export const HOOK = 'reeve.imports';
-/** Stands for a call, `new` or `extends` in a use. */
-export const CALL = '()';
 
 const nodeRequire = createRequire(import.meta.url);
 
-const DATA_OR_SOURCE = /\.(json|[cm]?tsx?)$/;
 /** The `exports` of the files that were compiled here. */
 const projectExports = new WeakSet<object>();
 
@@ -45,14 +34,12 @@ interface ModuleScope {
   readonly exports: object;
 }
 
-function link({ jitiImport, require: jitiRequire, exports }: ModuleScope, json: string): object {
+function link({ jitiImport, require: jitiRequire, exports }: ModuleScope, rules: ModuleRules): object {
   projectExports.add(exports);
-  const { rules, uses } = JSON.parse(json) as FileImports;
-  const toSite = (specifier: string, kind: keyof ModuleRules): ImportSite => {
-    const used = new Map(uses[kind]);
-    const file = resolve(jitiRequire, specifier, rules[kind].condition);
-    return { kind, rule: rules[kind], uses: used.get(specifier) ?? used.get('') ?? [], file };
-  };
+  const toSite = (specifier: string, kind: keyof ModuleRules): ImportSite => ({
+    rule: rules[kind],
+    file: resolve(jitiRequire, specifier, rules[kind].condition),
+  });
   const importAs = (kind: keyof ModuleRules) => async (specifier: string) => {
     const site = toSite(specifier, kind);
     return toImported(await jitiImport(site.file), site);
@@ -73,12 +60,17 @@ function link({ jitiImport, require: jitiRequire, exports }: ModuleScope, json: 
 /** Like Node.js and unlike jiti, honours `module-sync`, with which a package such as Reeve has one instance for both. */
 function resolve(jitiRequire: JitiRequire, specifier: string, condition: ImportRule['condition']): string {
   if (isBuiltin(specifier) || specifier.startsWith('data:')) return specifier;
-  try {
-    return jitiRequire.resolve(specifier, { conditions: ['node', 'module-sync', condition] });
-  } catch {
-    // Loading it reports the error.
-    return specifier;
+  if (specifier.startsWith(HELPERS)) return nodeRequire.resolve(specifier);
+  const options = { conditions: ['node', 'module-sync', condition] };
+  // With `moduleResolution: nodenext`, `./view.js` can name `view.tsx`, but jiti only tries `view.ts`.
+  for (const candidate of new Set([specifier, specifier.replace(/\.js$/, '.tsx')])) {
+    try {
+      return jitiRequire.resolve(candidate, options);
+    } catch {
+      // If no candidate exists, loading the specifier reports the error.
+    }
   }
+  return specifier;
 }
 
 /** jiti would compile a second instance of an ES module, so it gets only those that Node.js cannot load. */
@@ -94,19 +86,15 @@ function requireFile(jitiRequire: JitiRequire, file: string): unknown {
 
 /** jiti returns Node's namespace for a module that it imports, and `module.exports` for one that it compiles or finds cached. */
 function toImported(loaded: unknown, site: ImportSite): unknown {
-  const { kind, rule, uses, file } = site;
+  const { rule, file } = site;
   if (projectExports.has(loaded as object) && isCompiledEsModule(loaded)) {
     // For an ES module, tsc types the default import of a `.cts` file as its `module.exports`.
-    if (rule.default !== 'exports' || !file.endsWith('.cts')) return loaded;
-    return toNamespace(loaded, { main: choose([loaded.default, loaded], uses), isBare: true, uses });
+    return rule.default === 'exports' && file.endsWith('.cts') ? toNamespace(loaded, rule) : loaded;
   }
   const isNamespace = types.isModuleNamespaceObject(loaded);
   const exported = isNamespace ? (loaded as Namespace).default : loaded;
   if (isNamespace && !isCommonJs(file, exported)) return addMembersOfDefault(loaded as Namespace);
-  // The result of `import()` is often passed on, to code that may read its `default`.
-  const isBare =
-    (rule.namespace === 'exports' && kind === 'static') || uses.includes(CALL) || DATA_OR_SOURCE.test(file);
-  return toNamespace(exported, { main: chooseDefault(exported, site), isBare, uses });
+  return toNamespace(exported, rule);
 }
 
 function isCommonJs(file: string, defaultExport: unknown): boolean {
@@ -119,37 +107,19 @@ function isCompiledEsModule(exported: unknown): exported is Namespace {
   return Boolean((exported as Namespace | null | undefined)?.__esModule);
 }
 
-function chooseDefault(exported: unknown, { rule, uses }: ImportSite): unknown {
-  const hasOwnDefault = isCompiledEsModule(exported) || rule.default === 'property';
-  const inner = hasOwnDefault ? (Object(exported) as Namespace).default : undefined;
-  if (inner === undefined) return exported;
-  return choose(rule.default === 'exports' ? [exported, inner] : [inner, exported], uses);
+function toDefaultImport(exported: unknown, rule: ImportRule): unknown {
+  const hasOwnDefault = rule.default === 'property' || (rule.default === 'interop' && isCompiledEsModule(exported));
+  return (hasOwnDefault ? (Object(exported) as Namespace).default : undefined) ?? exported;
 }
 
-/**
- * Returns the first candidate for a default import, unless the file is evidently written for the other. Handlers for
- * release 1.2, which gave them `module.exports`, contain `new pkg.default()` or `const { a } = pkg`.
- */
-function choose([preferred, other]: readonly [unknown, unknown], uses: readonly string[]): unknown {
-  const members = uses.flatMap((use) => /^default\.(.*)/.exec(use)?.[1] ?? []);
-  const has = (value: unknown, member: string) =>
-    member === CALL ? typeof value === 'function' : member in Object(value);
-  const hasMore = (one: unknown, than: unknown) => members.some((member) => has(one, member) && !has(than, member));
-  return hasMore(other, preferred) && !hasMore(preferred, other) ? other : preferred;
-}
-
-/** `main` is the default import. With `isBare`, the namespace is `module.exports` itself where that serves all uses. */
-function toNamespace(
-  exported: unknown,
-  { main, isBare, uses }: { readonly main: unknown; readonly isBare: boolean; readonly uses: readonly string[] },
-): unknown {
+function toNamespace(exported: unknown, rule: ImportRule): unknown {
+  const main = toDefaultImport(exported, rule);
   const source = Object(exported) as Namespace;
-  const hasMain =
-    (isCompiledEsModule(exported) || isBare) && Object.hasOwn(source, 'default') && source.default === main;
   // A `then` would make the namespace a promise.
   const isThenable = 'then' in source;
-  if (!isThenable && (hasMain || (isBare && !uses.includes('default')))) return exported;
-  if (isBare && typeof exported === 'function' && uses.includes(CALL))
+  if (!isThenable && Object.hasOwn(source, 'default') && source.default === main) return exported;
+  // Without `esModuleInterop`, `import * as x` is `module.exports`, which code calls, iterates or changes.
+  if (typeof exported === 'function' || Array.isArray(exported) || rule.default === 'property')
     return new Proxy(source, {
       get: (_, key) => (key === 'default' ? main : key === 'then' ? undefined : source[key]),
     });

@@ -1,99 +1,69 @@
 import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
 import { CodedError } from '@reeve/base';
-import type TypeScript from 'typescript-5';
+import type { JsxOptions, TransformOptions } from 'oxc-transform';
 import type { Tsconfig } from '../../tsconfig.ts';
 
-/** Part of the cache key. Change it whenever the same source and options give different code. */
-export const COMPILER_VERSION = '5.9.3-4';
+const require = createRequire(import.meta.url);
 
-/** The compiler options that change what the code of one file does. */
-export type EmitOptions = Pick<
-  TypeScript.CompilerOptions,
-  | 'experimentalDecorators'
-  | 'emitDecoratorMetadata'
-  | 'useDefineForClassFields'
-  | 'strictNullChecks'
-  | 'verbatimModuleSyntax'
-  | 'jsxFactory'
-  | 'jsxFragmentFactory'
->;
+/** Part of the cache key. Raise the last number whenever the same source and options give different code. */
+export const COMPILER_VERSION = `${(require('oxc-transform/package.json') as { version: string }).version}-1`;
 
-class CompileError extends CodedError<{ readonly code: 'module_unloadable' }> {}
+/** The package from which compiled code imports its helpers. It is a dependency of Reeve, not of the project. */
+export const HELPERS = '@oxc-project/runtime/';
+
+export class CompileError extends CodedError<{ readonly code: 'module_unloadable' }> {}
 
 /** The targets without class fields, for which tsc assigns them in the constructor. */
 const ASSIGNING_TARGET = /^es(3|5|6|201\d|202[01])$/i;
-/** An `@` that starts neither a scoped package name nor a JSDoc tag. */
-const DECORATOR = /(?<!['"\w]|\* )@[\p{ID_Start}$_(]|\baccessor\b/u;
-const NAMESPACE = /\bnamespace\s+[\w$.]+\s*\{/;
-/** With `verbatimModuleSyntax`, `import { type A } from './a'` still runs that module. */
-const INLINE_TYPE_IMPORT = /\bimport\s*\{\s*(type\s|\})/;
 
-export function toEmitOptions(tsconfig: Tsconfig): EmitOptions {
-  // Releases up to 1.1 compiled every file like this, so deployments without their tsconfig.json depend on it.
-  if (tsconfig.kind !== 'found')
-    return { experimentalDecorators: true, emitDecoratorMetadata: true, useDefineForClassFields: true };
-  const options = tsconfig.compilerOptions;
-  const { experimentalDecorators = false, jsxFactory, jsxFragmentFactory } = options;
+/** Translates the settings that change the code of a file. JSX follows the tsconfig.json of the handler module. */
+export function toTransformOptions(ofFile: Tsconfig, ofModule: Tsconfig): TransformOptions {
+  const options = ofFile.kind === 'found' ? ofFile.compilerOptions : {};
+  const legacy = options.experimentalDecorators === true;
+  const assignsFields = !(options.useDefineForClassFields ?? !ASSIGNING_TARGET.test(options.target ?? ''));
   return {
-    experimentalDecorators,
-    emitDecoratorMetadata: experimentalDecorators && options.emitDecoratorMetadata === true,
-    useDefineForClassFields: options.useDefineForClassFields ?? !ASSIGNING_TARGET.test(options.target ?? ''),
-    strictNullChecks: options.strictNullChecks ?? options.strict ?? false,
-    verbatimModuleSyntax: options.verbatimModuleSyntax ?? false,
-    ...(jsxFactory !== undefined && { jsxFactory }),
-    ...(jsxFragmentFactory !== undefined && { jsxFragmentFactory }),
-  };
-}
-
-/** Whether stripping the types may differ from compiling. If not, the runner saves the time to load the compiler. */
-export function needsCompiler(source: string, options: EmitOptions): boolean {
-  if (NAMESPACE.test(source) || (options.verbatimModuleSyntax === true && INLINE_TYPE_IMPORT.test(source))) return true;
-  return /\bclass\b/.test(source) && (options.useDefineForClassFields === false || DECORATOR.test(source));
-}
-
-/** Compiles one file to JavaScript, and leaves its imports, exports and JSX as they are. @throws CompileError */
-export function compile(
-  source: string,
-  file: string,
-  options: EmitOptions,
-): { readonly code: string; readonly sourceMap: SourceMap } {
-  const ts = createRequire(import.meta.url)('#typescript') as typeof TypeScript;
-  const fail = (message: string, parsed: TypeScript.SourceFile, position: number): never => {
-    const { line, character } = parsed.getLineAndCharacterOfPosition(position);
-    throw new CompileError({ code: 'module_unloadable' }, `${file}:${line + 1}:${character + 1}: ${message}`);
-  };
-  // tsc reports this only with its type check, and would drop the decorator here.
-  const rejectParameterDecorators = (parsed: TypeScript.SourceFile) => {
-    const visit = (node: TypeScript.Node): void => {
-      if (ts.isParameter(node) && node.modifiers?.some(ts.isDecorator))
-        fail(
-          'A parameter decorator requires "experimentalDecorators" in tsconfig.json.',
-          parsed,
-          node.getStart(parsed),
-        );
-      ts.forEachChild(node, visit);
-    };
-    visit(parsed);
-    return parsed;
-  };
-  const {
-    outputText,
-    sourceMapText = '',
-    diagnostics = [],
-  } = ts.transpileModule(source, {
-    // The real extension could select a module format.
-    fileName: file.endsWith('x') ? 'module.tsx' : 'module.ts',
-    reportDiagnostics: true,
-    transformers: { before: options.experimentalDecorators === true ? [] : [() => rejectParameterDecorators] },
-    compilerOptions: {
-      ...options,
-      target: ts.ScriptTarget.ES2022,
-      module: ts.ModuleKind.Preserve,
-      jsx: ts.JsxEmit.Preserve,
-      sourceMap: true,
+    sourceType: 'module',
+    target: 'node26',
+    sourcemap: true,
+    jsx: toJsxOptions(ofModule),
+    assumptions: { setPublicClassFields: assignsFields },
+    typescript: {
+      onlyRemoveTypeImports: options.verbatimModuleSyntax === true,
+      removeClassFieldsWithoutInitializer: assignsFields,
     },
-  });
-  for (const { file: parsed, start = 0, messageText } of diagnostics)
-    if (parsed !== undefined) fail(ts.flattenDiagnosticMessageText(messageText, ' '), parsed, start);
-  return { code: outputText, sourceMap: new SourceMap(JSON.parse(sourceMapText) as SourceMapPayload) };
+    decorator: {
+      legacy,
+      ...(!legacy && { lower: true }),
+      emitDecoratorMetadata: legacy && options.emitDecoratorMetadata === true,
+      strictNullChecks: options.strictNullChecks ?? options.strict ?? false,
+    },
+  };
+}
+
+function toJsxOptions(tsconfig: Tsconfig): JsxOptions {
+  const options = tsconfig.kind === 'found' ? tsconfig.compilerOptions : {};
+  const { jsx, jsxImportSource = 'react', jsxFactory = 'React.createElement' } = options;
+  const { jsxFragmentFactory = 'React.Fragment' } = options;
+  if (jsx === 'react') return { runtime: 'classic', pragma: jsxFactory, pragmaFrag: jsxFragmentFactory };
+  return { runtime: 'automatic', importSource: jsxImportSource };
+}
+
+export interface Compiled {
+  readonly code: string;
+  readonly sourceMap: SourceMap;
+  readonly hasDecorators: boolean;
+}
+
+/** Compiles one file to JavaScript, and leaves its imports and exports as they are. @throws CompileError */
+export function compile(source: string, file: string, options: TransformOptions): Compiled {
+  const { transformSync } = require('oxc-transform') as typeof import('oxc-transform');
+  const { code, map, errors, helpersUsed } = transformSync(file, source, options);
+  // A warning means that the code would behave differently than after tsc.
+  for (const { message, helpMessage, labels } of errors) {
+    const lines = Buffer.from(source).toString('utf8', 0, labels[0]?.start).split('\n');
+    const place = `${file}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`;
+    throw new CompileError({ code: 'module_unloadable' }, `${place}: ${message} ${helpMessage ?? ''}`.trim());
+  }
+  const hasDecorators = Object.keys(helpersUsed).some((name) => name.startsWith('decorat'));
+  return { code, sourceMap: new SourceMap(map as SourceMapPayload), hasDecorators };
 }

@@ -1,10 +1,8 @@
-import Module from 'node:module';
 import { dirname } from 'node:path';
 import { rememberScript } from '@reeve/execution/script-texts';
-import { warnOnce } from '@reeve/sdk/in-handler';
-import type { createJiti as CreateJiti, JitiOptions, JSXOptions, TransformOptions } from 'jiti';
+import type { createJiti as CreateJiti, JitiOptions, TransformOptions } from 'jiti';
 import { findTsconfig, type Tsconfig } from '../../tsconfig.ts';
-import { COMPILER_VERSION, compile, needsCompiler, toEmitOptions } from './compile.ts';
+import { COMPILER_VERSION, CompileError, compile, toTransformOptions } from './compile.ts';
 import { keepLines } from './keep-lines.ts';
 import { linkImports } from './link-imports.ts';
 import { isInEsPackage, type ModuleRules, toModuleRules } from './module-rules.ts';
@@ -20,7 +18,7 @@ export async function importTypeScript(module: string): Promise<Record<string, u
   const options: JitiOptions = {
     interopDefault: false,
     fsCache: false,
-    jsx: toJsxOptions(tsconfig),
+    jsx: true,
     transform: (file) => {
       const code = transformer.transform(file);
       rememberScript(file.filename ?? '', toScriptText(code, file));
@@ -58,38 +56,26 @@ class Transformer {
   }
 
   transform(file: TransformOptions): string {
-    const tsconfig = this.#findTsconfig(file.filename ?? '');
-    const emit = toEmitOptions(tsconfig);
-    const settings = JSON.stringify([COMPILER_VERSION, emit, file.jsx, this.#findRules(file.filename ?? '')]);
+    const { filename = '' } = file;
+    const tsconfig = this.#findTsconfig(filename);
+    const options = toTransformOptions(tsconfig, this.#ofModule);
+    const settings = JSON.stringify([COMPILER_VERSION, tsconfig.kind, options, this.#findRules(filename)]);
     // jiti validates a cached file only by its source, so the settings become part of that.
-    const source = `${file.source}\n// ${Buffer.from(settings).toString('hex')}`;
-    const code = this.#cached({ ...file, source });
-    if (tsconfig.kind !== 'found' && file.ts === true && code.includes('__decorate(')) {
-      const reason =
-        tsconfig.kind === 'none' ? 'there is no tsconfig.json' : `tsconfig.json is unreadable (${tsconfig.reason})`;
-      warnOnce(
-        `Decorators are compiled with "experimentalDecorators", because ${reason}. Standard decorators do not work that way. Deploy tsconfig.json with the handlers.`,
-        'REEVE_TSCONFIG_MISSING',
-      );
-    }
-    return code;
+    return this.#cached({ ...file, source: `${file.source}\n// ${Buffer.from(settings).toString('hex')}` });
   }
 
+  /** Oxc compiles the syntax. jiti's Babel then turns the module into a function. */
   #compile(file: TransformOptions): string {
     const { source, filename = '' } = file;
-    const emit = toEmitOptions(this.#findTsconfig(filename));
-    // Babel's own handling of a JSX factory would drop its import as unused.
-    const hasFactory = filename.endsWith('x') && emit.jsxFactory !== undefined;
-    const link = linkImports(this.#findRules(filename));
-    if (file.ts !== true || !(hasFactory || needsCompiler(source, emit)))
-      return this.#babel({ ...file, babel: { plugins: [link] } });
-    const { code, sourceMap } = compile(source, filename, emit);
-    return this.#babel({
-      ...file,
-      source: code,
-      ts: false,
-      babel: { comments: false, inputSourceMap: false, plugins: [keepLines(sourceMap), link] },
-    });
+    const tsconfig = this.#findTsconfig(filename);
+    const { code, sourceMap, hasDecorators } = compile(source, filename, toTransformOptions(tsconfig, this.#ofModule));
+    if (hasDecorators && tsconfig.kind !== 'found') {
+      const message = `${filename} has decorators, and only a tsconfig.json can say of which kind. Deploy it with the handlers`;
+      throw new CompileError({ code: 'module_unloadable' }, message);
+    }
+    const plugins = [keepLines(sourceMap), linkImports(this.#findRules(filename))];
+    const babel = { comments: false, inputSourceMap: false, plugins };
+    return this.#babel({ ...file, source: code, ts: false, jsx: false, babel });
   }
 
   #findRules(file: string): ModuleRules {
@@ -103,35 +89,3 @@ class Transformer {
     return nearest.kind === 'none' ? this.#ofModule : nearest;
   }
 }
-
-function toJsxOptions(tsconfig: Tsconfig): JSXOptions {
-  const options = tsconfig.kind === 'found' ? tsconfig.compilerOptions : {};
-  const { jsx, jsxImportSource, jsxFactory = 'React.createElement', jsxFragmentFactory = 'React.Fragment' } = options;
-  if (jsx === 'react') return { runtime: 'classic', pragma: jsxFactory, pragmaFrag: jsxFragmentFactory };
-  return { runtime: 'automatic', ...(jsxImportSource !== undefined && { importSource: jsxImportSource }) };
-}
-
-/**
- * With `moduleResolution: nodenext`, `./view.js` can name `view.tsx`, but jiti only tries `view.ts`. jiti has no resolver
- * hook, so this extends the CommonJS resolver that jiti calls.
- */
-function resolveJsToTsx(): void {
-  const loader = Module as unknown as { _resolveFilename: (request: string, ...rest: unknown[]) => string };
-  const resolve = loader._resolveFilename.bind(Module);
-  const tryResolve = (request: string, rest: readonly unknown[]) => {
-    try {
-      return resolve(request, ...rest);
-    } catch {
-      return undefined;
-    }
-  };
-  loader._resolveFilename = (request, ...rest) => {
-    if (!/^[./].*\.js$/.test(request)) return resolve(request, ...rest);
-    const stem = request.slice(0, -'.js'.length);
-    // If no candidate exists, the last call throws Node's own error.
-    const found = tryResolve(request, rest) ?? tryResolve(`${stem}.ts`, rest) ?? tryResolve(`${stem}.tsx`, rest);
-    return found ?? resolve(request, ...rest);
-  };
-}
-
-resolveJsToTsx();

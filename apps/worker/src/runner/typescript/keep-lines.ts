@@ -8,7 +8,6 @@ interface Position {
 interface SyntaxNode {
   readonly type: string;
   readonly start: number;
-  readonly end: number;
   loc: { readonly start: Position; readonly end: Position };
 }
 
@@ -31,16 +30,11 @@ const ANCHOR = /^(?!Block)\w+Statement$|^VariableDeclaration$|^(Call|New|Await)E
  */
 export function keepLines(sourceMap: SourceMap): (babel: Babel) => object {
   return ({ types }) => ({
-    pre({ ast, code }: { readonly ast: SyntaxNode; readonly code: string }) {
+    pre({ ast }: { readonly ast: SyntaxNode }) {
       const nodes: SyntaxNode[] = [];
       types.traverseFast(ast, (node) => void nodes.push(node));
       nodes.sort((a, b) => a.start - b.start);
-      // The compiler collects standard decorators at the top of their class, where they can outnumber its own code.
-      const hoisted = nodes.filter(
-        ({ type, start, end }) => type === 'StaticBlock' && code.slice(start, end).includes('__esDecorate('),
-      );
-      const inPlace = nodes.filter((node) => !hoisted.some(({ start, end }) => node.start >= start && node.end <= end));
-      const lines = selectAscending(inPlace.flatMap((node) => toAnchor(node, sourceMap) ?? []));
+      const lines = selectAscending(nodes.flatMap((node) => toAnchor(node, sourceMap) ?? []));
       let line = 1;
       for (const node of nodes) {
         line = lines.get(node.start) ?? line;

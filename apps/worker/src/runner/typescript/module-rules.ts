@@ -8,8 +8,6 @@ export interface ImportRule {
   readonly condition: 'import' | 'require';
   /** The default import: `module.exports`, its `default`, or the latter only if the module has `__esModule`. */
   readonly default: 'exports' | 'property' | 'interop';
-  /** `import * as x`: an object with the exports as its members, or `module.exports` itself. */
-  readonly namespace: 'members' | 'exports';
 }
 
 /** The rules of one file, for its import declarations and for `import()`. */
@@ -18,13 +16,11 @@ export interface ModuleRules {
   readonly dynamic: ImportRule;
 }
 
-const NODE: ImportRule = { condition: 'import', default: 'exports', namespace: 'members' };
-const INTEROP: ImportRule = { condition: 'require', default: 'interop', namespace: 'members' };
-const NO_INTEROP: ImportRule = { condition: 'require', default: 'property', namespace: 'exports' };
+const NODE: ImportRule = { condition: 'import', default: 'exports' };
+const INTEROP: ImportRule = { condition: 'require', default: 'interop' };
+const NO_INTEROP: ImportRule = { condition: 'require', default: 'property' };
 /** A project that emits ES modules without `"type": "module"` relies on a bundler, and tsc checks its types that way. */
 const BUNDLER: ImportRule = { ...INTEROP, condition: 'import' };
-/** Without a tsconfig.json, code for either value of `esModuleInterop` has to work. */
-const UNKNOWN: ImportRule = { ...BUNDLER, namespace: 'exports' };
 
 /** Follows tsc's choice of a module format for a file. `isInEsPackage` is its `"type": "module"`. */
 export function toModuleRules(
@@ -35,7 +31,7 @@ export function toModuleRules(
   if (/\.m[jt]s$|\/node_modules\/.*\.js$/.test(file)) return both(NODE);
   const isCts = file.endsWith('.cts');
   const isEsModule = isInEsPackage && !isCts;
-  if (tsconfig.kind !== 'found') return both(isEsModule ? NODE : UNKNOWN);
+  if (tsconfig.kind !== 'found') return both(isEsModule ? NODE : BUNDLER);
   // get-tsconfig has filled in the options that others imply, such as `module` from `target`.
   const format = tsconfig.compilerOptions.module?.toLowerCase() ?? 'commonjs';
   const isNodeFormat = format.startsWith('node');

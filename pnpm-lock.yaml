@@ -188,12 +188,96 @@ importers:
 
   .:
     dependencies:
+      '@noble/hashes':
+        specifier: ^2.5.1
+        version: 2.5.1
+      '@oxc-project/runtime':
+        specifier: 0.165.1
+        version: 0.165.1
       '@types/node':
         specifier: 26.6.13
         version: 26.6.13
+      acorn:
+        specifier: ^8.19.2
+        version: 8.19.2
+      ajv:
+        specifier: ^8.21.0
+        version: 8.21.0
+      aws4fetch:
+        specifier: ^1.0.20
+        version: 1.0.20
+      cli-progress:
+        specifier: ^3.12.0
+        version: 3.12.0
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      cron-parser:
+        specifier: ^5.12.2
+        version: 5.12.2
+      dot-properties:
+        specifier: ^1.1.2
+        version: 1.1.2
+      fastify:
+        specifier: ^5.12.10
+        version: 5.12.10
+      get-port:
+        specifier: ^7.2.0
+        version: 7.2.0
+      get-tsconfig:
+        specifier: ^4.14.8
+        version: 4.14.8
+      handlebars:
+        specifier: ^4.7.10
+        version: 4.7.10
+      ignore:
+        specifier: ^7.0.21
+        version: 7.0.21
       jiti:
-        specifier: 2.7.0
+        specifier: ^2.7.0
         version: 2.7.0
+      node-forge:
+        specifier: ^2.0.1
+        version: 2.0.1
+      openid-client:
+        specifier: ^6.9.1
+        version: 6.9.1
+      oxc-transform:
+        specifier: 0.165.1
+        version: 0.165.1
+      pg:
+        specifier: ^8.23.1
+        version: 8.23.1
+      picocolors:
+        specifier: ^1.1.1
+        version: 1.1.1
+      pino:
+        specifier: ^10.4.0
+        version: 10.4.0
+      prom-client:
+        specifier: ^15.1.3
+        version: 15.1.3
+      safe-stable-stringify:
+        specifier: ^3.0.1
+        version: 3.0.1
+      semver:
+        specifier: ^7.8.6
+        version: 7.8.6
+      string-width:
+        specifier: ^9.0.0
+        version: 9.0.0
+      tar:
+        specifier: ^7.5.24
+        version: 7.5.24
+      uuid:
+        specifier: ^14.0.3
+        version: 14.0.3
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
     devDependencies:
       '@aws-sdk/credential-provider-node':
         specifier: 3.973.8
@@ -219,69 +303,30 @@ importers:
       '@nestjs/core':
         specifier: 12.9.0
         version: 12.9.0(@nestjs/common@12.9.0(reflect-metadata@0.2.2)(rxjs@7.8.2)(supports-color@8.1.1))(reflect-metadata@0.2.2)(rxjs@7.8.2)
-      '@noble/hashes':
-        specifier: 2.5.1
-        version: 2.5.1
       '@opentelemetry/api':
-        specifier: 1.1.0
-        version: 1.1.0
+        specifier: 1.10.0
+        version: 1.10.0
       '@swc/core':
         specifier: 1.16.32
         version: 1.16.32
       '@swc/jest':
         specifier: 0.2.39
         version: 0.2.39(@swc/core@1.16.32)
-      acorn:
-        specifier: 8.19.2
-        version: 8.19.2
       ai:
-        specifier: 7.1.27
-        version: 7.1.27(zod@4.7.4)
-      ajv:
-        specifier: 8.21.0
-        version: 8.21.0
-      aws4fetch:
-        specifier: 1.0.20
-        version: 1.0.20
-      cli-progress:
-        specifier: 3.12.0
-        version: 3.12.0
-      commander:
-        specifier: 15.1.0
-        version: 15.1.0
-      cron-parser:
-        specifier: 5.12.2
-        version: 5.12.2
+        specifier: 7.1.30
+        version: 7.1.30(zod@4.7.4)
       dependency-cruiser:
         specifier: 18.9.1
         version: 18.9.1
-      dot-properties:
-        specifier: 1.1.2
-        version: 1.1.2
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
       fast-check:
         specifier: 5.0.1
         version: 5.0.1
-      fastify:
-        specifier: 5.12.10
-        version: 5.12.10
       fflate:
         specifier: 0.8.4
         version: 0.8.4
-      get-port:
-        specifier: 7.2.0
-        version: 7.2.0
-      get-tsconfig:
-        specifier: 4.14.8
-        version: 4.14.8
-      handlebars:
-        specifier: 4.7.10
-        version: 4.7.10
-      ignore:
-        specifier: 7.0.21
-        version: 7.0.21
       jest:
         specifier: 30.5.2
         version: 30.5.2(@types/node@26.6.13)(supports-color@8.1.1)
@@ -297,27 +342,9 @@ importers:
       mysql2:
         specifier: 3.27.0
         version: 3.27.0(@types/node@26.6.13)
-      node-forge:
-        specifier: 2.0.0
-        version: 2.0.0
-      openid-client:
-        specifier: 6.9.1
-        version: 6.9.1
-      pg:
-        specifier: 8.23.1
-        version: 8.23.1
-      picocolors:
-        specifier: 1.1.1
-        version: 1.1.1
-      pino:
-        specifier: 10.4.0
-        version: 10.4.0
       preact:
-        specifier: 11.3.0
-        version: 11.3.0
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
+        specifier: 11.3.1
+        version: 11.3.1
       publint:
         specifier: 0.3.25
         version: 0.3.25
@@ -327,21 +354,9 @@ importers:
       react:
         specifier: 19.3.1
         version: 19.3.1
-      safe-stable-stringify:
-        specifier: 3.0.1
-        version: 3.0.1
-      semver:
-        specifier: 7.8.6
-        version: 7.8.6
       smol-toml:
         specifier: 1.9.1
         version: 1.9.1
-      string-width:
-        specifier: 9.0.0
-        version: 9.0.0
-      tar:
-        specifier: 7.5.24
-        version: 7.5.24
       turbo:
         specifier: 2.11.20
         version: 2.11.20
@@ -354,15 +369,6 @@ importers:
       uplot:
         specifier: 1.6.32
         version: 1.6.32
-      uuid:
-        specifier: 14.0.3
-        version: 14.0.3
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
-      zod:
-        specifier: 4.7.4
-        version: 4.7.4
 
   apps/agent:
     dependencies:
@@ -487,8 +493,8 @@ importers:
         specifier: 7.0.21
         version: 7.0.21
       node-forge:
-        specifier: 2.0.0
-        version: 2.0.0
+        specifier: 2.0.1
+        version: 2.0.1
       picocolors:
         specifier: 1.1.1
         version: 1.1.1
@@ -587,8 +593,8 @@ importers:
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
       preact:
-        specifier: 11.3.0
-        version: 11.3.0
+        specifier: 11.3.1
+        version: 11.3.1
       uplot:
         specifier: 1.6.32
         version: 1.6.32
@@ -706,8 +712,8 @@ importers:
         specifier: workspace:*
         version: link:../worker
       ai:
-        specifier: 7.1.27
-        version: 7.1.27(zod@4.7.4)
+        specifier: 7.1.30
+        version: 7.1.30(zod@4.7.4)
       react:
         specifier: 19.3.1
         version: 19.3.1
@@ -794,6 +800,9 @@ importers:
 
   apps/worker:
     dependencies:
+      '@oxc-project/runtime':
+        specifier: 0.165.1
+        version: 0.165.1
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
@@ -812,9 +821,9 @@ importers:
       jiti:
         specifier: 2.7.0
         version: 2.7.0
-      typescript-5:
-        specifier: npm:typescript@5.9.3
-        version: typescript@5.9.3
+      oxc-transform:
+        specifier: 0.165.1
+        version: 0.165.1
     devDependencies:
       typescript:
         specifier: 7.1.2
@@ -956,8 +965,8 @@ importers:
         specifier: 1.1.2
         version: 1.1.2
       node-forge:
-        specifier: 2.0.0
-        version: 2.0.0
+        specifier: 2.0.1
+        version: 2.0.1
     devDependencies:
       '@types/node-forge':
         specifier: 1.3.14
@@ -1101,8 +1110,8 @@ importers:
         specifier: 2.5.1
         version: 2.5.1
       '@opentelemetry/api':
-        specifier: 1.1.0
-        version: 1.1.0
+        specifier: 1.10.0
+        version: 1.10.0
       '@reeve/access':
         specifier: workspace:*
         version: link:../access
@@ -1320,8 +1329,8 @@ importers:
         specifier: 8.23.1
         version: 8.23.1
       ai:
-        specifier: 7.1.27
-        version: 7.1.27(zod@4.7.4)
+        specifier: 7.1.30
+        version: 7.1.30(zod@4.7.4)
       ajv:
         specifier: 8.21.0
         version: 8.21.0
@@ -1352,14 +1361,18 @@ importers:
 
 packages:
 
+  '@ai-sdk/core@7.1.30':
+    resolution: {integrity: sha512-z7qoasNlAlbkMkRwBFkd7M1GltTByBynGyc/eGw5yaZNHz9ZDmr/4QlTAlky6wMamyrxdbpOkdqyo+4ft4LiQg==}
+    engines: {node: '>=22'}
+
   '@ai-sdk/gateway@4.0.181':
     resolution: {integrity: sha512-Tvpu09WFED/3klMW+eyeqZDZ1o34lMb+JOsL+amNBq/i4b0niSRCmjcC96+Uo6l6zdiYuM1z4chznbR2yujYRQ==}
     engines: {node: '>=22'}
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
 
-  '@ai-sdk/gateway@4.0.186':
-    resolution: {integrity: sha512-VPbnCspI8BAPJan8xUI9SAHixreqMZAvnIiO8PRM/Sv9lyRuVE2X+uLsC/kTq2Pz6vOnyK3avqdQqgt9oHS0pg==}
+  '@ai-sdk/gateway@4.0.189':
+    resolution: {integrity: sha512-81tPI7HmdXENeSEANcnlC9WvM18WsCmrhGvksHhBTl0+Y8vckpS62+jEvYgni/JTQ/M3kIP8HxtOgvZJIC9K9g==}
     engines: {node: '>=22'}
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
@@ -1370,8 +1383,12 @@ packages:
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
 
-  '@ai-sdk/provider-utils@5.0.100':
-    resolution: {integrity: sha512-chek0w1PUK40AeYoNEhP4eYMEDL95WAxv/SuOM9vcdIwGjz1NzBd2O4/SHw8Qo3fZpvpIzGmRXsA8R1G26YEPA==}
+  '@ai-sdk/provider-utils-core@5.0.102':
+    resolution: {integrity: sha512-8BmvOi/xb74dqoV27/dQ66RS43s5X1tnAR0LakMm99L+UyldjSm7H9MbTVxrBvExRY6Wgc0+8g8g3WD5AXpqbw==}
+    engines: {node: '>=22'}
+
+  '@ai-sdk/provider-utils@5.0.102':
+    resolution: {integrity: sha512-xIWAyw2VFae82u/6joKfEnGwSQqB3fASelp83r/xFu8OGT6tjz0d8JuRuoOxcmNFyrpqdw3pHCyiFrgkjWhEZQ==}
     engines: {node: '>=22'}
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
@@ -1386,8 +1403,8 @@ packages:
     resolution: {integrity: sha512-DjOYOdZ3dzi5aexmgNpea2TXVOCFqgnfpMmOovSzo8QOXwVLHI4PiG6Xm6YPL283bcPzJ/lfv1QTtdD0HnzTmg==}
     engines: {node: '>=22'}
 
-  '@ai-sdk/provider@4.0.44':
-    resolution: {integrity: sha512-SdqCO8NTZDR5tp6VXb+2yVouwf/0dhlxEhdwBAtL3IIGfPk9OlCbZTsLtAygV6Ny7e9MV/R5aEo7v1vlJJBifw==}
+  '@ai-sdk/provider@4.0.45':
+    resolution: {integrity: sha512-MjEuxQg3omTIHVkiwyMAmpSpU4/Zuc3A0sRBHDct9qH/sD6HwyGMA3NNi4xkZcJqeVmeoztfuBsGpb0UtI537g==}
     engines: {node: '>=22'}
 
   '@ai-sdk/react@4.0.217':
@@ -2071,10 +2088,6 @@ packages:
   '@oazapfts/runtime@1.2.0':
     resolution: {integrity: sha512-fi7dp7dNayyh/vzqhf0ZdoPfC7tJvYfjaE8MBL1yR+iIsH7cFoqHt+DV70VU49OMCqLc7wQa+yVJcSmIRnV4wA==}
 
-  '@opentelemetry/api@1.1.0':
-    resolution: {integrity: sha512-hf+3bwuBwtXsugA2ULBc95qxrOqP2pOekLz34BJhcAKawt94vfeNyUKpYc0lZQ/3sCP6LqRa7UAdHA7i5UODzQ==}
-    engines: {node: '>=8.0.0'}
-
   '@opentelemetry/api@1.10.0':
     resolution: {integrity: sha512-lMkyes8iHrG+mk6WH7X70MdCLI2RS0FwNBY1PyQ8UemaijE2m5mv5A0Niy3HtbYTFrgkUEQjFMXmSAk2hQDuPQ==}
     engines: {node: '>=8.0.0'}
@@ -2229,6 +2242,10 @@ packages:
     cpu: [x64]
     os: [win32]
 
+  '@oxc-project/runtime@0.165.1':
+    resolution: {integrity: sha512-lHAUaEiP+RMNJB0evDQzRPTA3CHSZ4b41j17++axZA4g6oVjeXpdJNna6PFFvacNoERxG3oqOD5mUvjdtpDcjA==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+
   '@oxc-project/types@0.165.1':
     resolution: {integrity: sha512-u0KG+S/5poBpghyPpUabtuANE9DF0xrT60h5ouR2t9GwCHNz6JjBkrlO+/nzTuAlsMJlUysMBsWO3gGcyHGQyg==}
 
@@ -2332,6 +2349,128 @@ packages:
 
   '@oxc-resolver/binding-win32-x64-msvc@11.25.1':
     resolution: {integrity: sha512-hSWbIcoQ4hVLKDPFQFloOKuzu0redPZc+XhO/FFjfXcHdXToWpPA/0uRo0XV1Co6eoeStJqRkbhBAX+IAGuYtA==}
+    cpu: [x64]
+    os: [win32]
+
+  '@oxc-transform/binding-android-arm-eabi@0.165.1':
+    resolution: {integrity: sha512-HdQO0l+Cs9uiBoggrIM3f1Pwkzhez2TL+shDDIC3DnCEHDN5kOSbVg/b3Mir9qVZdkAwQvZlPqDFAnCh8prc3g==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm]
+    os: [android]
+
+  '@oxc-transform/binding-android-arm64@0.165.1':
+    resolution: {integrity: sha512-T7A2mOZfNE+bKEtcJId7dGrNLESttdBKnqGCoRkK5f419OEGLgkx4zuSkz6UBg4Jw+Ih9nd7aQFLqrvgtdSDTA==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [android]
+
+  '@oxc-transform/binding-darwin-arm64@0.165.1':
+    resolution: {integrity: sha512-eMmvlzahaw7fiBaKvJOn2fDyXnaVkhE8MYNR2VZtDLPQMSnP8nOlzwYik4nB+rTOJ9LHOB0rkWsZZ6zvh6w5Fw==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [darwin]
+
+  '@oxc-transform/binding-darwin-x64@0.165.1':
+    resolution: {integrity: sha512-2GJuDbwSRFp/gK9BySsOJjM/tZ3fBSfqfbnLb87fJnteSrWp0fHt2k+KjFLL5rNI22pPUcLYQurTAordx6dnGQ==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [x64]
+    os: [darwin]
+
+  '@oxc-transform/binding-freebsd-x64@0.165.1':
+    resolution: {integrity: sha512-pSmPFWaW+uItoF9V3I3EPVLbLYjaQoJl8eSPfpxujTaBqZ8tVKSNjfdRnWn8NxRNEzyJGD2csmmdZ9WPAA9hxw==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [x64]
+    os: [freebsd]
+
+  '@oxc-transform/binding-linux-arm-gnueabihf@0.165.1':
+    resolution: {integrity: sha512-c7X5wKizx2S4EPXEkWvS0HDWAuRJH1JXbDwLRP7RNRceH6J9xUYKS1pcI4fnFOEWhdaYiE7fd+Mxp7ou+z5N4Q==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm]
+    os: [linux]
+
+  '@oxc-transform/binding-linux-arm-musleabihf@0.165.1':
+    resolution: {integrity: sha512-HWdrgw3swHgMyVo06ObJYQJSXJl5iVJioM5fl2IRhRbcS2oH6VdIUJm2UVn9mI4SlnFVyUxfWllkJhCd2SjCGw==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm]
+    os: [linux]
+
+  '@oxc-transform/binding-linux-arm64-gnu@0.165.1':
+    resolution: {integrity: sha512-z+boSYNBP9SGhUNSH/WUmmylUvXvm3oDhVSVG7KyKNAIU3/l3QBcg/Zlz41+kqAFzglj/VbvGnPdT8hIm23+Wg==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [linux]
+    libc: [glibc]
+
+  '@oxc-transform/binding-linux-arm64-musl@0.165.1':
+    resolution: {integrity: sha512-Ko9IZbPwOJWVJmntSC8+QWsgLl+LZRCSmvMj/IByYXGJrufayFUCnEFiC7N+qvtCnzecHfk7ZbIk1QUACWp9XA==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [linux]
+    libc: [musl]
+
+  '@oxc-transform/binding-linux-ppc64-gnu@0.165.1':
+    resolution: {integrity: sha512-bJygzCaIanM1fXFhO/HKdZco+bVRnZXKN6FJJMvX39HBeC/QCb83v4eluNJCdrX3tTDGdNGy7tWtlrZ/L47bwg==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [ppc64]
+    os: [linux]
+    libc: [glibc]
+
+  '@oxc-transform/binding-linux-riscv64-gnu@0.165.1':
+    resolution: {integrity: sha512-2TJn37CLErQJG6/WLfbqEB2e0N1Xn/9t8ZB/oY9Uq0JLgm7/MLgjL2Xdv4oS2aYS1ahXl2X9nTT4l44TlWok5w==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [riscv64]
+    os: [linux]
+    libc: [glibc]
+
+  '@oxc-transform/binding-linux-riscv64-musl@0.165.1':
+    resolution: {integrity: sha512-k07oBxf+FDo/4rmE1E85/uBNsIL4nMIfxo90rFlsIqta9j1Pkl1YufAE+YiiDTeht/G+JA1F0YMeagtS9k1aDg==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [riscv64]
+    os: [linux]
+    libc: [musl]
+
+  '@oxc-transform/binding-linux-s390x-gnu@0.165.1':
+    resolution: {integrity: sha512-JmFURK2pA/gicnMXechM99fmrVn595yzza6CZufLuadC97Tn75nViHZyxyr+GVPg1/cHlgVDeGvgBYc9xr+36Q==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [s390x]
+    os: [linux]
+    libc: [glibc]
+
+  '@oxc-transform/binding-linux-x64-gnu@0.165.1':
+    resolution: {integrity: sha512-eaTJyADu7IMzrgiTaURYm7xvyAaoMXDUGTSEOPMrcGe60loV99lTS70OtpwGXxnYv+FzLT8hY8ZmbYtiDC7R/A==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [x64]
+    os: [linux]
+    libc: [glibc]
+
+  '@oxc-transform/binding-linux-x64-musl@0.165.1':
+    resolution: {integrity: sha512-1m1AkI6meVDQxKAK1Q30W8FzxPUU122zmKGlzYGpOmtCn5O2dsubiPk/N5eKJuQxszEs6vNBNvJbbyGtyVHjoQ==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [x64]
+    os: [linux]
+    libc: [musl]
+
+  '@oxc-transform/binding-openharmony-arm64@0.165.1':
+    resolution: {integrity: sha512-gwdHZTA9KZqKGKefLIuaVRar6cjQEcZG+aggqEiV5XzX2ptR5Mc79a4tpQSJZ/XZsKHkl+LD38fkoLkNYvHboQ==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [openharmony]
+
+  '@oxc-transform/binding-win32-arm64-msvc@0.165.1':
+    resolution: {integrity: sha512-pGCCCIDyi8nsC9h3ics84GScsLmplNJsYvoAOvjYQuvVm3QNoes+Lhovqg5syt8AD1hY9PQWHHVjoEAgcYJwwQ==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [arm64]
+    os: [win32]
+
+  '@oxc-transform/binding-win32-ia32-msvc@0.165.1':
+    resolution: {integrity: sha512-ltgdVrqA1rvKdcdg0uhIPXAHjaOH21B51punM4flCpRHPoetES9Ci5dsKT1ECM5WXNrg8K0VDHys8VDRnYo5VQ==}
+    engines: {node: ^20.19.0 || >=22.12.0}
+    cpu: [ia32]
+    os: [win32]
+
+  '@oxc-transform/binding-win32-x64-msvc@0.165.1':
+    resolution: {integrity: sha512-3r0BErQ60h1BM3J2cTyMx6aTRMLBTrEd93BF61pQx/31OzMQayH8CAgN2Y9Cv/k/rf0VKioqR/elNflzfoJEQw==}
+    engines: {node: ^20.19.0 || >=22.12.0}
     cpu: [x64]
     os: [win32]
 
@@ -2951,8 +3090,8 @@ packages:
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
 
-  ai@7.1.27:
-    resolution: {integrity: sha512-AojRlFe44VO6y/awaTupTDVwtN/9/K0YrZCZgcXazReu54X0fCiWw6db3K/p/WOaCuGdno6jlsaTcxQuijvGYg==}
+  ai@7.1.30:
+    resolution: {integrity: sha512-obz5n3AzWkytlFzxf/YFknWaP0c3pIiC7hBsif0iHlxBQQXE5Ce6wrlJMlwUXDQOeGvbgCyEP75STYpuN7oHww==}
     engines: {node: '>=22'}
     peerDependencies:
       zod: ^3.25.76 || ^4.1.8
@@ -3958,8 +4097,8 @@ packages:
   node-addon-api@7.1.1:
     resolution: {integrity: sha512-5m3bsyrjFWE1xf7nz7YXdN4udnVtXK6/Yfgn5qnahL6bCkf2yKt4k3nuTKAtT4r3IG8JNR2ncsIMdZuAzJjHQQ==}
 
-  node-forge@2.0.0:
-    resolution: {integrity: sha512-d2H/XTwnwsgVtbGOVxc8jH8A1Kbo+EPTj6sJHkD2Qxrd1ew9cq0YUvJPkb1T7Rc7NaOJms2voCVyOY7xzkoMjg==}
+  node-forge@2.0.1:
+    resolution: {integrity: sha512-V0M3U78JixijkiTnKWjJt8gY9D+zS/S6DQl8klhvxEYWOsK1R6yLo+YUuj7OwLcik+NtJhAnD7DMuhzteQWOnA==}
     engines: {node: '>=22'}
 
   node-int64@0.4.0:
@@ -4010,6 +4149,10 @@ packages:
 
   oxc-resolver@11.25.1:
     resolution: {integrity: sha512-u+NiTEq4pLkgTFDJGRWguuP6MvgRoLhjWJFbNGpIpBuhvsBHgGP0YjREC4wT1bqYS74mh5KYWcRpkSSpvpbiZA==}
+
+  oxc-transform@0.165.1:
+    resolution: {integrity: sha512-HPTlEm3SQ0JRR+W11KR2uB22iHhMjUi5lqu284EKFNCftxDnB5it6y3jLPckhL6ikxBm9BP758Djr5T4XwlS5w==}
+    engines: {node: ^20.19.0 || >=22.12.0}
 
   p-limit@2.3.0:
     resolution: {integrity: sha512-//88mFWSJx8lxCzwdAABTJL2MyWB12+eIY7MDL2SqLmAkeKU9qxRvWuSyTjm3FUmpBEMuFfckAIqEaVGUDxb6w==}
@@ -4154,8 +4297,8 @@ packages:
     resolution: {integrity: sha512-9ZhXKM/rw350N1ovuWHbGxnGh/SNJ4cnxHiM0rxE4VN41wsg8P8zWn9hv/buK00RP4WvlOyr/RBDiptyxVbkZQ==}
     engines: {node: '>=0.10.0'}
 
-  preact@11.3.0:
-    resolution: {integrity: sha512-wVrk8JgYg6prRFvdGssPI+ZDFNKc5sAlihtovQ/9ZiLYgqctQMGCzlXuPUeYuAO7WwjTPLhvsrD+xMrHZqdKfg==}
+  preact@11.3.1:
+    resolution: {integrity: sha512-LYBONQanuHO4xFk76Si0SwcLI4myGBcRo9pO/DVT3j9OBUQw/JfYgR5rLoAIQYF+oREtJtKHFMiGCPQid9mZFg==}
     peerDependencies:
       preact-render-to-string: '>=6.7.0'
     peerDependenciesMeta:
@@ -4602,13 +4745,16 @@ packages:
     resolution: {integrity: sha512-rVksvsnNCdJ/ohGc6xgPwyN8eheCxsiLM8mxuE/t/mOVqJewPuO1miLpTHQiRgTKCLexL4MeAFVagts7HmNZ2Q==}
     engines: {node: '>=10'}
 
-  zod@4.6.7:
-    resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
-
   zod@4.7.4:
     resolution: {integrity: sha512-Zg2ELt04O4gl2YtJPEsC5je428+/edPpaegUxHdqZ39kj+NrVK3wQVhm10bcAXkr5fRwSLjLrExl6IiUnJnJyA==}
 
 snapshots:
+
+  '@ai-sdk/core@7.1.30':
+    dependencies:
+      '@ai-sdk/provider': 4.0.45
+      '@ai-sdk/provider-utils-core': 5.0.102
+      '@standard-schema/spec': 1.1.0
 
   '@ai-sdk/gateway@4.0.181(zod@4.7.4)':
     dependencies:
@@ -4617,10 +4763,10 @@ snapshots:
       '@vercel/oidc': 6.0.4
       zod: 4.7.4
 
-  '@ai-sdk/gateway@4.0.186(zod@4.7.4)':
+  '@ai-sdk/gateway@4.0.189(zod@4.7.4)':
     dependencies:
-      '@ai-sdk/provider': 4.0.44
-      '@ai-sdk/provider-utils': 5.0.100(zod@4.7.4)
+      '@ai-sdk/provider': 4.0.45
+      '@ai-sdk/provider-utils': 5.0.102(zod@4.7.4)
       '@vercel/oidc': 6.0.4
       zod: 4.7.4
 
@@ -4632,9 +4778,17 @@ snapshots:
       pkce-challenge: 5.0.2
       zod: 4.7.4
 
-  '@ai-sdk/provider-utils@5.0.100(zod@4.7.4)':
+  '@ai-sdk/provider-utils-core@5.0.102':
     dependencies:
-      '@ai-sdk/provider': 4.0.44
+      '@ai-sdk/provider': 4.0.45
+      '@standard-schema/spec': 1.1.0
+      '@workflow/serde': 4.1.0
+      eventsource-parser: 3.1.2
+
+  '@ai-sdk/provider-utils@5.0.102(zod@4.7.4)':
+    dependencies:
+      '@ai-sdk/provider': 4.0.45
+      '@ai-sdk/provider-utils-core': 5.0.102
       '@standard-schema/spec': 1.1.0
       '@workflow/serde': 4.1.0
       eventsource-parser: 3.1.2
@@ -4652,7 +4806,7 @@ snapshots:
     dependencies:
       json-schema: 0.4.0
 
-  '@ai-sdk/provider@4.0.44':
+  '@ai-sdk/provider@4.0.45':
     dependencies:
       json-schema: 0.4.0
 
@@ -5448,8 +5602,6 @@ snapshots:
 
   '@oazapfts/runtime@1.2.0': {}
 
-  '@opentelemetry/api@1.1.0': {}
-
   '@opentelemetry/api@1.10.0': {}
 
   '@opentelemetry/context-async-hooks@3.2.0(@opentelemetry/api@1.10.0)':
@@ -5533,6 +5685,8 @@ snapshots:
   '@oxc-parser/binding-win32-x64-msvc@0.165.1':
     optional: true
 
+  '@oxc-project/runtime@0.165.1': {}
+
   '@oxc-project/types@0.165.1': {}
 
   '@oxc-resolver/binding-android-arm-eabi@11.25.1':
@@ -5594,6 +5748,63 @@ snapshots:
     optional: true
 
   '@oxc-resolver/binding-win32-x64-msvc@11.25.1':
+    optional: true
+
+  '@oxc-transform/binding-android-arm-eabi@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-android-arm64@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-darwin-arm64@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-darwin-x64@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-freebsd-x64@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-arm-gnueabihf@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-arm-musleabihf@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-arm64-gnu@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-arm64-musl@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-ppc64-gnu@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-riscv64-gnu@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-riscv64-musl@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-s390x-gnu@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-x64-gnu@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-linux-x64-musl@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-openharmony-arm64@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-win32-arm64-msvc@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-win32-ia32-msvc@0.165.1':
+    optional: true
+
+  '@oxc-transform/binding-win32-x64-msvc@0.165.1':
     optional: true
 
   '@parcel/watcher-android-arm64@2.6.0':
@@ -6004,7 +6215,7 @@ snapshots:
   '@vercel/cli-config@0.6.1':
     dependencies:
       xdg-app-paths: 5.1.0
-      zod: 4.6.7
+      zod: 4.7.4
 
   '@vercel/cli-exec@2.0.2':
     dependencies:
@@ -6044,11 +6255,12 @@ snapshots:
       '@ai-sdk/provider-utils': 5.0.99(zod@4.7.4)
       zod: 4.7.4
 
-  ai@7.1.27(zod@4.7.4):
+  ai@7.1.30(zod@4.7.4):
     dependencies:
-      '@ai-sdk/gateway': 4.0.186(zod@4.7.4)
-      '@ai-sdk/provider': 4.0.44
-      '@ai-sdk/provider-utils': 5.0.100(zod@4.7.4)
+      '@ai-sdk/core': 7.1.30
+      '@ai-sdk/gateway': 4.0.189(zod@4.7.4)
+      '@ai-sdk/provider': 4.0.45
+      '@ai-sdk/provider-utils': 5.0.102(zod@4.7.4)
       zod: 4.7.4
 
   ajv-draft-04@1.0.0(ajv@8.21.0):
@@ -6495,7 +6707,7 @@ snapshots:
       package-manager-detector: 1.9.0
       parse-standard-args: 0.7.0
       tinyexec: 1.5.1
-      zod: 4.6.7
+      zod: 4.7.4
 
   fsevents@2.3.3:
     optional: true
@@ -7117,7 +7329,7 @@ snapshots:
 
   node-addon-api@7.1.1: {}
 
-  node-forge@2.0.0: {}
+  node-forge@2.0.1: {}
 
   node-int64@0.4.0: {}
 
@@ -7203,6 +7415,28 @@ snapshots:
       '@oxc-resolver/binding-wasm32-wasi': 11.25.1
       '@oxc-resolver/binding-win32-arm64-msvc': 11.25.1
       '@oxc-resolver/binding-win32-x64-msvc': 11.25.1
+
+  oxc-transform@0.165.1:
+    optionalDependencies:
+      '@oxc-transform/binding-android-arm-eabi': 0.165.1
+      '@oxc-transform/binding-android-arm64': 0.165.1
+      '@oxc-transform/binding-darwin-arm64': 0.165.1
+      '@oxc-transform/binding-darwin-x64': 0.165.1
+      '@oxc-transform/binding-freebsd-x64': 0.165.1
+      '@oxc-transform/binding-linux-arm-gnueabihf': 0.165.1
+      '@oxc-transform/binding-linux-arm-musleabihf': 0.165.1
+      '@oxc-transform/binding-linux-arm64-gnu': 0.165.1
+      '@oxc-transform/binding-linux-arm64-musl': 0.165.1
+      '@oxc-transform/binding-linux-ppc64-gnu': 0.165.1
+      '@oxc-transform/binding-linux-riscv64-gnu': 0.165.1
+      '@oxc-transform/binding-linux-riscv64-musl': 0.165.1
+      '@oxc-transform/binding-linux-s390x-gnu': 0.165.1
+      '@oxc-transform/binding-linux-x64-gnu': 0.165.1
+      '@oxc-transform/binding-linux-x64-musl': 0.165.1
+      '@oxc-transform/binding-openharmony-arm64': 0.165.1
+      '@oxc-transform/binding-win32-arm64-msvc': 0.165.1
+      '@oxc-transform/binding-win32-ia32-msvc': 0.165.1
+      '@oxc-transform/binding-win32-x64-msvc': 0.165.1
 
   p-limit@2.3.0:
     dependencies:
@@ -7334,7 +7568,7 @@ snapshots:
     dependencies:
       xtend: 4.0.2
 
-  preact@11.3.0: {}
+  preact@11.3.1: {}
 
   pretty-format@30.5.1:
     dependencies:
@@ -7750,7 +7984,5 @@ snapshots:
       yargs-parser: 21.1.1
 
   yocto-queue@0.1.0: {}
-
-  zod@4.6.7: {}
 
   zod@4.7.4: {}

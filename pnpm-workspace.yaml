@@ -27,6 +27,12 @@ minimumReleaseAgeExclude:
   - "@aws-sdk/types@3.975.5"
   - "@aws-sdk/xml-builder@3.972.49"
   - zod@4.7.4
+  - "@ai-sdk/core@7.1.30"
+  - "@ai-sdk/gateway@4.0.189"
+  - "@ai-sdk/provider-utils-core@5.0.102"
+  - "@ai-sdk/provider-utils@5.0.102"
+  - "@ai-sdk/provider@4.0.45"
+  - ai@7.1.30
 allowBuilds:
   "@parcel/watcher": false
   "@swc/core": false

@@ -9,7 +9,9 @@ WORKDIR /opt/reeve
 COPY package.json ./
 COPY bin ./bin
 COPY dist ./dist
-RUN npm install --omit=dev --ignore-scripts --no-package-lock --no-audit --no-fund
+# The image has the optional libraries too. This version of the OpenTelemetry API works beside every later one.
+RUN npm pkg delete devDependencies peerDependencies peerDependenciesMeta
+RUN npm install --ignore-scripts --no-package-lock --no-audit --no-fund mysql2@3 @aws-sdk/credential-provider-node@3 @opentelemetry/api@1.1
 
 FROM node:${NODE}-slim
 COPY --from=build /opt/reeve /opt/reeve

@@ -6,11 +6,9 @@ import { INSTALL_MS_MAX, Installation, pack, ROOT } from './installation.ts';
 jest.setTimeout(INSTALL_MS_MAX);
 
 const user = new Installation();
-const install = (...packages: readonly string[]) =>
-  user.succeed('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...packages);
 
 beforeAll(async () => {
-  await install(await pack(), 'typescript@5.9.3', 'bun@1.4.4');
+  await user.install(await pack(), 'typescript@5.9.3', 'bun@1.4.4');
   await user.up('--workers', '0', '--no-console', '--no-history');
 });
 
@@ -49,7 +47,7 @@ test.each([
 ])(
   'a NestJS $nest application with module $module finishes its task before it shuts down',
   async ({ nest, module, flags }) => {
-    await install(
+    await user.install(
       '--legacy-peer-deps',
       `@nestjs/common@${nest}`,
       `@nestjs/core@${nest}`,

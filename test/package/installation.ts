@@ -44,6 +44,10 @@ export class Installation {
     return stdout;
   }
 
+  install(...packages: readonly string[]): Promise<string> {
+    return this.succeed('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...packages);
+  }
+
   /** Starts a server on a free port, and resolves when it prints a line that matches `ready`, if given. */
   start(argv: readonly string[], ready?: RegExp): Promise<TestProcess> {
     const env = { ...this.#env, PORT: '0' };

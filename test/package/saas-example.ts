@@ -5,8 +5,8 @@ import { type Installation, ROOT } from './installation.ts';
 
 const LOCAL_FILES = new Set(['node_modules', 'package-lock.json', 'data', 'reeve-data']);
 
-/** Linked from the checkout, because downloading them and their dependencies takes longer than the tests. */
-const LINKED = ['fastify', 'typescript', 'zod'];
+/** Linked from the checkout, because downloading it takes longer than the tests. */
+const LINKED = ['typescript'];
 
 type Dependencies = Readonly<Record<string, string>>;
 

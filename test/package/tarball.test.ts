@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { eventually, freePort, TestProcess } from '@reeve/testkit';
@@ -26,7 +26,8 @@ describe('the tarball, installed by npm into an empty directory,', () => {
 
   beforeAll(async () => {
     const compilers = ['typescript@7.1.2', 'typescript-5@npm:typescript@5.9.3'];
-    await user.succeed('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', await pack(), ...compilers);
+    await user.install(await pack(), ...compilers);
+    user.write('tsconfig.json', '{ "compilerOptions": { "experimentalDecorators": true } }');
     user.write(
       'handlers.ts',
       `import { handler } from 'reeve/handlers';
@@ -97,11 +98,19 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
     });
   });
 
-  test.each(['1.1.0', '1.9.0'])('traces through the OpenTelemetry API %s of an application', async (version) => {
-    const registered = `const context = { traceId: '1'.repeat(32), spanId: '1'.repeat(16), traceFlags: 1 };
+  test('names the command that installs an optional library', async () => {
+    const words = ['outbox', 'run', 'shop', '--database', 'mysql://127.0.0.1:1/shop'];
+    const { code, stderr } = await user.run('node_modules/.bin/reeve', ...words);
+    expect([code !== 0, stderr]).toEqual([true, expect.stringContaining('npm install mysql2')]);
+  });
+
+  test.each(['1.1.0', '1.10.0'])('traces through the OpenTelemetry API %s of an application', async (version) => {
+    await user.install(`@opentelemetry/api@${version}`);
+    const registered = `import { trace } from '@opentelemetry/api';
+const context = { traceId: '1'.repeat(32), spanId: '1'.repeat(16), traceFlags: 1 };
 const span = { spanContext: () => context, setAttribute() {}, end() {} };
 const tracer = { startSpan: (name) => (console.log('span', name), span) };
-globalThis[Symbol.for('opentelemetry.js.api.1')] = { version: '${version}', trace: { getTracer: () => tracer } };
+trace.setGlobalTracerProvider({ getTracer: () => tracer });
 const { connect } = await import('reeve');`;
     user.write('traced.mjs', program(registered));
     expect(await user.succeed('node', 'traced.mjs')).toContain('span submit default');
@@ -168,6 +177,7 @@ void entry0.connect({ conect: 'a typing error' });
       const files = resolution === 'bundler' ? ['types.mts'] : ['types.mts', 'types.cts'];
       const options = [
         '--strict',
+        ...(compiler === 'typescript' ? ['--ignoreConfig'] : []),
         '--noEmit',
         '--skipDefaultLibCheck',
         '--target',
@@ -184,7 +194,7 @@ void entry0.connect({ conect: 'a typing error' });
 
   test('reports its version and includes the licences of bundled libraries', async () => {
     expect(await user.succeed('npx', 'reeve', '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
-    expect(await user.succeed('cat', 'node_modules/reeve/dist/THIRD-PARTY-LICENSES.txt')).toContain('commander');
+    expect(await user.succeed('cat', 'node_modules/reeve/dist/THIRD-PARTY-LICENSES.txt')).toContain('preact');
   });
 });
 
@@ -224,6 +234,12 @@ describe('the files of the tarball', () => {
     expect(files).toEqual(expect.arrayContaining(['docs/README.md', 'llms.txt', 'examples/saas/src/onboarding.ts']));
   });
 
+  test('take at most 12 MB, and exclude the pages for contributors', () => {
+    const bytes = files.filter(Boolean).reduce((sum, path) => sum + statSync(join(ROOT, path)).size, 0);
+    expect(bytes).toBeLessThanOrEqual(12e6);
+    expect(files.filter((path) => /^(docs\/internals|CONTRIBUTING|STYLE|ARCHITECTURE)/.test(path))).toEqual([]);
+  });
+
   test('include nothing that running an example leaves behind', () => {
     const leftovers = /^examples\/.*\/(node_modules\/|(reeve-)?data\/|package-lock)/;
     expect(files.filter((path) => leftovers.test(path))).toEqual([]);
@@ -231,9 +247,14 @@ describe('the files of the tarball', () => {
 
   test('include the target of every relative link in them', () => {
     const pages = files.filter((path) => path.endsWith('.md') || path === 'llms.txt');
+    // The two indexes also lead readers of the repository to the contributors' pages.
+    const isForContributors = (page: string, link: string) =>
+      /^(docs\/)?README.md$/.test(page) && /internals\/|ARCHITECTURE|CONTRIBUTING/.test(link);
     const dead = pages.flatMap((page) => {
       const isPacked = (link: string) =>
-        link.startsWith('#') || files.includes(posix.join(posix.dirname(page), link.replace(/#.*/, '')));
+        link.startsWith('#') ||
+        isForContributors(page, link) ||
+        files.includes(posix.join(posix.dirname(page), link.replace(/#.*/, '')));
       const links = deadLinks(readFileSync(join(ROOT, page), 'utf8'), isPacked);
       return links.map(({ path, line }) => `${page}:${line} ${path}`);
     });

@@ -5,8 +5,8 @@ import { page } from './markdown.ts';
 
 const LINK = /\[([^\]]+)\]\(([^)\s]+)\)/g;
 
-/** The format reserves the heading "Optional" for pages that an assistant may skip. */
-const HEADINGS: Readonly<Record<string, string>> = { Internals: 'Optional' };
+/** The package does not have the pages of this section. */
+const UNSHIPPED = 'Internals';
 
 /** Renders llms.txt from the texts of README.md and docs/README.md. Its links are relative to the package's root. */
 export function llmsTxt(readme: string, index: string): string {
@@ -19,7 +19,7 @@ export function llmsTxt(readme: string, index: string): string {
     ...quickStart,
     preface.replace(/^# .*/, '').trim(),
     'Links are relative to this file, which is in `node_modules/reeve`. The type declarations in `dist` document every option.',
-    ...sections.map(renderSection),
+    ...sections.filter((section) => !section.startsWith(UNSHIPPED)).map(renderSection),
   );
 }
 
@@ -29,7 +29,7 @@ function toRootLink(link: string, text: string, target: string): string {
 
 function renderSection(section: string): string {
   const [heading = '', ...lines] = section.split('\n');
-  return `## ${HEADINGS[heading] ?? heading}\n\n${lines.flatMap(listLinks).join('\n')}`;
+  return `## ${heading}\n\n${lines.flatMap(listLinks).join('\n')}`;
 }
 
 /** One list item for each link of a line. In a table row, the cells without a link describe the others. */

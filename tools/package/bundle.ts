@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { LIBRARY, OUT, PORTABLE, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
@@ -14,53 +14,27 @@ const UNSPLIT = { ignoreAnnotations: true } as const;
 /** These import nothing dynamically, so they do without `UNSPLIT`, which would keep all unused modules. */
 const STATIC_RUNNERS = ['runner/commands-main', 'runner/watchdog'];
 
-/**
- * Lets CommonJS libraries within an ES module require Node's built-in modules. Applications bundle this line again:
- * `import.meta.url` is undefined in their CommonJS output, and webpack rewrites an imported `createRequire`.
- */
-const REQUIRE =
-  "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.execPath);";
-
 /** The CommonJS replacement for `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";
 
-/** Zod's namespace keeps all of its translations alive, which doubles its size. Reeve's messages are in English. */
-const ZOD_IN_ENGLISH: Plugin = {
-  name: 'zod-in-english',
-  setup({ onLoad }) {
-    onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({
-      contents: "export { default as en } from './en.js';",
-    }));
-  },
-};
+/** The portable files import nothing for these few functions, and the CommonJS copy could not require them. */
+const INLINED = ['uuid', '@noble/hashes'];
 
 /** Loading string-width compiles Unicode patterns, which takes a sixth of a command's time. ASCII text does not need them. */
 const LAZY_STRING_WIDTH: Plugin = {
   name: 'lazy-string-width',
   setup({ onResolve, onLoad }) {
     const namespace = 'lazy';
-    onResolve({ filter: /^string-width$/, namespace: 'file' }, ({ path, resolveDir, kind }) =>
-      kind === 'import-statement' ? { path, namespace, pluginData: resolveDir } : undefined,
-    );
-    onLoad({ filter: /^string-width$/, namespace }, ({ pluginData }) => ({
-      contents:
-        "export default (text) => (/^[ -~]*$/.test(text) ? text.length : require('string-width').default(text));",
-      resolveDir: pluginData as string,
+    onResolve({ filter: /^string-width$/ }, ({ path }) => ({ path, namespace }));
+    onLoad({ filter: /^string-width$/, namespace }, () => ({
+      contents: `import { createRequire } from 'node:module';
+const load = createRequire(import.meta.url);
+export default (text) => (/^[ -~]*$/.test(text) ? text.length : load('string-width').default(text));`,
     }));
   },
 };
 
-/** The console replaces Fastify's schema compilers, but would still have to parse them at every start. */
-const WITHOUT_SCHEMA_COMPILERS: Plugin = {
-  name: 'without-schema-compilers',
-  setup({ onResolve, onLoad }) {
-    const namespace = 'omitted';
-    onResolve({ filter: /^@fastify\/(ajv|fast-json-stringify)-compiler$/ }, ({ path }) => ({ path, namespace }));
-    onLoad({ filter: /^/, namespace }, () => ({ contents: '' }));
-  },
-};
-
-/** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. CommonJS has no shared chunks. */
+/** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. */
 const SHARED_MAIN_ENTRY: Plugin = {
   name: 'shared-main-entry',
   setup({ onResolve }) {
@@ -70,7 +44,7 @@ const SHARED_MAIN_ENTRY: Plugin = {
   },
 };
 
-/** Drops the modules behind the index of `tasks` that nothing uses. Some build schemas, and would keep all of zod. */
+/** Drops the modules behind the index of `tasks` that nothing uses. Some build schemas, and would load zod. */
 const PURE_INDEXES: Plugin = {
   name: 'pure-indexes',
   setup({ onResolve }) {
@@ -82,91 +56,91 @@ const PURE_INDEXES: Plugin = {
   },
 };
 
-/** Writes the JavaScript bundles and returns their metafiles. */
+/** Bundles Reeve's own packages, and returns the metafiles. Libraries stay dependencies. */
 export async function bundle(): Promise<readonly Metafile[]> {
   const common = {
     absWorkingDir: ROOT,
     outdir: OUT,
     bundle: true,
+    format: 'esm',
     platform: 'node',
     target: 'node26',
     tsconfig: PROJECT,
     external: dependencies(),
-    plugins: [ZOD_IN_ENGLISH],
     minifySyntax: true,
+    minifyWhitespace: true,
+    // Node.js prints the line of an uncaught error.
+    lineLimit: 160,
     legalComments: 'none',
     metafile: true,
     logLevel: 'warning',
   } satisfies BuildOptions;
-  const modules = { ...common, format: 'esm', banner: { js: REQUIRE } } as const;
   // For no platform, an import of a Node module fails the build.
   const portable = {
     ...common,
     entryPoints: PORTABLE,
     platform: 'neutral',
     mainFields: ['module'],
+    external: commonJs().external,
     target: 'es2022',
     minify: true,
     plugins: [PURE_INDEXES],
   } satisfies BuildOptions;
   const built = await Promise.all([
     build({
-      ...modules,
+      ...common,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [...common.plugins, LAZY_STRING_WIDTH, WITHOUT_SCHEMA_COMPILERS],
+      plugins: [LAZY_STRING_WIDTH],
       chunkNames: 'chunks/[name]-[hash]',
     }),
     ...Object.entries(RUNNERS).map(([name, source]) =>
-      build({ ...modules, ...(!STATIC_RUNNERS.includes(name) && UNSPLIT), entryPoints: { [name]: source } }),
+      build({ ...common, ...(!STATIC_RUNNERS.includes(name) && UNSPLIT), entryPoints: { [name]: source } }),
     ),
-    build({
-      ...common,
-      format: 'cjs',
-      ...UNSPLIT,
-      banner: { js: MODULE_URL },
-      define: { 'import.meta.url': '$moduleUrl' },
-      plugins: [...common.plugins, SHARED_MAIN_ENTRY],
-      entryPoints: LIBRARY,
-      outdir: `${OUT}/cjs`,
-      outExtension: { '.js': '.cjs' },
-    }),
-    build({ ...portable, format: 'esm' }),
-    build({ ...portable, format: 'cjs', outdir: `${OUT}/cjs`, outExtension: { '.js': '.cjs' } }),
-    // A file of its own, which only the runners that need the compiler load.
-    build({
-      ...common,
-      format: 'cjs',
-      minify: true,
-      external: ['source-map-support'],
-      entryPoints: { typescript: 'typescript-5' },
-      outExtension: { '.js': '.cjs' },
-    }),
+    build(portable),
+    build({ ...portable, ...commonJs() }),
+    ...bundleCommonJs(common),
   ]);
-  const metafiles = built.map(({ metafile }) => metafile);
-  for (const metafile of metafiles) checkDynamicImports(metafile);
+  for (const name of Object.keys(SHARED))
+    writeFileSync(`${OUT}/cjs/${name}.cjs`, `module.exports = require('./library.cjs').${name}();\n`);
   for (const name of STATIC_RUNNERS) checkStatic(name);
-  return metafiles;
+  return built.map(({ metafile }) => metafile);
 }
 
+/** `reeve/nestjs` is apart, because an application's bundler would look for NestJS wherever it is named. */
+const { nestjs: NESTJS, ...SHARED } = LIBRARY;
+
 /**
- * In the bundle, a dynamic import of a CommonJS module has only a default export. Node.js also detects named exports, so
- * code that uses them passes the tests from source and fails for users.
+ * Bundles the copy for loaders that cannot require an ES module, such as Jest's. The entry points share one file, in which
+ * each is initialized on first use.
  */
-function checkDynamicImports({ inputs }: Metafile): void {
-  for (const [file, { imports }] of Object.entries(inputs)) {
-    if (file.includes('node_modules/')) continue;
-    for (const { kind, path, original } of imports) {
-      if (kind !== 'dynamic-import' || inputs[path]?.format !== 'cjs') continue;
-      const lines = readFileSync(`${ROOT}/${file}`, 'utf8').split('\n');
-      const uses = lines.filter((line) => line.includes(`import('${original}')`));
-      if (uses.every((line) => /\{ default: \w+ \} = await import/.test(line))) continue;
-      throw new PackageError(
-        `${file} imports the CommonJS module "${original}" dynamically. Use only its default export, or re-export ` +
-          'the names from a local module and import that.',
-      );
-    }
-  }
+function bundleCommonJs(common: BuildOptions & { metafile: true }): readonly Promise<{ metafile: Metafile }>[] {
+  const options = {
+    ...common,
+    ...commonJs(),
+    ...UNSPLIT,
+    minify: true,
+    keepNames: true,
+    supported: { 'dynamic-import': false },
+    banner: { js: MODULE_URL },
+    define: { 'import.meta.url': '$moduleUrl' },
+  };
+  const contents = Object.entries(SHARED)
+    .map(([name, source]) => `exports.${name} = () => require('./${source}');`)
+    .join('\n');
+  return [
+    build({ ...options, stdin: { contents, resolveDir: ROOT }, outdir: '', outfile: `${OUT}/cjs/library.cjs` }),
+    build({ ...options, entryPoints: { nestjs: NESTJS }, plugins: [SHARED_MAIN_ENTRY] }),
+  ];
+}
+
+function commonJs() {
+  return {
+    format: 'cjs',
+    outdir: `${OUT}/cjs`,
+    outExtension: { '.js': '.cjs' },
+    external: dependencies().filter((name) => !INLINED.includes(name)),
+  } satisfies BuildOptions;
 }
 
 function checkStatic(name: string): void {
@@ -177,7 +151,6 @@ function checkStatic(name: string): void {
   );
 }
 
-/** The runtime dependencies, which are not bundled. */
 function dependencies(): string[] {
   const manifest = JSON.parse(readFileSync(`${ROOT}/package.json`, 'utf8')) as Manifest;
   return Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies });

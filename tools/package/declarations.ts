@@ -12,12 +12,11 @@ const EMITTED = join(OUT, 'types');
 const SPECIFIER = /(\bfrom |\bimport\()(['"])([^'"]+)\2/g;
 /** TypeScript 7 loads `@types` packages only when they are referenced. */
 const NODE_TYPES = '/// <reference types="node" />';
-const PORTABLE_TYPES = 'types/portable';
 const SOURCE_MAP = /\n\/\/# sourceMappingURL=.*\s*$/;
 
 /**
- * Writes the declaration files that the entry points reach. It writes them for ES modules and for CommonJS, because
- * TypeScript takes the module format from the nearest package.json. Workspace package names become relative paths.
+ * Writes the declaration files that the entry points reach. They are CommonJS, so that both module formats can re-export
+ * them. Workspace package names become relative paths.
  */
 export function declare(): void {
   const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
@@ -26,25 +25,17 @@ export function declare(): void {
   const files = reached(Object.values(LIBRARY));
   const portable = reachedWithoutNode(Object.values(PORTABLE));
   rmSync(EMITTED, { recursive: true });
-  // This package.json must not be above the JavaScript, which resolves its subpath imports through the root one.
-  write(join(OUT, 'cjs/types/package.json'), '{ "type": "commonjs" }\n');
-  for (const [folder, ending] of [
-    ['', '.d.ts'],
-    ['cjs', '.d.cts'],
-  ] as const) {
-    for (const { place, text } of files.values()) write(join(OUT, folder, 'types', place), text);
-    for (const [name, source] of Object.entries(LIBRARY)) {
-      const types = `./types/${asJavaScript(placeOf(source))}`;
-      write(join(OUT, folder, `${name}${ending}`), `${NODE_TYPES}\nexport * from '${types}';\n`);
-    }
-    for (const [source, text] of portable)
-      write(join(OUT, folder, PORTABLE_TYPES, placeOf(source).replace(/\.ts$/, '.d.ts')), text);
-    for (const [name, source] of Object.entries(PORTABLE))
-      write(
-        join(OUT, folder, `${name}${ending}`),
-        `export * from './${PORTABLE_TYPES}/${asJavaScript(placeOf(source))}';\n`,
-      );
-  }
+  write(join(EMITTED, 'package.json'), '{ "type": "commonjs" }\n');
+  for (const { place, text } of files.values()) write(join(EMITTED, place), text);
+  for (const [source, text] of portable)
+    write(join(EMITTED, 'portable', placeOf(source).replace(/\.ts$/, '.d.ts')), text);
+  for (const [name, source] of Object.entries(LIBRARY)) writeEntry(name, placeOf(source), `${NODE_TYPES}\n`);
+  for (const [name, source] of Object.entries(PORTABLE)) writeEntry(name, `portable/${placeOf(source)}`, '');
+}
+
+function writeEntry(name: string, place: string, head: string): void {
+  write(join(OUT, `${name}.d.ts`), `${head}export * from './types/${asJavaScript(place)}';\n`);
+  write(join(OUT, `cjs/${name}.d.cts`), `${head}export * from '../types/${asJavaScript(place)}';\n`);
 }
 
 interface Declaration {

@@ -5,7 +5,7 @@ export const ROOT = process.cwd();
 export const OUT = `${ROOT}/dist`;
 
 /** The library's entry points and their sources: `index` is `reeve`, the others are `reeve/<name>`. */
-export const LIBRARY: Readonly<Record<string, string>> = {
+export const LIBRARY = {
   index: 'apps/library/src/index.ts',
   handlers: 'packages/scheduling/sdk/src/handlers.ts',
   testing: 'apps/library/src/testing.ts',

@@ -14,7 +14,7 @@ export function pack(folder: string): string {
   const published = Object.fromEntries(Object.entries(manifest).filter(([name]) => !OF_THE_CHECKOUT.includes(name)));
   const stage = mkdtempSync(join(tmpdir(), 'reeve-release-'));
   try {
-    for (const name of [...manifest.files, 'README.md', 'LICENSE']) {
+    for (const name of [...manifest.files.filter((file) => !file.startsWith('!')), 'README.md', 'LICENSE']) {
       cpSync(join(ROOT, name), join(stage, name), { recursive: true });
     }
     writeFileSync(join(stage, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);

@@ -36,15 +36,13 @@ test('llmsTxt() lists the links of tables and paragraphs, relative to the root',
 - [Queues](docs/guides/queues.md#priorities): Routing, \`pause\`
 - [A](docs/a.md): Settings
 - [B](https://example.com/b): Settings
-
 `,
-    '## Optional\n\n- [Architecture](ARCHITECTURE.md)\n- [Tour](docs/internals/tour.md)\n',
   ]);
 });
 
 test('docs/README.md lists every page of the manual, so that llms.txt does too', () => {
   const text = llmsTxt(README, read('docs/README.md') ?? '');
-  // The coordination pages and the design decisions have indexes of their own.
-  const pages = listPages().filter((path) => /^docs\/(?!README|coordination\/|internals\/adr\/)/.test(path));
+  // The coordination pages have an index of their own, and the package lacks the internals.
+  const pages = listPages().filter((path) => /^docs\/(?!README|coordination\/|internals\/)/.test(path));
   expect(pages.filter((path) => !text.includes(`](${path}`))).toEqual([]);
 });

@@ -21,9 +21,10 @@ test('the root declares each library that a package of the product needs, in the
     .filter((path) => !/testkit|simulator/.test(path))
     .flatMap((path) => Object.entries(read(path).dependencies ?? {}))
     .filter(([name]) => !name.startsWith('@reeve/'));
-  const declared = { ...published.devDependencies, ...published.dependencies };
+  const declared = Object.entries({ ...published.devDependencies, ...published.dependencies });
+  const lowest = Object.fromEntries(declared.map(([name, range]) => [name, range.replace('^', '')]));
   expect(needed.length).toBeGreaterThan(10);
-  expect(declared).toMatchObject(Object.fromEntries(needed));
+  expect(lowest).toMatchObject(Object.fromEntries(needed));
 });
 
 test('the changelog begins with the version of the package', () => {

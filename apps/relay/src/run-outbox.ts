@@ -72,7 +72,7 @@ export async function openTable(
   };
   if (pool === undefined ? /^(mysql|mariadb):\/\//.test(url) : 'getConnection' in pool) {
     const { openMysql, wrapMysql } = await import('./sql/mysql.ts');
-    return new SqlTable(pool === undefined ? openMysql(url, onIgnored) : wrapMysql(pool), name);
+    return new SqlTable(pool === undefined ? await openMysql(url, onIgnored) : wrapMysql(pool), name);
   }
   if (pool === undefined && !/^postgres(ql)?:\/\//.test(url)) {
     const problem = url === '' ? 'No database is given' : 'The database is not a PostgreSQL or MySQL URL';

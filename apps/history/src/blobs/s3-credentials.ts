@@ -1,5 +1,5 @@
 import type { Agent } from 'node:https';
-import { messageOf } from '@reeve/base';
+import { messageOf, toMissingPeer } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { S3Error } from './s3-error.ts';
 import type { S3Keys, S3Location } from './s3-location.ts';
@@ -46,9 +46,9 @@ export class S3Credentials {
   }
 
   async #createProvider(): Promise<() => Promise<S3Keys>> {
-    // The warning is about later releases of the bundled library, and would break a log of JSON lines.
+    // The warning would break a log of JSON lines.
     process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
-    const { defaultProvider } = await import('./aws-providers.ts');
+    const { defaultProvider } = await loadProviders();
     const requestHandler = {
       connectionTimeout: REQUEST_MS_MAX,
       socketTimeout: REQUEST_MS_MAX,
@@ -63,5 +63,13 @@ export class S3Credentials {
     this.renew();
     const message = `Cannot get AWS credentials: ${reason.slice(0, 300).replace(/\.$/, '')}. ${SOURCES}`;
     throw new S3Error({ code: 'NoCredentials', isTransient: false }, message);
+  }
+}
+
+async function loadProviders(): Promise<typeof import('@aws-sdk/credential-provider-node')> {
+  try {
+    return await import('@aws-sdk/credential-provider-node');
+  } catch (error) {
+    throw toMissingPeer(error, { name: '@aws-sdk/credential-provider-node', user: 'An AWS profile or role' });
   }
 }

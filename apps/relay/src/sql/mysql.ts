@@ -1,5 +1,5 @@
-import { codeOf } from '@reeve/base';
-import mysql from 'mysql2/promise';
+import { codeOf, toMissingPeer } from '@reeve/base';
+import type mysql from 'mysql2/promise';
 import type { DatabasePool } from '../relay-options.ts';
 import { type Driver, type RowTarget, type SqlRow, untilAborted } from './driver.ts';
 import { parseMysqlUrl } from './mysql-url.ts';
@@ -15,11 +15,20 @@ const BEFORE_WRITE = 'SET TRANSACTION ISOLATION LEVEL READ COMMITTED';
 /** A server with `binlog_format = STATEMENT` refuses writes at that level. */
 const LEVEL_REFUSED = 'ER_BINLOG_STMT_MODE_AND_ROW_ENGINE';
 
-export function openMysql(url: string, onIgnored: (parameters: readonly string[]) => void): Driver {
+export async function openMysql(url: string, onIgnored: (parameters: readonly string[]) => void): Promise<Driver> {
   const { config, ignored } = parseMysqlUrl(url);
   onIgnored(ignored);
-  const pool = mysql.createPool({ ...config, connectionLimit: 2, connectTimeout: 5_000, charset: 'utf8mb4' });
+  const { createPool } = await loadDriver();
+  const pool = createPool({ ...config, connectionLimit: 2, connectTimeout: 5_000, charset: 'utf8mb4' });
   return createDriver(pool, SESSION, () => pool.end());
+}
+
+async function loadDriver(): Promise<typeof import('mysql2/promise')> {
+  try {
+    return await import('mysql2/promise');
+  } catch (error) {
+    throw toMissingPeer(error, { name: 'mysql2', user: 'An outbox in MySQL' });
+  }
 }
 
 export function wrapMysql(given: DatabasePool): Driver {

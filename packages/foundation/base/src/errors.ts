@@ -44,3 +44,16 @@ export function ignoreCodes(...codes: readonly string[]): (error: unknown) => un
 export function fallBackOn<T>(code: string, fallback: T): (error: unknown) => T {
   return (error) => ignoreCodes(code)(error) ?? fallback;
 }
+
+/**
+ * Explains the failed import of an optional peer dependency. Put the `import()` itself in the `try` block, which tells an
+ * application's bundler that the package may be absent.
+ */
+export function toMissingPeer(
+  error: unknown,
+  { name, user }: { readonly name: string; readonly user: string },
+): unknown {
+  if (!codeOf(error)?.endsWith('MODULE_NOT_FOUND')) return error;
+  const message = `${user} needs the package ${name}. Run "npm install ${name}" where Reeve is installed.`;
+  return new CodedError({ code: 'package_missing', name }, message, { cause: error });
+}

@@ -1,7 +1,7 @@
-import { codeOf, messageOf } from '@reeve/base';
+import { codeOf, messageOf, toMissingPeer } from '@reeve/base';
 import { SPEC_DEFAULTS, TRACE_CHARACTERS_MAX, type TraceContext } from '@reeve/tasks/task';
 
-type Api = typeof import('./opentelemetry.ts');
+type Api = typeof import('@opentelemetry/api');
 type Span = ReturnType<ReturnType<Api['trace']['getTracer']>['startSpan']>;
 
 /** The global in which an application's OpenTelemetry API registers its SDK. */
@@ -11,7 +11,15 @@ const SYSTEM = { 'messaging.system': 'reeve' };
 
 /** Loads the OpenTelemetry API, but only if the application has registered an SDK. */
 export function tracing(): Promise<Api> | undefined {
-  return REGISTRY in globalThis ? import('./opentelemetry.ts') : undefined;
+  return REGISTRY in globalThis ? loadApi() : undefined;
+}
+
+async function loadApi(): Promise<Api> {
+  try {
+    return await import('@opentelemetry/api');
+  } catch (error) {
+    throw toMissingPeer(error, { name: '@opentelemetry/api', user: 'A process that has started OpenTelemetry' });
+  }
 }
 
 export interface SubmitBatch {

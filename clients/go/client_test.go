@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -155,5 +156,44 @@ func TestTheEndOfALogIsReportedWithTheResult(t *testing.T) {
 func TestALogThatAProxyRefusesDoesNotFailItsTask(t *testing.T) {
 	if report := runLoggingTask(t, 1000); report != (reportedTask{Result: 5}) {
 		t.Fatalf("got %v", report)
+	}
+}
+
+func TestADrainFinishesAnAtMostOnceTask(t *testing.T) {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	var assign sync.Once
+	var drainingPolls, results atomic.Int32
+	gate := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var poll struct {
+			Phase    string
+			Finished []reportedTask
+		}
+		_ = json.NewDecoder(r.Body).Decode(&poll)
+		results.Add(int32(len(poll.Finished)))
+		// The drain time has passed long before the third poll.
+		if poll.Phase == "draining" && drainingPolls.Add(1) == 3 {
+			close(gate)
+		}
+		tasks := ""
+		if strings.HasSuffix(r.URL.Path, "/turn") {
+			assign.Do(func() { tasks = `{"taskId":"a","handler":"charge","attempt":1,"once":true}` })
+		}
+		_, _ = w.Write([]byte(`{"workerId":"w","lease":"l","leaseMs":30000,"tasks":[` + tasks + `]}`))
+	}))
+	defer server.Close()
+	charge := func(own context.Context, _ *Task) (any, error) {
+		stop()
+		select {
+		case <-gate:
+			return 1, nil
+		case <-own.Done():
+			return nil, own.Err()
+		}
+	}
+	worker := Worker{Client: Connect(server.URL + "#key=secret"), Drain: 1, Handlers: map[string]Handler{"charge": charge}}
+	if err := worker.Run(ctx); err != nil || results.Load() == 0 {
+		t.Fatalf("got %d results, %v", results.Load(), err)
 	}
 }

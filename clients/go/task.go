@@ -21,7 +21,8 @@ type Task struct {
 	TaskID, Handler string
 	Fence           int64
 	Attempt         int
-	Deferrals       int // Earlier attempts that returned RetryAfter.
+	Deferrals       int  // Earlier attempts that returned RetryAfter.
+	Once            bool // Whether the task may run at most once.
 	Payload         json.RawMessage
 	Shard           *Shard          // Nil unless the task is sharded.
 	Saved           json.RawMessage // The checkpoint saved by an earlier attempt.

@@ -17,7 +17,7 @@ type Worker struct {
 	Client   *Client
 	Handlers map[string]Handler
 	Slots    int            // Maximum concurrent tasks. Default: 4.
-	Drain    time.Duration  // Graceful shutdown timeout. Default: 30 s.
+	Drain    time.Duration  // Graceful shutdown timeout, except for at-most-once tasks. Default: 30 s.
 	Options  map[string]any // Fields of POST /workers: queues, name, labels, leaseMs.
 
 	mu             sync.Mutex
@@ -101,7 +101,7 @@ func (w *Worker) pollLoop(ctx context.Context, registered answer, sent time.Time
 		if ctx.Err() != nil && shutdown != nil {
 			shutdown, drained = nil, time.Now().Add(w.Drain)
 		}
-		if shutdown == nil && (len(w.tasks) == 0 || time.Now().After(drained)) {
+		if shutdown == nil && (len(w.tasks) == 0 || time.Now().After(drained) && !w.hasOnceTask()) {
 			end() // Unfinished tasks are about to be reassigned.
 			return w.Client.call(context.Background(), callMax, "DELETE", path, map[string]any{"lease": w.lease}, nil)
 		}
@@ -147,6 +147,18 @@ func (w *Worker) pollLoop(ctx context.Context, registered answer, sent time.Time
 		}
 	}
 	return nil
+}
+
+// hasOnceTask reports whether leaving now would lose a task, because it cannot run again.
+func (w *Worker) hasOnceTask() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, task := range w.tasks {
+		if task.Once {
+			return true
+		}
+	}
+	return false
 }
 
 func flipCoin() bool {

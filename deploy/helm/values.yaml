@@ -76,8 +76,10 @@ workerDefaults:
   # Additional flags of "reeve worker".
   args: []
   replicas: 2
-  # How long running tasks may take to finish when a pod stops. The pod's grace period follows from it.
+  # How long running tasks may take to finish when a pod stops.
   drainSeconds: 30
+  # How long at-most-once tasks may take instead. The pod's grace period follows from the longer of the two.
+  finishOnceSeconds: 3600
   # Scales on the backlog of `queues`. Requires KEDA and `prometheus.url`.
   autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10 }
   resources:

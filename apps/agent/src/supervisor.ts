@@ -178,7 +178,7 @@ function workerArgs({
   return [
     ...['worker', '--name', worker.name, '--fleet', worker.fleet],
     ...[spec.processes === 'shared' ? '--concurrency' : '--slots', String(spec.slots)],
-    ...['--queues', ...spec.queues, '--drain', `${spec.drainMs}ms`, '--finish-once', '--show-output'],
+    ...['--queues', ...spec.queues, '--drain', `${spec.drainMs}ms`, '--show-output'],
     ...['--status-file', statusFile],
     ...(spec.handlers.length > 0 ? ['--handlers', ...spec.handlers] : []),
     ...(spec.check === undefined ? [] : ['--check', spec.check]),

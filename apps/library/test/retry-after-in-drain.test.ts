@@ -34,7 +34,7 @@ async function drainWhileRunning(handler: 'plain' | 'durable', errors: Readonly<
   const tasks = await Promise.all(Object.keys(errors).map(submit));
   await Promise.all([...started.values()].map(({ promise }) => promise));
   const dueAtMin = Date.now() + HOUR_MS / 2;
-  await worker.drain();
+  await Promise.all([worker.drain(), worker.stop()]);
   const readProbeReason = async () => {
     const probe = await reeve.submit('probe', null, { keys: ['bank:delay'] });
     return (await probe.describe()).reason?.code;

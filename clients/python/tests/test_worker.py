@@ -378,6 +378,18 @@ def test_a_drain_finishes_running_tasks_and_takes_no_others(console: MemoryConso
     assert console.requests[-1][0] == "leave"
 
 
+def test_a_drain_finishes_at_most_once_tasks_after_its_timeout(console: MemoryConsole, tmp_path: Path) -> None:
+    with working(console, drain_timeout=0) as (worker, ended):
+        once, repeatable = console.add("gated", str(tmp_path / "gate"), once=True), console.add("patient")
+        for task in (once, repeatable):
+            console.progress(task)
+        worker.drain()
+        console.until(lambda: repeatable in console.finished)
+        (tmp_path / "gate").touch()
+        ended.result(WAIT_SECONDS)
+    assert (console.finished[once].get("result"), console.finished[repeatable].get("returned")) == (1, True)
+
+
 def test_the_end_of_a_drain_hands_back_all_but_at_most_once_tasks(console: MemoryConsole) -> None:
     with working(console):
         tasks = [console.add("patient"), console.add("patient", once=True)]

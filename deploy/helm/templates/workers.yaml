@@ -13,8 +13,8 @@
 {{- $_ = set $pod "ports" (dict "metrics" 7000) }}
 {{- $_ = set $pod "health" "metrics" }}
 {{- $_ = set $pod "maxUnavailable" "25%" }}
-{{- /* After the drain, the worker aborts the remaining tasks, runs onStop and requeues them. */}}
-{{- $_ = set $pod "graceSeconds" (add $values.drainSeconds 15) }}
+{{- /* After the drain, the worker requeues the remaining tasks, finishes the at-most-once tasks and runs onStop. */}}
+{{- $_ = set $pod "graceSeconds" (add (max $values.drainSeconds ($values.finishOnceSeconds | default 3600)) 15) }}
 {{- if not $values.autoscaling.enabled }}{{ $_ = set $pod "replicas" $values.replicas }}{{ end }}
 ---
 {{ include "reeve.deployment" $pod }}

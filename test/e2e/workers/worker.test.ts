@@ -274,9 +274,9 @@ describe('worker shutdown', () => {
   );
 
   test(
-    'it can wait for at-most-once tasks without a limit while requeueing the rest',
+    'it waits for at-most-once tasks without a limit while requeueing the rest',
     async () => {
-      const { stage, workerId } = await begin({ drainMs: 200, slots: 2, words: ['--finish-once'] });
+      const { stage, workerId } = await begin({ drainMs: 200, slots: 2 });
       const once = await stage.handle(workerId, 'wait', 'once', { repeat: 'once' });
       const repeatable = await stage.handle(workerId, 'wait', 'repeatable');
       await stage.notes('once');

@@ -158,7 +158,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
   test('gives workers a grace period that covers their drain time', () => {
     const { spec } = find(render(SECURED), 'Deployment', 'reeve-worker-mail')?.spec?.template ?? {};
     expect(spec?.containers[0].args.join(' ')).toContain('--drain 120s');
-    expect(spec?.terminationGracePeriodSeconds).toBe(135);
+    expect(spec?.terminationGracePeriodSeconds).toBe(3_615);
   });
 
   test('scales on running tasks and those that lack a worker, and has no value without a primary', () => {

@@ -18,6 +18,8 @@ export interface Service {
   /** Aborted with the error if the service fails. */
   readonly failed?: AbortSignal;
   readonly stopMsMax: number;
+  /** While it returns true, the shutdown has no time limit. */
+  readonly isFinishingWork?: () => boolean;
   readonly probe?: Partial<Probe> | undefined;
 }
 
@@ -40,12 +42,22 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   if (!end.aborted) await once(end, 'abort');
   stopShrinking();
   try {
-    if ((await withTimeout(service.stop(), service.stopMsMax)) === TIMED_OUT) throw shutdownTimeout(service.stopMsMax);
+    await stopInTime(service);
   } finally {
     // The original failure takes precedence over any shutdown error.
     failed?.throwIfAborted();
   }
   return EXIT_CODES.ok;
+}
+
+/** The service gets a whole `stopMsMax` after its work has finished. */
+async function stopInTime(service: Service): Promise<void> {
+  const stopping = service.stop();
+  for (;;) {
+    const wasWorking = service.isFinishingWork?.();
+    if ((await withTimeout(stopping, service.stopMsMax)) !== TIMED_OUT) return;
+    if (!wasWorking && !service.isFinishingWork?.()) throw shutdownTimeout(service.stopMsMax);
+  }
 }
 
 function shutdownTimeout(ms: number): CliError {

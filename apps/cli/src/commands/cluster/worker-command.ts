@@ -51,7 +51,7 @@ interface RawWorker extends RawStart, RawMetrics, RawResources, RawTaskLogs {
   readonly nice?: number;
   readonly grace?: number;
   readonly drain?: number;
-  readonly finishOnce?: true;
+  readonly finishOnce?: boolean;
   readonly showOutput?: true;
   readonly statusFile?: string;
   readonly watch?: true;
@@ -134,14 +134,19 @@ export function addWorker(program: Command, act: Act): void {
       wholeNumber({ min: 0, max: 19 }),
     )
     .option('--grace <duration>', 'Time between aborting an attempt and killing its process (default: 2s)', duration)
-    .option('--drain <duration>', 'Graceful shutdown timeout for running tasks (default: 30s)', duration)
-    .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit')
     .option('--show-output', 'Print handler output instead of logging it at debug level')
     .option('--status-file <file>', "Write the worker's status to this file, for a supervisor");
-  withResources(command, RESOURCE_HELP);
+  withResources(withShutdown(command), RESOURCE_HELP);
   withSettings(withTaskLogs(withMetrics(withEnvFile(withStartTimeout(command)))))
     .addHelpText('after', EXAMPLES)
     .action((raw: RawWorker, self: Command) => act(self, (context) => worker(context, raw)));
+}
+
+function withShutdown(command: Command): Command {
+  return command
+    .option('--drain <duration>', 'Graceful shutdown timeout for running tasks (default: 30s)', duration)
+    .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit (default)')
+    .option('--no-finish-once', 'Abort at-most-once tasks after --drain too; they end as lost');
 }
 
 async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
@@ -200,7 +205,8 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
       await running.drain().finally(() => Promise.all([served?.stop(), taskLogs?.stop()]));
       watch?.stop();
     },
-    stopMsMax: raw.finishOnce === true ? Number.POSITIVE_INFINITY : (raw.drain ?? DRAIN_MS) + STOP_MS_MAX,
+    stopMsMax: (raw.drain ?? DRAIN_MS) + STOP_MS_MAX,
+    isFinishingWork: () => raw.finishOnce !== false && running.report().once > 0,
   });
 }
 
@@ -275,6 +281,6 @@ async function toWorkerOptions(
     ...(raw.recycleMemory === undefined ? {} : { recycleMemoryMb: raw.recycleMemory }),
     ...(raw.grace === undefined ? {} : { graceMs: Math.max(1, raw.grace) }),
     drainMs: Math.max(1, raw.drain ?? DRAIN_MS),
-    once: raw.finishOnce === true ? 'finished' : 'stopped',
+    once: raw.finishOnce === false ? 'stopped' : 'finished',
   };
 }

@@ -44,6 +44,7 @@ class Poller:
         self._in_flight: list[Future[Json]] = []
         self._downloaded = deque[tuple[Attempt, Json]]()
         self._leave_at = math.inf
+        self._is_finishing_once = False
 
     def run(self) -> None:
         """Returns when the worker has drained. Raises `ReeveError` if a console refuses the worker."""
@@ -154,8 +155,10 @@ class Poller:
         is_long = poll.wait_ms > 0
 
         def find_end() -> float:
-            is_handing_back = self._leave_at < math.inf
-            return min(self._lease.until, self._leave_at if is_handing_back else self._shutdown.deadline)
+            if self._leave_at < math.inf:
+                return min(self._lease.until, self._leave_at)
+            shutdown = self._shutdown
+            return min(self._lease.until, shutdown.once_deadline if self._is_finishing_once else shutdown.deadline)
 
         self._news.wait(lambda: call.done() or (is_long and self._news.is_pending), find_end, on_news=is_long)
         return call.done()
@@ -239,10 +242,15 @@ class Poller:
             return False
         now, attempts = time.monotonic(), self._attempts.list_all()
         if attempts and now >= self._shutdown.deadline and self._leave_at == math.inf:
-            log.warning("stopping %d unfinished tasks, and handing them back", len(attempts))
-            self._leave_at = now + HAND_BACK_SECONDS
-            for attempt in attempts:
+            spares_once = now < self._shutdown.once_deadline
+            due = [one for one in attempts if not (one.is_once and spares_once)]
+            if running := [one for one in due if one.stop_reason is None and one.end is None]:
+                log.warning("stopping %d unfinished tasks, and handing them back", len(running))
+            for attempt in running:
                 attempt.stop("draining")
+            self._is_finishing_once = len(due) < len(attempts)
+            if not self._is_finishing_once:
+                self._leave_at = now + HAND_BACK_SECONDS
         if self._leave_at == math.inf:
             return not attempts
         return now >= self._leave_at or all(_has_nothing_to_report(one) for one in attempts)

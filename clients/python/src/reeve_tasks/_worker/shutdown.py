@@ -50,11 +50,15 @@ class Shutdown:
         self.draining = threading.Event()
         self.deadline = math.inf
         """When the tasks that still run are handed back, by the monotonic clock."""
+        self.once_deadline = math.inf
+        """When at-most-once tasks are stopped too."""
         self._lock = threading.Lock()
 
-    def drain(self, seconds: float) -> None:
+    def drain(self, seconds: float, *, once_seconds: float) -> None:
         with self._lock:
-            self.deadline = min(self.deadline, time.monotonic() + seconds)
+            now = time.monotonic()
+            self.deadline = min(self.deadline, now + seconds)
+            self.once_deadline = min(self.once_deadline, now + once_seconds)
         self.draining.set()
         self.news.announce()
         self.news.interrupt()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import os
 import socket
 import ssl
@@ -136,16 +137,21 @@ class Worker:
     def drain(self, timeout: Duration | None = None) -> None:
         """Takes no more tasks, and lets `run` return when the running ones have finished. It does not wait.
 
-        After `timeout`, by default `drain_timeout`, they are stopped and handed back without using up a retry.
+        After `drain_timeout` they are stopped and handed back without using up a retry, but at-most-once tasks are
+        allowed to finish. A `timeout` replaces it, and applies to those too, which then end as `lost`.
         """
-        self._shutdown.drain(self._drain_seconds if timeout is None else to_seconds(timeout, "timeout"))
+        if timeout is None:
+            self._shutdown.drain(self._drain_seconds, once_seconds=math.inf)
+        else:
+            seconds = to_seconds(timeout, "timeout")
+            self._shutdown.drain(seconds, once_seconds=seconds)
 
     def _on_signal(self) -> None:
         if self._shutdown.draining.is_set():
             self.drain(0)
             return
         self.drain()
-        log.info("draining for up to %g s; signal again to hand the running tasks back now", self._drain_seconds)
+        log.info("draining for %g s, or until at-most-once tasks finish; signal again to stop now", self._drain_seconds)
 
     def _serve(self, loop: asyncio.AbstractEventLoop | None) -> None:
         if discovery.is_child_process:

@@ -19,10 +19,10 @@ export interface RunningWorker {
   report(): WorkerReport;
   /**
    * Shuts down gracefully: accepts no new tasks, hands back queued ones, and waits up to `drainMs` for running ones.
-   * Tasks that are still running then are aborted and reassigned.
+   * Tasks that are still running then are aborted and reassigned. At-most-once tasks are allowed to finish.
    */
   drain(): Promise<void>;
-  /** Aborts running tasks and shuts down. The tasks are reassigned. */
+  /** Aborts running tasks and shuts down, also during a drain. The tasks are reassigned. */
   stop(): Promise<void>;
 }
 

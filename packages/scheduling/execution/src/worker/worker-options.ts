@@ -129,7 +129,7 @@ export interface WorkerOptions {
   readonly graceMs?: number;
   /** Time that `drain()` waits for running tasks. Default: 30 s. */
   readonly drainMs?: number;
-  /** `finished`: `drain()` waits for at-most-once tasks beyond `drainMs`. Default: `stopped`. */
+  /** `stopped`: `drain()` aborts at-most-once tasks after `drainMs` too, so they end as `lost`. Default: `finished`. */
   readonly once?: 'stopped' | 'finished';
   /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
   readonly resultBytesMax?: number;
@@ -216,7 +216,7 @@ export function completeSettings({
     startTimeoutMs: START_TIMEOUT_MS,
     graceMs: 2_000,
     drainMs: 30_000,
-    once: 'stopped' as const,
+    once: 'finished' as const,
     recycleTasks: 1_000_000,
     resultBytesMax: VALUE_BYTES_MAX,
     logger: silent,

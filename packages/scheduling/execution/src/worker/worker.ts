@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { AccessRules } from '@reeve/access';
-import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, codeOf, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
@@ -39,6 +39,8 @@ class Worker implements RunningWorker {
   readonly #pool: AttemptPool;
   readonly #startedAt = Date.now();
   readonly #stopping = new AbortController();
+  /** Resolved by `stop`, which ends a drain's wait for tasks. */
+  readonly #hurried = deferred();
   readonly #check: SelfCheck | undefined;
   #handlers: readonly string[] = [];
   #client: Client | undefined;
@@ -130,6 +132,7 @@ class Worker implements RunningWorker {
   }
 
   stop(): Promise<void> {
+    if (this.#stopped !== undefined) this.#hurried.resolve();
     this.#stopped ??= this.#shutDown(0, 'stopped');
     return this.#stopped;
   }
@@ -220,8 +223,9 @@ class Worker implements RunningWorker {
     this.#stopping.abort();
     this.#logger.info({ event: 'worker_stopping', workerId: this.#workerId, waitMs }, 'worker stopping');
     const session = this.#session;
-    if (session !== undefined) await withTimeout(session.drain(), waitMs);
-    if (session !== undefined && once === 'finished') await session.drainOnce();
+    const waitFor = (work: Promise<void>) => Promise.race([work, this.#hurried.promise]);
+    if (session !== undefined) await withTimeout(waitFor(session.drain()), waitMs);
+    if (session !== undefined && once === 'finished' && session.once > 0) await waitFor(session.drainOnce());
     await this.#pool.abortAll('draining');
     if (session !== undefined) await withTimeout(session.flushed(), FLUSH_MS_MAX);
     await this.#session?.leave();

@@ -12,7 +12,7 @@ export function shareServer() {
   });
   afterEach(() => Promise.all(workers.splice(0).map((worker) => worker.stop())));
   afterAll(() => server.stop());
-  return async (options: Pick<ProgramWorkerOptions, 'handlers' | 'queues'>) => {
+  return async (options: Omit<ProgramWorkerOptions, 'connect' | 'signals' | 'drainMs'>) => {
     workers.push(await runWorker({ ...options, connect: server.connect, signals: [], drainMs: 1 }));
     return server.reeve;
   };

@@ -15,7 +15,7 @@ import {
 import { handlersOf } from '@reeve/sdk/handlers';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { FamilyRecord, type TaskId, type Work } from '@reeve/tasks';
-import { atTestEnd } from '@reeve/testkit';
+import { atTestEnd, eventually } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';
 import { AMPLE_GRACE_MS, build, fixture } from './pool-harness.ts';
 
@@ -84,6 +84,7 @@ class Probe {
       const link = { kind: 'child', key: request.mark.key, taskId, run: 0 };
       return { kind: 'done', value: { taskId, how: 'submitted', link } };
     }
+    if (request.do === 'submit') return { kind: 'done', value: { taskId: 'hold', how: 'submitted' } };
     if (request.do === 'cancel') this.stepCancelled.resolve();
     if (request.do !== 'finished') return { kind: 'done' };
     this.started.resolve();
@@ -206,6 +207,20 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
     test('keeps the code and the cause of a thrown error', async () => {
       const error = { code: 'handler_failed', errorCode: 'E_TEST', cause: { message: 'root cause' } };
       expect(await add('fail').finished.promise).toMatchObject({ error });
+    });
+
+    test('resumes a parent only in a free slot, ahead of queued attempts', async () => {
+      const parent = add('succeed', { work: { kind: 'handler', handler: 'parent', payload: null } });
+      await eventually(() => pool.extraSlots === 1, { what: 'the parent lends its slot' });
+      const held = await hold();
+      const queued = add('hold');
+      parent.stepCancelled.resolve();
+      await eventually(() => pool.extraSlots === 0, { what: 'the wait of the parent is over' });
+      await nextTurn();
+      expect([pool.slotsMax, parent.results]).toEqual([2, []]);
+      pool.abort(held.spec, 'cancelled');
+      await queued.started.promise;
+      expect(parent.results).toMatchObject([{ kind: 'succeeded' }]);
     });
   }
 

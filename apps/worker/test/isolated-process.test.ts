@@ -29,6 +29,7 @@ async function startProcess() {
     finished: (spec, result) => ends.set(spec, result),
     returned: (specs) => returned.push(...specs),
     waitChanged() {},
+    slotsChanged() {},
     wake() {},
   };
   const settings = { modules: [fixture('handlers.mjs')], resultBytesMax: 1_000, graceMs: 200 };

@@ -17,6 +17,7 @@ from collections.abc import Generator, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -262,6 +263,49 @@ def test_a_thread_that_ignores_its_stop_is_reported_and_keeps_its_slot(console: 
         (tmp_path / "gate").touch()
         assert console.outcome(following)["result"] == 1
         assert "result" not in console.finished[stuck]
+
+
+@pytest.mark.usefixtures("short_grace")
+@pytest.mark.parametrize("name", ["in_thread", "in_coroutine"])
+def test_a_thread_that_ignores_its_stop_keeps_the_limits_of_its_task(console: MemoryConsole, name: str) -> None:
+    started, released = threading.Event(), threading.Event()
+
+    def block() -> None:
+        started.set()
+        released.wait(WAIT_SECONDS)
+
+    @handler
+    async def in_coroutine() -> None:
+        await asyncio.to_thread(block)
+
+    with working(console, handler(name="in_thread")(block), in_coroutine, concurrency=2):
+        stuck = console.add(name, None, holdsLimits=True)
+        assert started.wait(WAIT_SECONDS)
+        console.stop(stuck, "timed_out")
+        for value in range(3):
+            assert console.run("echo", value)["result"] == value
+        assert stuck not in console.finished
+        released.set()
+        assert "result" not in console.outcome(stuck)
+
+
+def test_a_parent_whose_wait_is_over_resumes_in_the_next_free_slot() -> None:
+    held = attempts.Attempts(slots=1, blocked_max=1, upload=lambda *_: None)
+    parent, other = (attempt.Attempt({"taskId": name, "fence": 1}, lambda: None) for name in ("parent", "other"))
+    control = Mock()
+    held.add(parent)
+    parent.start(lambda: control)
+    parent.post({"type": "calls", "calls": [{"id": 1}], "blocks": True})
+    poll = held.build_poll(is_bare=False, inline_bytes_max=1_000)
+    assert poll.free == 1
+    held.add(other)
+    other.start(Mock)
+    parent.answer_calls(poll.calls[parent], {"answers": [{"id": 1}]})
+    held.build_poll(is_bare=False, inline_bytes_max=1_000)
+    control.deliver.assert_not_called()
+    other.finish(b"null")
+    assert held.build_poll(is_bare=False, inline_bytes_max=1_000).free == 0
+    control.deliver.assert_called_once_with({"type": "answer", "id": 1})
 
 
 def test_a_blocked_event_loop_is_reported_with_its_stack(

@@ -323,6 +323,11 @@ const LIMITS: readonly Pattern[] = [
       {|900 cancel-task again=1}`,
   },
   {
+    shared: 'serial=1',
+    plan: `0 submit $ timeoutMs=600 retries={0|1} (work hangs=1 deaf=1)
+      100 submit $ count=2 (work ms=200)`,
+  },
+  {
     shared: 'serial=1 {keepOrder=1|keepOrder=1 durable=1|preset=3}',
     plan: `0 submit $ retries=2 backoffMs=1600 (work {failures=1|failures=2|failures=3|defers=1 deferMs=2500})
       100 submit serial=1 {|priority=2|keepOrder=1} count=2 (work ms=200)

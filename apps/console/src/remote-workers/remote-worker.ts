@@ -2,7 +2,7 @@ import { deferred, type Logger } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
-import { completeSettings, WorkerSession, type WorkerSettings } from '@reeve/execution';
+import { type AttemptSpec, completeSettings, WorkerSession, type WorkerSettings } from '@reeve/execution';
 import {
   type AuthorizeChild,
   CallHosts,
@@ -99,6 +99,7 @@ export class RemoteWorker {
         this.#calls.ended(spec, end);
       },
       announceStart: (spec) => this.#session.requests.announceStart(spec),
+      onNotStopped: (spec) => logNotStopped(logger, spec),
       onChange: () => this.#notify(),
     });
     this.#slots = lease.slots ?? record.slots;
@@ -298,6 +299,13 @@ function toSettings(options: RemoteWorkerOptions, slots: number) {
     logger,
     graceMs: GRACE_MS,
   });
+}
+
+function logNotStopped(logger: Logger, { taskId, workerId }: AttemptSpec): void {
+  logger.warn(
+    { event: 'handler_not_stopped', taskId, workerId },
+    'a handler ignored its abort signal and was abandoned; its code may still be running',
+  );
 }
 
 function findStop({ stops }: Lease, taskId: string) {

@@ -111,6 +111,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
     ...(timeoutMs > 0 && { timeoutMs }),
     ...(spec.shard && { shard: spec.shard }),
     ...(repeat === 'once' && { once: true }),
+    ...(spec.holdsLimits && { holdsLimits: true }),
     ...(trace && { trace }),
   };
 }

@@ -222,6 +222,10 @@ export const turnAnswer = z
             .optional()
             .meta({ description: 'The part of a sharded task to run. "index" starts at 0.' }),
           once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
+          holdsLimits: z.literal(true).optional().meta({
+            description:
+              'Present if the task counts towards a concurrency limit or holds resources. After a stop, report it as running until its code has returned.',
+          }),
           saved: z.unknown().optional().meta({ description: 'Checkpoint saved by an earlier attempt.' }),
           savedReference: z.string().optional().describe('Replaces `saved`, which the worker downloads.'),
           trace: z

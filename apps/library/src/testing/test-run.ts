@@ -81,7 +81,8 @@ export class TestRun {
         requests: this.#buildRequests(),
         handlers: new HandlerCatalog(),
         finished: (_, end) => this.#onEnd(end),
-        waitChanged: () => {},
+        waitChanged: (spec, state) => state === 'resuming' && this.#executor.resume(spec),
+        slotsChanged: () => {},
         handlersLoaded: () => {},
       },
     );

@@ -45,6 +45,10 @@ export class DedicatedExecutor implements Executor {
   abort(spec: AttemptSpec, reason: AbortReason): void {
     this.#processes.get(spec)?.abort(reason);
   }
+
+  resume(spec: AttemptSpec): void {
+    this.#processes.get(spec)?.resume(spec);
+  }
 }
 
 /** A runner for one attempt. The result is reported only after it has exited, because that frees the devices. */

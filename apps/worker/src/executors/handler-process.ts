@@ -32,6 +32,8 @@ export abstract class HandlerProcess implements SupervisedRunner {
   protected readonly supervisor: RunnerSupervisor;
   readonly #version: number;
   readonly #stepWatches = new WeakMap<AttemptSpec, StepWatch>();
+  /** The numbers of the attempts that wait for a slot. */
+  readonly #resuming = new WeakMap<AttemptSpec, number>();
 
   /** @param ledger only an isolated process has one */
   constructor(supervisor: RunnerSupervisor, ledger?: Ledger, devices?: Devices) {
@@ -58,6 +60,14 @@ export abstract class HandlerProcess implements SupervisedRunner {
 
   retireIfOlderThan(version: number): void {
     if (this.#version < version && this.state === 'ready') this.retire();
+  }
+
+  /** Does nothing unless the attempt waits for a slot in this process. */
+  resume(spec: AttemptSpec): void {
+    const n = this.#resuming.get(spec);
+    if (n === undefined) return;
+    this.#resuming.delete(spec);
+    this.process.reply({ kind: 'resume', n });
   }
 
   handOver(): void {
@@ -115,8 +125,9 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'progress':
         return this.process.serve(report, this.findRunning(report.n), host.requests);
       case 'blocked':
-      case 'resumed': {
+      case 'resuming': {
         const spec = this.findRunning(report.n);
+        if (spec !== undefined && report.kind === 'resuming') this.#resuming.set(spec, report.n);
         return spec && host.waitChanged(spec, report.kind);
       }
       case 'ready':

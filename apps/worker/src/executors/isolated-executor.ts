@@ -58,6 +58,10 @@ export class IsolatedExecutor implements Executor, DefaultExecutor {
     return [...this.#processes].flatMap((process) => process.reclaim());
   }
 
+  resume(spec: AttemptSpec): void {
+    for (const process of this.#processes) process.resume(spec);
+  }
+
   startProcess(): void {
     const process: IsolatedProcess = new IsolatedProcess(this.#supervisor, {
       onDuration: (spec, ms) => this.#durations.record(spec.work, ms),

@@ -51,6 +51,10 @@ export class SharedExecutor implements Executor, DefaultExecutor {
     for (const process of this.#processes) process.abort(spec, reason);
   }
 
+  resume(spec: AttemptSpec): void {
+    for (const process of this.#processes) process.resume(spec);
+  }
+
   startProcess(): void {
     if (this.#processes.size >= PROCESSES_MAX || [...this.#processes].some(({ state }) => state === 'starting')) return;
     const process: SharedProcess = new SharedProcess(this.#supervisor, (suspects) => {

@@ -16,6 +16,8 @@ import type { TaskError, TaskId } from '@reeve/tasks';
 export type ToRunner =
   | RunMessage
   | { readonly kind: 'abort'; readonly n: number; readonly reason: AbortReason }
+  /** Answers `resuming`: the attempt has a slot again. */
+  | { readonly kind: 'resume'; readonly n: number }
   /** The worker is draining, so durable handlers start no further step. */
   | { readonly kind: 'hand_over' }
   | HandlerReply;
@@ -66,7 +68,7 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   started: true,
   declined: true,
   blocked: true,
-  resumed: true,
+  resuming: true,
   save: true,
   ask: true,
   journal: true,

@@ -69,6 +69,7 @@ export abstract class HandlerRunner {
     if (message.kind === 'run') this.accept(message);
     else if (message.kind === 'hand_over') for (const attempt of this.running.values()) attempt.handOver();
     else if (message.kind === 'abort') this.running.get(message.n)?.stop(message.reason);
+    else if (message.kind === 'resume') this.running.get(message.n)?.resume();
     else this.running.get(message.n)?.receive(message);
   }
 
@@ -97,13 +98,13 @@ export abstract class HandlerRunner {
       onStepLimits: (limits) => reporter.sendNow({ kind: 'step_limits', n: message.n, limits }),
       onHeartbeat: () => reporter.sendNow({ kind: 'heartbeat', n: message.n }),
       onAbandon: (step) => {
-        reporter.report({ kind: 'abandoned', taskId: attempt.taskId, handler: attempt.handler, step });
+        reporter.report({ kind: 'abandoned', taskId: attempt.taskId, handler: attempt.handler, step: step?.name });
         this.retire();
         // The replay for the undos may be abandoned after its attempt has finished.
         this.#exitIfDrained();
       },
     });
-    attempt.onWait = (kind) => reporter.report({ kind, n: message.n });
+    attempt.onWait = (kind) => reporter.sendNow({ kind, n: message.n });
     attempt.tracksReachability = true;
     return attempt;
   }

@@ -37,6 +37,25 @@ test.each([
   },
 );
 
+test.each([
+  [true, 'held'],
+  [undefined, 'ended'],
+] as const)('an attempt with holdsLimits %s that ignores its stop is %s', async (holdsLimits, expected) => {
+  const outcome = deferred<string>();
+  const pool = new RemotePool({
+    taken: [],
+    graceMs: 1,
+    onEnd: () => outcome.resolve('ended'),
+    onNotStopped: () => outcome.resolve('held'),
+    onChange: () => undefined,
+    announceStart: async () => 'announced',
+  });
+  pool.add({ ...payment, timeoutMs: 1, holdsLimits });
+  await pool.take({ running: NOTHING, taken: NOTHING, free: 1 });
+  expect(await outcome.promise).toBe(expected);
+  expect(pool.given(payment.taskId, payment.fence) !== undefined).toBe(expected === 'held');
+});
+
 describe('a console that takes over a worker', () => {
   const report = { ...payment, repeat: 'repeatable', start: undefined, timeoutMs: 1_000 } as AttemptSpec;
   const createPool = (taken: readonly TakenTask[]) => {

@@ -54,7 +54,7 @@ export function* checkStarts(subject: Subject, evidence: Evidence): Generator<Fi
 }
 
 /** User code has ended or was aborted before the next attempt of its task, serial key or debounce key starts (I6). */
-function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence): Generator<Finding> {
+function* checkOverlap(subject: Subject, { subjects, processPauses, calm }: Evidence): Generator<Finding> {
   const keys = listSerialKeys(subject);
   const rivals = subjects
     .filter((other) => other.task === subject.task || listSerialKeys(other).some((key) => keys.includes(key)))
@@ -68,6 +68,13 @@ function* checkOverlap(subject: Subject, { subjects, processPauses }: Evidence):
         (other) => other !== pass && live.from < other.start.atMs && other.start.atMs < live.to,
       );
       if (rival !== undefined) yield ['overlap', `${name} was still running when ${rival.taskId} started`];
+      // A worker that stays with the cluster keeps the keys of aborted code until that has returned.
+      const aborted = { from: start.atMs, to: timeOf(end) };
+      if (rival !== undefined || keys.length === 0 || !abort?.isTimeout || !calm.covers(aborted)) continue;
+      const early = rivals.find(
+        (other) => other.fence !== pass.fence && live.to < other.start.atMs && other.start.atMs < aborted.to,
+      );
+      if (early !== undefined) yield ['overlap', `${name} had outlived its timeout when ${early.taskId} started`];
     }
   }
 }

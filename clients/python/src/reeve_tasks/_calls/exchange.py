@@ -71,7 +71,7 @@ class Exchange:
         """Whether the handler has posted something since the last report."""
         self.is_hung = False
         """Whether the handler's side is given up."""
-        self._is_durable = False
+        self.is_durable = False
         self._kept: dict[int, _Sized] = {}
         """All calls of a durable handler, because a console replays them. Of a plain one, those without an answer."""
         self._unsent: dict[int, _Sized] = {}
@@ -101,7 +101,7 @@ class Exchange:
             return
         self.has_news = True
         if message["type"] == "start":
-            self._is_durable, self._awaited[START_CALL] = True, False
+            self.is_durable, self._awaited[START_CALL] = True, False
         elif message["type"] == "calls":
             for call in message["calls"]:
                 self._kept[call["id"]] = self._unsent[call["id"]] = _measure(call)
@@ -158,7 +158,7 @@ class Exchange:
         self.has_news = False
         left = _Room(room)
         waiting = [number for number in self._awaited if number not in self._unsent]
-        unsent = self._unsent.values() if self._is_durable else self._admit(waiting)
+        unsent = self._unsent.values() if self.is_durable else self._admit(waiting)
         calls = [call for call, _ in itertools.takewhile(lambda sized: left.take(sized[1]), unsent)]
         waiting += (call["id"] for call in calls if call["id"] in self._awaited)
         tries = [_report_try(id, state, left) for id, state in self._tries.items() if not state.is_end_sent]
@@ -202,7 +202,7 @@ class Exchange:
         """Returns whether the handler was waiting for this call."""
         if self._awaited.pop(number, None) is None:
             return False
-        if self._is_durable:
+        if self.is_durable:
             # A durable handler's answer means that the outcomes of all tries are recorded. No undo try is lost, because
             # undos begin only after the last answer.
             self._tries.clear()

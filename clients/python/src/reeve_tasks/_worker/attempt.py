@@ -29,6 +29,9 @@ class Attempt:
         self.fence: int = task["fence"]
         self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
         self.is_once = "once" in task
+        self.holds_limits = "holdsLimits" in task
+        self.has_lent_slot = False
+        """Another task may be using its slot."""
         self.end: Part | None = None
         """Set when the handler has returned."""
         self.failure: Part | None = None
@@ -49,6 +52,8 @@ class Attempt:
         self._published: bytes | None = None
         self._exchange: Exchange | None = None
         self._formatted: tuple[Json | None, bytes] = None, b""
+        self._undelivered: list[Json] = []
+        """The messages that would continue its handler, while it waits for a slot."""
         self._is_end_held = False
         """A handler that was given up has ended. The console still has to suspend the task."""
         self._serial = self._saves = self._stored_saves = self._stored_chunks = 0
@@ -125,6 +130,15 @@ class Attempt:
     def is_blocked(self) -> bool:
         """Whether it only waits for another task."""
         return self._exchange is not None and self._is_open() and self._exchange.is_blocked
+
+    @property
+    def is_resuming(self) -> bool:
+        """Whether its wait is over, and it needs a slot."""
+        return bool(self._undelivered) and self._is_open()
+
+    @property
+    def uses_slot(self) -> bool:
+        return self.end is None and (self.is_over or not self.has_lent_slot)
 
     @property
     def has_news(self) -> bool:
@@ -223,6 +237,18 @@ class Attempt:
     def answer_calls(self, report: Json | None, answer: Json | None) -> None:
         with self._lock:
             messages = [] if self._exchange is None or self.is_over else self._exchange.answered(report, answer)
+        self._undelivered += messages
+        is_stopped = self.stop_reason is not None or any(message["type"] == "stop" for message in messages)
+        if is_stopped or self.is_blocked or not self.has_lent_slot:
+            self._deliver()
+
+    def resume(self) -> None:
+        """Continues the handler, which has a slot again."""
+        self.has_lent_slot = False
+        self._deliver()
+
+    def _deliver(self) -> None:
+        messages, self._undelivered = self._undelivered, []
         if self._control is not None:
             for message in messages:
                 self._control.deliver(message)
@@ -249,11 +275,22 @@ class Attempt:
             self.finish(to_stopped())
         elif control is not None:
             control.stop(reason)
+            self._deliver()
 
     def give_up(self) -> None:
-        """Reports a handler that ignores its stop. It keeps its slot until it returns."""
+        """Reports a handler that ignores its stop. It keeps its slot until it returns.
+
+        The report would free the limits that the task holds, so such a task runs on, unless its handler is killed.
+        """
         self.give_up_at = math.inf
-        if self.end is None and not self.is_left_to_primary:
+        if self.end is not None or self.is_left_to_primary:
+            return
+        can_kill = self._control is not None and self._control.can_kill
+        is_durable = self._exchange is not None and self._exchange.is_durable
+        if self.holds_limits and self.stop_reason in ("cancelled", "timed_out") and not can_kill and not is_durable:
+            log.warning("task %s has not stopped in time; it keeps its limits until its handler returns", self.id)
+            self.log("WARNING reeve: The handler ignores its stop. The task keeps its limits until it returns.\n")
+        else:
             self.abandon(self._describe_stop())
 
     def abandon(self, failure: Json | None = None) -> None:

@@ -101,7 +101,16 @@ class Attempts:
                 poll.wait_ms = min(poll.wait_ms, math.ceil((due_at - now) * 1000))
             self._report(poll, attempt)
         poll.free = max(0, poll.free)
+        self.resume_while_free()
         return poll
+
+    def resume_while_free(self) -> None:
+        """Gives the free slots to the attempts whose waits are over. Polls do not offer those slots to new tasks."""
+        resuming = [one for one in self._by_id.values() if one.is_resuming]
+        if resuming:
+            used = sum(one.uses_slot for one in (*self._by_id.values(), *self._replaced))
+            for attempt in resuming[: max(0, self._slots - used)]:
+                attempt.resume()
 
     def acknowledge(self, poll: Poll, unstored: list[str]) -> None:
         """Forgets the values of an answered poll, and the attempts that it has finished."""
@@ -225,7 +234,9 @@ class Attempts:
             part.replace(text)
             poll.carry(attempt, part)
         poll.calls[attempt] = report
-        if not attempt.is_blocked or poll.blocked == self._blocked_max:
+        is_lending = attempt.is_blocked and poll.blocked < self._blocked_max
+        attempt.has_lent_slot = is_lending or attempt.is_resuming
+        if not is_lending:
             return [text]
         poll.blocked, poll.free = poll.blocked + 1, poll.free + 1
         return [text, b'"blocked":true']

@@ -6,6 +6,7 @@ import asyncio
 import sys
 import threading
 from collections.abc import Callable, Mapping
+from concurrent.futures import Future
 from typing import Any
 
 from .._definitions import Handler
@@ -15,7 +16,7 @@ from .execute import execute_async, execute_sync
 from .link import Json, Link, Outcome
 from .outcome import NESTING_MAX, describe_exception, to_stopped
 from .run import Run
-from .threads import Threads
+from .threads import Threads, on_offload
 
 
 class LocalExecutor:
@@ -43,7 +44,7 @@ class LocalExecutor:
         run, handler = Run(task, link), self._handlers.get(task["handler"]) or self._handlers["*"]
         try:
             if handler.is_async:
-                self._get_loop().start(run, lambda: execute_async(run, handler), lambda done: _settle(run, done))
+                self._start_async(run, handler)
             else:
                 self._start_job(lambda: self._run_sync(run, handler))
         except RuntimeError as error:  # No more threads, or the loop is closed.
@@ -64,6 +65,28 @@ class LocalExecutor:
         with self._lock:
             self._loop = self._loop or HandlerLoop(self._given_loop)
             return self._loop
+
+    def _start_async(self, run: Run, handler: Handler[Any, Any]) -> None:
+        jobs: set[Future[Any]] = set()
+
+        def track(job: Future[Any]) -> None:
+            jobs.add(job)
+            job.add_done_callback(jobs.discard)
+
+        async def execute() -> Outcome:
+            on_offload.set(track)
+            return await execute_async(run, handler)
+
+        def settle(task: asyncio.Task[Outcome]) -> None:
+            """The threads of `asyncio.to_thread()` outlive a cancelled coroutine, and are part of its attempt."""
+            is_interrupted = run.stop_reason in ("cancelled", "timed_out")
+            running = [job for job in jobs.copy() if not job.done()] if is_interrupted else []
+            if running:
+                running[0].add_done_callback(lambda _: settle(task))
+            else:
+                _settle(run, task)
+
+        self._get_loop().start(run, execute, settle)
 
     def _run_sync(self, run: Run, handler: Handler[Any, Any]) -> None:
         try:

@@ -192,7 +192,9 @@ class Poller:
             else:
                 attempt.stop(stop["why"])
         resumed = [one for one in poll.calls if (one.id, one.fence) in answers and not one.is_over]
-        return resumed + [self._accept(task) for task in answer["tasks"]]
+        accepted = [self._accept(task) for task in answer["tasks"]]
+        self._attempts.resume_while_free()
+        return resumed + accepted
 
     def _accept(self, task: Json) -> Attempt:
         task["workerId"] = self._lease.worker_id

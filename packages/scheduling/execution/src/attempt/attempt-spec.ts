@@ -27,6 +27,8 @@ export interface AttemptSpec {
   readonly schedule?: TaskSpec['schedule'] | undefined;
   readonly shard?: TaskSpec['shard'] | undefined;
   readonly needs?: TaskSpec['needs'] | undefined;
+  /** Set if it counts towards a limit of the cluster: it has keys or resources, or its queue has a concurrency limit. */
+  readonly holdsLimits?: true | undefined;
   /** The devices that it holds until its executor reports the result. The pool sets them before it starts. */
   devices?: Devices | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;

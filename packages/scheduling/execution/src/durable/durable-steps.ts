@@ -37,6 +37,7 @@ export interface DurableStepsOptions {
   readonly attempt: {
     readonly streams: AttemptStreams | undefined;
     readonly message: Pick<RunMessage, 'attempt' | 'deferrals'>;
+    readonly resuming?: Promise<void> | undefined;
     warnIfEmptied(value: unknown, what: 'step result', root: string): void;
   };
 }
@@ -232,7 +233,8 @@ export class DurableSteps {
         );
       else if (replay.isHandingOver)
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
-      else if (limits === undefined) tried = await suspender.work(() => this.#advance(step, entry));
+      else if (limits === undefined)
+        tried = await suspender.work(() => this.#advanceInSlot(step, { entry, stop: stop.signal }));
       else tried = await this.#advanceWithin(limits, { step, entry, stop: stop.signal });
     }
     replay.protectedSteps.delete(first.name);
@@ -261,8 +263,9 @@ export class DurableSteps {
         permit.release(hold);
       }
     };
+    const advance = () => this.#advanceInSlot({ ...step, ...wait, run }, { entry, stop });
     try {
-      return stop.aborted ? { entry } : await suspender.work(() => this.#advance({ ...step, ...wait, run }, entry));
+      return stop.aborted ? { entry } : await suspender.work(advance);
     } finally {
       if (!hasBegun) permit.release();
     }
@@ -300,6 +303,13 @@ export class DurableSteps {
   #drawDeferralMs(): number {
     const { retry, attempt } = this.#options;
     return backoffMs(toBackoff(retry), (attempt.message.deferrals ?? 0) + 1, Math.random);
+  }
+
+  /** An attempt that has lent its slot during a wait runs no step until it has one again. */
+  #advanceInSlot(step: Step, { entry, stop }: { entry: JournalEntry; stop: AbortSignal }): Promise<Tried> {
+    const advance = () => this.#advance(step, entry);
+    const isStopped = () => stop.aborted || this.#replay.isHandingOver;
+    return this.#options.attempt.resuming?.then(() => (isStopped() ? { entry } : advance())) ?? advance();
   }
 
   /**

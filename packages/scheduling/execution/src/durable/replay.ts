@@ -457,7 +457,7 @@ export class Replay {
     const end = await execution.run(() => (pace.runStep === undefined ? run() : pace.runStep(execution, run)));
     runningSteps.delete(execution);
     this.reportLimits();
-    if (end.kind === 'abandoned') this.host.onAbandon(execution.name);
+    if (end.kind === 'abandoned') this.host.onAbandon(execution);
     this.#endIfDeferred();
     return end;
   }

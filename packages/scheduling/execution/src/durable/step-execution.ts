@@ -38,6 +38,8 @@ export class StepExecution {
   /** When it times out, by `performance.now()`. */
   readonly dueMs: number;
   hasEnded = false;
+  /** Resolves when its function has returned or thrown, even if it was abandoned. */
+  settled: Promise<void> = Promise.resolve();
   /** Undefined until its function writes something. */
   output: OutputTail | undefined;
   readonly #options: StepExecutionOptions;
@@ -80,7 +82,7 @@ export class StepExecution {
     const { timeoutMs } = this.#options;
     if (timeoutMs > 0) this.#timer = setTimeout(() => this.#timeOut(), timeoutMs);
     // Some query builders start only when they are awaited, which has to happen inside the step.
-    current
+    this.settled = current
       .run(this, async () => run())
       .then(
         (value) => this.#finish({ kind: 'returned', value }),

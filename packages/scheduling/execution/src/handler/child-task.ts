@@ -44,11 +44,12 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async finished(options?: CallLimits): Promise<TaskStatus> {
-    const resume = waitForTask();
+    const endWait = waitForTask();
     try {
       return (await withCallLimits(() => this.#awaitFinish(), options)) as TaskStatus;
     } finally {
-      resume();
+      const resuming = endWait();
+      if (resuming !== undefined) await resuming;
     }
   }
 

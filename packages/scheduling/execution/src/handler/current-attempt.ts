@@ -8,7 +8,7 @@ let tracked: AsyncLocalStorage<RunningAttempt> | undefined;
 export function trackCurrentAttempt(context: AsyncLocalStorage<RunningAttempt>): void {
   tracked = context;
   setCurrentTaskProvider(() => context.getStore()?.taskId);
-  setWaitListener(() => context.getStore()?.beginWait() ?? (() => {}));
+  setWaitListener(() => context.getStore()?.beginWait());
 }
 
 /** Runs code as part of an attempt that has no executor. */

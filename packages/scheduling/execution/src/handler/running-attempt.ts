@@ -1,6 +1,7 @@
 import { format } from 'node:util';
-import { messageOf } from '@reeve/base';
+import { type Deferred, deferred, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import type { EndWait } from '@reeve/sdk/current-task';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
 import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
 import type { RecordedPayload, ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
@@ -36,8 +37,8 @@ const RECORD_MS_MIN = 2_000;
 const LATE_SAVE =
   'The handler saved a checkpoint after its signal had fired. If it may contain partial output, call signal.throwIfAborted() before save().';
 
-/** `blocked`: the attempt waits for another task. */
-export type WaitState = 'blocked' | 'resumed';
+/** `blocked`: the attempt waits for another task, and lends its slot. `resuming`: it needs a slot again. */
+export type WaitState = 'blocked' | 'resuming';
 
 /** The executor of an attempt, as the attempt sees it. */
 export interface AttemptHost {
@@ -47,12 +48,18 @@ export interface AttemptHost {
   readonly isIsolated: boolean;
   readonly send: (message: HandlerMessage) => void;
   writeWorkerLog(record: LogRecord): void;
-  /** Called when a durable handler, or its step with this name, has ignored its abort signal and is left running. */
-  onAbandon(step?: string): void;
+  /** Called when a durable handler, or this step of it, has ignored its abort signal and is left running. */
+  onAbandon(step?: AbandonedStep): void;
   /** Lets an executor that can kill the process do so if a step blocks the event loop. */
   onStepLimits?(limits: StepLimits): void;
   /** Tells such an executor that the event loop of a cancelled attempt is running. */
   readonly onHeartbeat?: () => void;
+}
+
+export interface AbandonedStep {
+  readonly name: string;
+  /** Resolves when its function has returned or thrown. */
+  readonly settled: Promise<void>;
 }
 
 /** What applies to the running steps of a durable handler. */
@@ -86,8 +93,11 @@ export class RunningAttempt {
   onAbort: ((error: TaskError) => void) | undefined;
   /** Called with the result before the worker receives it. */
   onEnd: ((result: AttemptResult) => void) | undefined;
-  /** Called when the attempt starts or stops waiting for other tasks. */
+  /** Called when the attempt starts or stops waiting for other tasks. The executor answers `resuming` with `resume()`. */
   onWait: ((state: WaitState) => void) | undefined;
+  /** Called when the handler has returned or thrown, even if the attempt has ended without it. */
+  onReturn: (() => void) | undefined;
+  hasReturned = false;
   /** Whether `isUnreachable` works. It costs a weak reference for each attempt. */
   tracksReachability = false;
   /** The `onError` hook. Cleared when it has been called. */
@@ -117,6 +127,8 @@ export class RunningAttempt {
   #result: AttemptResult | undefined;
   #continuation: WeakRef<object> | undefined;
   #waits = 0;
+  #isBlocked = false;
+  #resuming: Deferred<void> | undefined;
   #hasSavedLate = false;
   #buildPayloadRecord: (() => RecordedPayload) | undefined;
   #payloadRecorded: Promise<void> | undefined;
@@ -278,13 +290,36 @@ export class RunningAttempt {
   }
 
   /** Counts a wait for another task, until the returned function is called. */
-  beginWait(): () => void {
+  beginWait(): EndWait {
     this.#waits += 1;
-    if (this.#waits === 1 && !this.ended) this.onWait?.('blocked');
+    this.#lendSlot();
     return () => {
       this.#waits -= 1;
-      if (this.#waits === 0 && !this.ended) this.onWait?.('resumed');
+      if (this.#waits === 0 && this.#isBlocked && this.#resuming === undefined) {
+        this.#resuming = deferred();
+        this.onWait?.('resuming');
+      }
+      return this.resuming;
     };
+  }
+
+  /** Set while the attempt waits for a slot. An aborted attempt does not, because it has only its grace period to stop. */
+  get resuming(): Promise<void> | undefined {
+    return this.isAborted || this.ended ? undefined : this.#resuming?.promise;
+  }
+
+  /** Continues the attempt, which has a slot again. */
+  resume(): void {
+    this.#resuming?.resolve();
+    this.#resuming = undefined;
+    this.#isBlocked = false;
+    this.#lendSlot();
+  }
+
+  #lendSlot(): void {
+    if (this.#waits === 0 || this.#isBlocked || this.ended || this.onWait === undefined) return;
+    this.#isBlocked = true;
+    this.onWait('blocked');
   }
 
   /** Ends the attempt when the handler's promise settles. */
@@ -305,6 +340,8 @@ export class RunningAttempt {
 
   /** Ends the attempt with the handler's own result, once its children, its streams and the record of its payload are stored. */
   complete(result: AttemptResult): void {
+    this.hasReturned = true;
+    this.onReturn?.();
     if (this.#children?.isSubmitting === true && !this.isAborted) return this.#completeAfterSubmits(result);
     if (result.kind === 'failed' && !this.ended && mayBeRetried(result, this.message)) this.#writeDeferredPayload();
     const recorded = this.#payloadRecorded;
@@ -372,6 +409,7 @@ export class RunningAttempt {
     if (this.ended) return;
     this.#result = this.#abortError === undefined ? result : this.#toAbortedResult(result, this.#abortError);
     clearTimeout(this.#timeoutTimer);
+    this.#resuming?.resolve();
     this.#progress?.stop();
     this.#output?.flush();
     this.#saver?.close();
@@ -412,6 +450,7 @@ export class RunningAttempt {
     if (error.code !== 'cancelled') this.#writeDeferredPayload();
     this.onAbort?.(error);
     this.#controller.abort(toAbortReason(error));
+    this.#resuming?.resolve();
     // Reported at once, because a handler that ignores its timeout is killed together with its process.
     this.reportFailure(toFailure(error));
   }

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Logger } from '@reeve/base';
+import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
 import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
@@ -8,7 +8,7 @@ import type { AbortReason } from '../attempt/messages.ts';
 import { trackCurrentAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { collectRunOptions } from '../handler/run-options.ts';
-import { handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
+import { type AbandonedStep, handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
 import { StallWatch } from '../handler/stall-watch.ts';
 import { writeToWorkerLog } from '../handler/task-logger.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
@@ -27,7 +27,20 @@ export interface InProcessOptions {
   readonly adjustResult?: (result: AttemptResult) => AttemptResult;
 }
 
-type Host = Pick<ExecutorHost, 'requests' | 'handlers' | 'finished' | 'waitChanged' | 'handlersLoaded'>;
+type Host = Pick<
+  ExecutorHost,
+  'requests' | 'handlers' | 'finished' | 'waitChanged' | 'slotsChanged' | 'handlersLoaded'
+>;
+
+/** The functions of an attempt that have ignored their abort signal, and are still running. */
+interface AbandonedCode {
+  running: number;
+  /** The result of the attempt, while it is held back. */
+  result?: AttemptResult;
+}
+
+const HOLDS_LIMITS =
+  'Warning: The handler ignores its abort signal. The task keeps its concurrency limits and resources until that code returns.';
 
 // Shared by all workers in the process, because the SDK has a single notion of the current task.
 const currentAttempt = new AsyncLocalStorage<RunningAttempt>();
@@ -39,13 +52,18 @@ export function isCallerAborted(): boolean {
 }
 
 /**
- * Runs handlers concurrently in the application's process. Code cannot be killed here: an attempt that ignores its abort
- * signal is reported as finished after the grace period, and only its fencing token guards against what it does later.
+ * Runs handlers concurrently in the application's process. Code cannot be killed here, so code that ignores its abort signal
+ * keeps its slot until it returns. If the attempt holds limits of the cluster, its result is held back until then, because
+ * that would free them (ADR 98).
  */
 export class InProcessExecutor implements Executor {
   readonly #options: InProcessOptions;
   readonly #host: Host;
   readonly #attempts = new Map<AttemptSpec, RunningAttempt>();
+  readonly #abandoned = new Map<AttemptSpec, AbandonedCode>();
+  /** The attempts that the worker has to give up, whatever they hold. */
+  readonly #leaving = new WeakSet<AttemptSpec>();
+  #slotsAbandoned = 0;
   readonly #stalls = new StallWatch((ms) => this.#onStall(ms));
 
   constructor(options: InProcessOptions, host: Host) {
@@ -55,7 +73,11 @@ export class InProcessExecutor implements Executor {
   }
 
   get slotsUsed(): number {
-    return this.#attempts.size;
+    return this.#attempts.size + this.#slotsAbandoned;
+  }
+
+  get slotsAbandoned(): number {
+    return this.#slotsAbandoned;
   }
 
   accepts(spec: AttemptSpec): boolean {
@@ -70,11 +92,11 @@ export class InProcessExecutor implements Executor {
       isIsolated: false,
       send: (message) => serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
       writeWorkerLog: (record) => writeToWorkerLog(this.#options.logger, record),
-      onAbandon: (step) => this.#logAbandoned(attempt, step),
+      onAbandon: (step) => this.#abandonStep(spec, attempt, step),
     });
     let graceTimer: NodeJS.Timeout | undefined;
     attempt.onAbort = (error) => {
-      graceTimer = setTimeout(() => this.#abandon(attempt, error), this.#options.graceMs);
+      graceTimer = setTimeout(() => this.#abandon(spec, attempt, error), this.#options.graceMs);
     };
     this.#attempts.set(spec, attempt);
     attempt.onWait = (state) => this.#host.waitChanged(spec, state);
@@ -82,13 +104,24 @@ export class InProcessExecutor implements Executor {
     currentAttempt.run(attempt, runHandler, attempt, this.#options.handlers);
     void Promise.resolve(attempt.result()).then((result) => {
       clearTimeout(graceTimer);
-      this.#finish(spec, attempt, result);
+      const code = this.#abandoned.size === 0 ? undefined : this.#abandoned.get(spec);
+      if (code !== undefined && spec.holdsLimits && !this.#leaving.has(spec)) code.result = result;
+      else this.#finish(spec, attempt, result);
     });
     return true;
   }
 
   abort(spec: AttemptSpec, reason: AbortReason): void {
-    this.#attempts.get(spec)?.stop(reason);
+    const attempt = this.#attempts.get(spec);
+    attempt?.stop(reason);
+    if (attempt === undefined || (reason !== 'draining' && reason !== 'session_lost')) return;
+    this.#leaving.add(spec);
+    const result = this.#abandoned.get(spec)?.result;
+    if (result !== undefined) this.#finish(spec, attempt, result);
+  }
+
+  resume(spec: AttemptSpec): void {
+    this.#attempts.get(spec)?.resume();
   }
 
   /** The attempt whose code is calling. */
@@ -100,12 +133,45 @@ export class InProcessExecutor implements Executor {
     for (const attempt of this.#attempts.values()) attempt.handOver();
   }
 
-  #abandon(attempt: RunningAttempt, error: TaskError): void {
-    this.#logAbandoned(attempt);
+  #abandon(spec: AttemptSpec, attempt: RunningAttempt, error: TaskError): void {
+    this.#logAbandoned(spec, attempt);
+    // The function of a durable handler may never settle, because the calls of an ended pass do not.
+    if (!attempt.hasReturned && !this.#host.handlers.isDurable(spec)) {
+      const returned = deferred();
+      attempt.onReturn = returned.resolve;
+      this.#holdUntil(spec, returned.promise);
+    }
     attempt.end(toFailure(error));
   }
 
-  #logAbandoned(attempt: RunningAttempt, step?: string): void {
+  #abandonStep(spec: AttemptSpec, attempt: RunningAttempt, step: AbandonedStep | undefined): void {
+    this.#logAbandoned(spec, attempt, step?.name);
+    if (step !== undefined) this.#holdUntil(spec, step.settled);
+  }
+
+  #holdUntil(spec: AttemptSpec, settled: Promise<void>): void {
+    const code = this.#abandoned.get(spec) ?? { running: 0 };
+    if (code.running === 0 && !this.#attempts.has(spec)) this.#countAbandoned(spec, 1);
+    code.running += 1;
+    this.#abandoned.set(spec, code);
+    void settled.then(() => {
+      code.running -= 1;
+      if (code.running > 0) return;
+      this.#abandoned.delete(spec);
+      const attempt = this.#attempts.get(spec);
+      if (attempt === undefined) this.#countAbandoned(spec, -1);
+      else if (code.result !== undefined) this.#finish(spec, attempt, code.result);
+    });
+  }
+
+  #countAbandoned(spec: AttemptSpec, change: 1 | -1): void {
+    this.#slotsAbandoned += change;
+    this.#host.handlers.count(spec, change);
+    this.#host.slotsChanged();
+  }
+
+  #logAbandoned(spec: AttemptSpec, attempt: RunningAttempt, step?: string): void {
+    if (spec.holdsLimits) attempt.log(HOLDS_LIMITS);
     this.#options.logger.warn(
       { event: 'handler_not_stopped', taskId: attempt.taskId, handlers: handlerNames([attempt]), step },
       'a handler ignored its abort signal and was abandoned; its code may still be running',
@@ -116,6 +182,7 @@ export class InProcessExecutor implements Executor {
     const { startedAt } = attempt;
     const { adjustResult, resultBytesMax: bytesMax } = this.#options;
     this.#attempts.delete(spec);
+    if (this.#abandoned.size > 0 && this.#abandoned.has(spec)) this.#countAbandoned(spec, 1);
     if (this.#attempts.size === 0) this.#stalls.stop();
     const adjusted = adjustResult?.(result) ?? result;
     const encoded = adjusted.kind === 'failed' ? adjusted : encodeValue(adjusted.result, { bytesMax, what: 'result' });

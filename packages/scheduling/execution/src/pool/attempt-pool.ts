@@ -34,6 +34,8 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #slotless = new Set<AttemptSpec>();
   /** Active attempts that wait for another task. */
   readonly #blocked = new Set<AttemptSpec>();
+  /** Those of them whose wait is over, and that need a slot. They go before all queued attempts. */
+  readonly #resuming = new Set<AttemptSpec>();
   readonly #idleWaiters: (() => void)[] = [];
   #slots: number;
   #leaseMs = Number.POSITIVE_INFINITY;
@@ -78,7 +80,9 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   }
 
   get extraSlots(): number {
-    return this.#blocked.size + this.#slotless.size;
+    let extra = this.#blocked.size - this.#resuming.size + this.#slotless.size;
+    for (const { slotsAbandoned = 0 } of this.#executors) extra -= slotsAbandoned;
+    return extra;
   }
 
   get hasBlockedHolder(): boolean {
@@ -148,7 +152,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     if (deadlineMs >= this.#leaseMs && deadlineMs < this.#leaseMs + LEASE_STEP_MS) return;
     this.#leaseMs = deadlineMs;
     this.#supervisor?.renewLease(deadlineMs);
-    if (this.#queue.size > 0) this.wake();
+    if (this.#queue.size + this.#resuming.size > 0) this.wake();
   }
 
   /** Stops for good. Child processes are killed without a grace period. */
@@ -173,8 +177,14 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   }
 
   waitChanged(spec: AttemptSpec, state: WaitState): void {
+    if (!this.#active.has(spec)) return;
     if (state === 'blocked') this.#blocked.add(spec);
-    else this.#blocked.delete(spec);
+    else this.#resuming.add(spec);
+    if (state === 'resuming' && this.#mayRun()) this.#resumeWhileFree();
+    this.slotsChanged();
+  }
+
+  slotsChanged(): void {
     this.#events.onSlots();
     this.wake();
   }
@@ -191,25 +201,43 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     setImmediate(() => {
       this.#isDispatchScheduled = false;
       if (this.#requeuesWaiting) this.#abortBlocked();
-      // If this process was paused beyond its lease, another worker may own the tasks by now.
-      if (!this.#isStopped && monotonicMs() < this.#leaseMs) this.#dispatch();
+      if (this.#mayRun()) this.#dispatch();
       for (const resolve of this.#idleWaiters.splice(0)) resolve();
     });
   }
 
+  /** If this process was paused beyond its lease, another worker may own the tasks by now. */
+  #mayRun(): boolean {
+    return !this.#isStopped && monotonicMs() < this.#leaseMs;
+  }
+
   #hasDispatchWork(): boolean {
-    return this.#queue.size + this.#idleWaiters.length > 0 || this.#requeuesWaiting || this.#supervisor !== undefined;
+    const waiting = this.#queue.size + this.#resuming.size + this.#idleWaiters.length;
+    return waiting > 0 || this.#requeuesWaiting || this.#supervisor !== undefined;
   }
 
   /** A durable handler is left to suspend itself, because it may be running a step as well. */
   #abortBlocked(): void {
     for (const spec of [...this.#blocked]) {
+      if (this.#resuming.has(spec)) continue;
       if (spec.repeat === 'repeatable' && !this.handlers.isDurable(spec)) this.abort(spec, 'draining');
     }
   }
 
+  #resumeWhileFree(): void {
+    for (const spec of this.#resuming) {
+      if (this.#slotsUsed() >= this.slotsMax) return;
+      this.#resuming.delete(spec);
+      this.#blocked.delete(spec);
+      this.#active.get(spec)?.resume?.(spec);
+    }
+  }
+
   #dispatch(): void {
+    if (this.#resuming.size > 0) this.#resumeWhileFree();
     for (const [taskId, spec] of this.#queue) {
+      // A busy process accepts short attempts without a free slot, and would never free its own.
+      if (this.#resuming.size > 0) break;
       const gate = this.#gate.state(spec);
       if (gate === 'closed' || this.handlers.isAtLimit(spec)) continue;
       if (spec.needs !== undefined && !this.#chooseDevices(spec, spec.needs)) continue;
@@ -250,6 +278,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     if (!this.#active.delete(spec)) return;
     this.handlers.count(spec, -1);
     if (spec.devices !== undefined) this.#devices.release(spec);
+    this.#resuming.delete(spec);
     if (this.#blocked.delete(spec) || this.#slotless.delete(spec)) this.#events.onSlots();
   }
 

@@ -18,6 +18,10 @@ export interface Executor {
   abort(spec: AttemptSpec, reason: AbortReason): void;
   /** Executors count their own slots, because an isolated process holds many short attempts in one. */
   readonly slotsUsed: number;
+  /** The part of `slotsUsed` that code of finished attempts occupies, because it cannot be killed. */
+  readonly slotsAbandoned?: number;
+  /** Continues an attempt that has reported `resuming`. */
+  resume?(spec: AttemptSpec): void;
   /** Its attempts only wait for other tasks, so they bypass the queue and use no slot. */
   readonly isSlotless?: boolean;
   /** Prepares for an announced start, and returns whether the attempt could start at once. True if omitted. */
@@ -37,8 +41,10 @@ export interface ExecutorHost {
   finished(spec: AttemptSpec, result: AttemptResult): void;
   /** Puts attempts back at the head of the queue. This does not count as a failure. */
   returned(specs: readonly AttemptSpec[]): void;
-  /** An attempt started or stopped waiting for another task. While it waits, its slot is free. */
+  /** An attempt started or stopped waiting for another task. While it waits, its slot is free. Then it waits for `resume`. */
   waitChanged(spec: AttemptSpec, state: WaitState): void;
+  /** Call when `slotsAbandoned` has changed. */
+  slotsChanged(): void;
   handlersLoaded(names: readonly string[], runOptions: RunOptionsByHandler): void;
   /** Schedules a dispatch. */
   wake(): void;

@@ -19,7 +19,7 @@ export interface PoolEvents {
 
 /** The pool as a worker session sees it. Implemented by `AttemptPool`, and by `RemotePool` for HTTP workers. */
 export interface WorkerPool {
-  /** Slots in addition to the configured ones, freed by attempts that wait for other tasks. */
+  /** Slots in addition to the configured ones, freed by attempts that wait for other tasks, less those of abandoned code. */
   readonly extraSlots: number;
   /** Whether one of those attempts holds resources. */
   readonly hasBlockedHolder?: boolean;

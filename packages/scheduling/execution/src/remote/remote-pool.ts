@@ -48,6 +48,8 @@ interface RemotePoolOptions extends Pick<PoolEvents, 'onEnd' | 'announceStart'> 
   readonly durable?: { hasRoom(): boolean; begin(task: DeliveredTask): void };
   /** How long a stopped attempt has to report its result. */
   readonly graceMs: number;
+  /** Called for an attempt that holds limits, and still runs after that time. */
+  readonly onNotStopped?: (spec: AttemptSpec) => void;
   /** Called when a waiting poll may have something to return. */
   readonly onChange: () => void;
 }
@@ -61,7 +63,7 @@ export interface PollRequest {
 
 /**
  * The attempts of a worker that polls over HTTP. Its code cannot be killed from here: an attempt that ignores a stop
- * request counts as finished after the grace period, and only its fencing token guards against what it does later.
+ * request counts as finished after the grace period, unless it holds limits of the cluster (ADR 98).
  *
  * It is not an `AttemptPool`, because the worker decides when and how many attempts start.
  */
@@ -251,7 +253,8 @@ export class RemotePool implements WorkerPool {
     clearTimeout(given.timer);
     const { at: startedAt } = given;
     const giveUp = () => this.end(given, { kind: 'failed', error, retry: 'policy', startedAt });
-    given.timer = setTimeout(giveUp, this.#options.graceMs);
+    const isHeld = given.spec.holdsLimits && !this.handlers.isDurable(given.spec);
+    given.timer = setTimeout(isHeld ? () => this.#options.onNotStopped?.(given.spec) : giveUp, this.#options.graceMs);
     this.#options.onChange();
   }
 

@@ -140,6 +140,7 @@ function toAttemptSpec(
     schedule,
     shard: spec.value.shard,
     needs: spec.value.needs,
+    holdsLimits: spec.value.keys !== undefined || spec.value.needs !== undefined ? true : assignment.isQueueLimited,
     trace,
     tags,
     fairnessKey: spec.value.fairnessKey,

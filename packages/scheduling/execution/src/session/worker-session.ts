@@ -142,7 +142,7 @@ export class WorkerSession {
 
   /** The current maximum number of concurrent attempts. */
   get slots(): number {
-    return this.#live.slots + this.#options.pool.extraSlots + this.#transfers.extraSlots;
+    return Math.max(1, this.#live.slots + this.#options.pool.extraSlots + this.#transfers.extraSlots);
   }
 
   /** Publishes the slot count and the handlers after a short delay, which coalesces changes. */

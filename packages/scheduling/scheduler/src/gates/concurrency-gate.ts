@@ -172,6 +172,11 @@ export class ConcurrencyGate implements Gate {
     return view !== undefined && this.#counted.get(view)?.some(isFull) === true;
   }
 
+  /** Whether such tasks count towards a limit of their queue. */
+  isQueueLimited({ queue, isWorkflow }: TaskRequirements): boolean {
+    return this.#queueLimits.size > 0 && isWorkflow !== true && this.#queueLimits.has(queue);
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     const { queue, isWorkflow } = head.requirements as TaskRequirements;
     const limit = this.#queueLimits.size === 0 ? undefined : this.#queueLimits.get(queue);

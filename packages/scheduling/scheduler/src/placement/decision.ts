@@ -46,6 +46,11 @@ function withAnnouncement(assignment: Assignment, { record }: WorkerLoad): Assig
   return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
 }
 
+/** The worker has to know that the end of the attempt frees a limit, which a batch cannot record. */
+export function withQueueLimit({ batch: _, ...single }: Decision): Decision {
+  return { ...single, assignment: { ...single.assignment, isQueueLimited: true } };
+}
+
 /** A charged task gets an assignment of its own, because the usage of its buckets is written with it. */
 function withCharges(decision: Decision, charges: readonly Charge[]): Decision {
   if (charges.length === 0) return decision;

@@ -8,7 +8,7 @@ import type { Gates } from '../gates/gates.ts';
 import type { Turn } from '../gates/reservations.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
 import { PendingStep } from '../steps/pending-step.ts';
-import { type Decision, toDecision } from './decision.ts';
+import { type Decision, toDecision, withQueueLimit } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import { fitsPrefetch, type PrefetchLimits } from './prefetch.ts';
@@ -204,6 +204,8 @@ class Placement {
     task.reservedFor = load;
     load.reserve();
     shares.serve(task);
-    this.#decisions.push(toDecision(task, load, gates.take(task)));
+    const isQueueLimited = gates.concurrency.isQueueLimited(readyQueue.requirements);
+    const decision = toDecision(task, load, gates.take(task));
+    this.#decisions.push(isQueueLimited ? withQueueLimit(decision) : decision);
   }
 }

@@ -189,8 +189,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
         ...call.request,
       });
     } finally {
-      endWait();
       call.dispose();
+      const resuming = endWait();
+      if (resuming !== undefined) await resuming;
     }
   }
 

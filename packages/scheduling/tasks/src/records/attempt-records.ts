@@ -81,6 +81,8 @@ export interface Assignment {
   readonly started?: 'not_yet';
   /** Set if it took tokens from a rate limit. A worker that gets it later than this hands it back to pay again. */
   readonly startWithinMs?: number;
+  /** Set if it counts towards the concurrency limit of its queue. */
+  readonly isQueueLimited?: true;
   /** Set if earlier attempts have left no checkpoint, journal or streams, so the worker need not look for them. */
   readonly left?: 'nothing';
   /** The batch that first assigned the task. The same attempt continues. */

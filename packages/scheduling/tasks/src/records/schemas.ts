@@ -293,6 +293,7 @@ const assignment = z.object({
   cancellation: cancellation.exactOptional(),
   started: z.literal('not_yet').exactOptional(),
   startWithinMs: count.exactOptional(),
+  isQueueLimited: z.literal(true).exactOptional(),
   left: z.literal('nothing').exactOptional(),
   batch: z.string().exactOptional(),
 });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { countTasks, readTasks } from '../src/input/lines.ts';
 import { openRepeatable } from '../src/input/repeatable-input.ts';
@@ -37,14 +37,9 @@ describe('--from validates and then reads its input', () => {
 
   test('from standard input', async () => expect(await readAll('-', text)).toEqual(expected));
 
-  test('with a warning when an alias overrides its option', async () => {
-    const emitWarning = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const { tasks } = await readAll('-', '{"handler":"a","timeout":"2s","timeoutMs":5}');
-    expect(tasks).toEqual([{ handler: 'a', timeoutMs: 2_000 }]);
-    expect(emitWarning.mock.calls.map(([message]) => message)).toEqual([
-      'Task option "timeoutMs" is ignored because "timeout" is set too.',
-    ]);
-    emitWarning.mockRestore();
+  test('and refuses two spellings of one option', async () => {
+    const reading = readAll('-', '{"handler":"a","timeout":"2s","timeoutMs":5}');
+    await expect(reading).rejects.toThrow('both "timeout" and "timeoutMs"');
   });
 
   test('from a named pipe', async () => {

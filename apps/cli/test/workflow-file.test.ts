@@ -62,7 +62,7 @@ test('readWorkflow() reads the names and nested conditions of version 3 as they 
 
 test.each([
   ['{ argv: [ls, { $from: input }], timout: 5s }', 'Unknown task option "timout"'],
-  ['{ argv: [ls], unique: { key: { $from: input }, for: 5s } }', 'Unknown task option "for"'],
+  ['{ argv: [ls], unique: { key: { $from: input }, for: 5s } }', 'Unknown option "for" of "unique"'],
   ['{ shell: { $from: input } }', 'run as code'],
 ])('readWorkflow() rejects the task %s', async (task, message) => {
   await expect(read(fileWith(`steps: { a: { task: ${task} } }`))).rejects.toThrow(message);

@@ -1,3 +1,4 @@
+import { copyArgument } from '@reeve/base';
 import type { ProgramWorker, ProgramWorkerOptions, WorkerRunSettings } from '@reeve/execution/in-process-options';
 import type { WorkerDefinition } from '@reeve/sdk';
 
@@ -9,6 +10,8 @@ export type {
   WorkerReport,
   WorkerRunSettings,
 } from '@reeve/execution/in-process-options';
+
+const DATA_SETTINGS = ['queues', 'labels', 'resources', 'devices', 'signals', 'auth', 'middleware'];
 
 /**
  * Runs a worker definition in this process.
@@ -32,9 +35,16 @@ export async function runWorker(
   given: ProgramWorkerOptions | WorkerDefinition,
   settings?: WorkerRunSettings,
 ): Promise<ProgramWorker & AsyncDisposable> {
+  const [own, more] = [takeSettings(given), settings && takeSettings(settings)];
   // Loaded lazily, because applications that only submit tasks do not need it.
   const { runInProcess } = await import('@reeve/execution/in-process');
-  const worker = await runInProcess(given, settings);
+  const worker = await runInProcess(own, more);
   // Not a member of `ProgramWorker`, because applications implement that interface in their mocks.
   return Object.assign(worker, { [Symbol.asyncDispose]: () => worker.drain() });
+}
+
+/** Copies the data among the settings. A logger and the handlers keep their identity. */
+function takeSettings<T extends object>(given: T): T {
+  const data = Object.entries({ ...given }).filter(([name]) => DATA_SETTINGS.includes(name));
+  return { ...given, ...copyArgument(Object.fromEntries(data)) };
 }

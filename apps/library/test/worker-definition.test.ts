@@ -199,12 +199,9 @@ describe('runWorker(definition)', () => {
     expect(calls).toEqual(['start', [thrown, true, tags], [thrown, false, tags], 'stop']);
   }, 60_000);
 
-  test('warns about an unknown setting', async () => {
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(noop);
+  test('refuses an unknown setting', async () => {
     const definition = defineWorker({ handlers: { noop }, onStart: fail('stop here') });
-    await runWorker(definition, { concurency: 5 } as object).catch(noop);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('Did you mean "concurrency"?'), expect.anything()]]);
-    warn.mockRestore();
+    await expect(runWorker(definition, { concurency: 5 } as object)).rejects.toThrow('Did you mean "concurrency"?');
   });
 
   test('rejects if onStart throws, without calling onStop', async () => {

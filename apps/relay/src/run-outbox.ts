@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { silent, withoutPasswords } from '@reeve/base';
-import { quoteValue, warnUnknownOptions } from '@reeve/sdk/relaying';
+import { quoteValue, requireKnownOptions } from '@reeve/sdk/relaying';
 import { isNamespaceName, NAMESPACE_NAME_RULE } from '@reeve/tasks';
 import { OutboxError } from './outbox-error.ts';
 import { startRelay } from './relay.ts';
@@ -86,7 +86,7 @@ function checkOptions(options: OutboxOptions): void {
   const name: unknown = options?.name;
   if (typeof name !== 'string' || !isNamespaceName(name))
     throw invalidOption(`Invalid outbox name ${withoutPasswords(quoteValue(name))}`, `Use ${NAMESPACE_NAME_RULE}.`);
-  warnUnknownOptions(options, { of: 'runOutbox()', known: KNOWN });
+  requireKnownOptions(options, { of: 'runOutbox()', known: KNOWN });
   if (typeof (options.commands ?? false) !== 'boolean') throw invalidOption('`commands` must be true or false');
   for (const option of NUMBERS) {
     const value = options[option] ?? 1;

@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect, type FollowedEvent, type HttpReeve, newTaskId, openTask } from '@reeve/sdk/http';
 import {
@@ -106,15 +106,8 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
     expect(await reeve.submitAll([])).toEqual([]);
   });
 
-  test('an unknown option is ignored with a warning', async () => {
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const option = `retrys${name.length}`;
-    expect(await (await reeve.submit(echo, 1, { [option]: 1 })).result()).toBe(1);
-    expect(warn).toHaveBeenCalledWith(
-      expect.stringContaining(option),
-      expect.objectContaining({ type: 'ReeveWarning' }),
-    );
-    warn.mockRestore();
+  test('an unknown option is refused', async () => {
+    await expect(reeve.submit(echo, 1, { retrys: 1 } as object)).rejects.toMatchObject({ code: 'invalid_task' });
   });
 
   test('result() rejects with the final status, and waits for an id that is yet to be submitted', async () => {

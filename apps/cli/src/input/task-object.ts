@@ -1,8 +1,7 @@
 import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
 import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
 import { optionSchemas } from '@reeve/sdk/option-schemas';
-import { OPTION_ALIASES } from '@reeve/sdk/options';
-import { resolveOptions, warnOnce } from '@reeve/sdk/requests';
+import { resolveOptions } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
 import { parseDuration } from './duration.ts';
@@ -48,13 +47,6 @@ export function readTask(value: unknown): Parsed<TaskRequest> {
   const read = readAs<SubmitOptions>('handler' in value ? handlerLine : commandLine, value);
   if ('problem' in read) return read;
   const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
-  // In files, an alias takes precedence over the canonical name.
-  for (const [alias, { of }] of Object.entries(OPTION_ALIASES)) {
-    if (task[alias] === undefined || task[alias] === false || task[of] === undefined) continue;
-    warnOnce(`Task option "${of}" is ignored because "${alias}" is set too.`);
-    delete task[of];
-  }
-  if (task.once === false && task.repeat !== undefined) delete task.once;
   try {
     return { value: resolveOptions(task) as unknown as TaskRequest };
   } catch (error) {

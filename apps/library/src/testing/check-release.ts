@@ -1,6 +1,6 @@
 import type { ReleaseReport, ReleaseSelection } from '@reeve/execution/release-report';
 import { type ConnectOptions, ReeveError } from '@reeve/sdk';
-import { quoteValue, requireSignal, warnUnknownOptions } from '@reeve/sdk/in-handler';
+import { quoteValue, requireKnownOptions, requireSignal } from '@reeve/sdk/in-handler';
 
 /** The options of `checkRelease()`. Those of the connection have the same defaults as in `connect()`. */
 export interface CheckReleaseOptions
@@ -28,7 +28,7 @@ export async function checkRelease(options: CheckReleaseOptions): Promise<Releas
 function validate(options: CheckReleaseOptions): void {
   const refuse = (message: string) => new ReeveError({ code: 'invalid_argument', advice }, message);
   if (!(options?.handlers?.length > 0)) throw refuse('checkRelease() requires the files of the new handlers.');
-  warnUnknownOptions(options, { of: 'checkRelease()', known: OPTIONS });
+  requireKnownOptions(options, { of: 'checkRelease()', known: OPTIONS });
   for (const name of LISTS) {
     const list: unknown = options[name];
     if (list !== undefined && !(Array.isArray(list) && list.every((item) => typeof item === 'string')))

@@ -1,3 +1,4 @@
+import { copyArgument } from '@reeve/base';
 import {
   checkTask,
   type DurableHandler,
@@ -16,6 +17,7 @@ import { FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
 import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
+import { takeRunOptions } from './run-options.ts';
 import { TestRun } from './test-run.ts';
 
 /**
@@ -66,9 +68,10 @@ export async function runHandler<Input, Payload, Result>(
 ): Promise<HandlerRun<Result>>;
 export async function runHandler(
   handler: Subject,
-  payload?: unknown,
-  options: RunHandlerOptions | RunDurableOptions = {},
+  value?: unknown,
+  given: RunHandlerOptions | RunDurableOptions = {},
 ): Promise<HandlerRun | DurableRun> {
+  const [payload, options] = [copyArgument(value), takeRunOptions(given)];
   const { worker } = options;
   if (worker !== undefined && !isWorkerDefinition(worker)) {
     throw new ReeveError({ code: 'invalid_argument' }, 'The option worker must be the result of defineWorker().');

@@ -7,6 +7,7 @@ import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
 import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
 import { UNSECURED } from '@reeve/sdk/connecting';
+import { requireKnownOptions } from '@reeve/sdk/in-handler';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
@@ -28,6 +29,15 @@ export interface TestReeve {
   readonly stop: () => Promise<void>;
 }
 
+const OPTIONS = [
+  'handlers',
+  'history',
+  'concurrency',
+  'queues',
+  'onError',
+  'logger',
+] satisfies (keyof StartReeveOptions)[];
+
 /** The server is killed if it has not stopped after this long. */
 const STOP_MS_MAX = 10_000;
 
@@ -38,11 +48,9 @@ const STOP_MS_MAX = 10_000;
  * @example
  * const { reeve, stop } = await startReeve({ handlers: { add } });
  */
-export async function startReeve({
-  handlers = [],
-  history = false,
-  ...options
-}: StartReeveOptions = {}): Promise<TestReeve & AsyncDisposable> {
+export async function startReeve(given: StartReeveOptions = {}): Promise<TestReeve & AsyncDisposable> {
+  requireKnownOptions(given, { of: 'startReeve()', known: OPTIONS });
+  const { handlers = [], history = false, ...options } = given;
   const files = typeof handlers === 'string' ? [handlers] : handlers;
   const server = startServer({ history, handlers: isList(files) ? files.map((file) => resolve(file)) : [] });
   let worker: RunningWorker | undefined;

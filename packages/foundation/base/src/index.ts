@@ -3,6 +3,7 @@ export * from './assert.ts';
 export * from './backoff.ts';
 export * from './bounded-queue.ts';
 export * from './chunk.ts';
+export * from './copy-argument.ts';
 export * from './deferred.ts';
 export * from './each-limited.ts';
 export * from './errors.ts';

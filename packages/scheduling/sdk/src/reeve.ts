@@ -1,5 +1,5 @@
 import { openAt } from '@reeve/access';
-import { type Logger, silent } from '@reeve/base';
+import { copyArgument, type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
@@ -22,8 +22,8 @@ import { listLive, listWithArchived } from './history/list-archived.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
 import { isNextServer } from './nextjs/next-server.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
+import { requireKnownOptions, takeOptions } from './options/known-options.ts';
 import type { HostResults } from './options/submit-options.ts';
-import { warnUnknownOptions } from './options/warnings.ts';
 import { type FindQuery, findTask } from './query/find-task.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
@@ -36,8 +36,9 @@ import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
 import type { RetryOptions, RetryPromise, ShareableTaskHandle, TaskHandle } from './results/task-handle.ts';
 import { Schedules } from './schedules/schedules.ts';
-import { isSubmitSignal, requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
-import { checkedName, requireDurable } from './submit/handler-name.ts';
+import { isSubmitSignal, requireMilliseconds, requireOptions, takeSignal } from './submit/argument-checks.ts';
+import { checkedName, requireDurable, requireName } from './submit/handler-name.ts';
+import { mapRequests } from './submit/invalid-task.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
 import type { SubmitArgument } from './submit/submit-argument.ts';
 import {
@@ -47,6 +48,7 @@ import {
   type SubmitManyOptions,
   Submitter,
 } from './submit/submitter.ts';
+import { takeRequest } from './submit/take-request.ts';
 import { taskIdOf } from './submit/task-id.ts';
 import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from './submit/task-request.ts';
 import type { Placed } from './submit/unique-submitter.ts';
@@ -220,27 +222,36 @@ export class Reeve {
     // Middleware expects a string.
     if (Number.isSafeInteger(given.fairnessKey)) given.fairnessKey = `${given.fairnessKey}`;
     const options = given as SubmitHandlerOptions;
-    if (typeof handler === 'string') return this.#submitOne({ ...options, handler, payload }, signal);
-    const name = await checkedName(handler, payload);
-    if (isSubmitSignal(signal)) requireDurable(handler);
-    return this.#submitOne({ ...mergeDefaults(handler, options), handler: name, payload }, signal);
+    const sent = takeSignal(signal);
+    if (typeof handler === 'string') return this.#submitOne(this.#take({ ...options, handler, payload }), sent);
+    const request = this.#take({ ...mergeDefaults(handler, options), handler: requireName(handler), payload });
+    await checkedName(handler, payload);
+    if (isSubmitSignal(sent)) requireDurable(handler);
+    return this.#submitOne(request, sent);
   }
 
   /** Enqueues a task that runs a command. It uses no shell unless `options.shell` is set. */
-  submitCommand(argv: readonly string[], { signal, ...options }: SubmitCommandOptions = {}): Promise<TaskHandle> {
-    return this.#submitOne({ ...options, argv }, signal);
+  async submitCommand(argv: readonly string[], { signal, ...options }: SubmitCommandOptions = {}): Promise<TaskHandle> {
+    return this.#submitOne(this.#take({ ...options, argv }), signal);
   }
 
   /**
    * Enqueues any number of tasks in pipelined batches, with bounded memory. Yields the handles of each acknowledged
-   * batch in order. Nothing is submitted unless the result is iterated.
+   * batch in order. Nothing is submitted unless the result is iterated. Each request is read when it is pulled from `requests`.
    *
    * @example
    * for await (const handles of reeve.submitMany(requests)) bar.increment(handles.length);
    */
-  async *submitMany(
+  submitMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
-    options: SubmitManyOptions = {},
+    options?: SubmitManyOptions,
+  ): AsyncGenerator<readonly TaskHandle[]> {
+    return this.#submitMany(requests, takeOptions(options, 'submitMany()', ['batchMax', 'by']));
+  }
+
+  async *#submitMany(
+    requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
+    options: SubmitManyOptions,
   ): AsyncGenerator<readonly TaskHandle[]> {
     const sendAll = (some: typeof requests) => this.#sendMany(some, options);
     yield* this.#middleware.length === 0
@@ -249,14 +260,15 @@ export class Reeve {
   }
 
   /** Like `submitMany`, but resolves with all handles in order. If a request of an array is invalid, it submits none. */
-  async submitAll(requests: Iterable<TaskRequest>, options: SubmitManyOptions = {}): Promise<readonly TaskHandle[]> {
-    // The caller may reuse its array as soon as this returns a promise.
-    const copy = Array.isArray(requests) ? [...requests] : undefined;
+  async submitAll(requests: Iterable<TaskRequest>, given?: SubmitManyOptions): Promise<readonly TaskHandle[]> {
+    const options = takeOptions(given, 'submitAll()', ['batchMax', 'by']);
+    const isCollection = Array.isArray(requests) || requests instanceof Set;
+    const copy = isCollection ? mapRequests(requests, (request) => this.#take(request)) : undefined;
     // A middleware may yet complete a request.
     const batches =
       copy !== undefined && copy.length > 1 && this.#middleware.length === 0
         ? this.#sendMany(copy, options, await checkTasks(copy))
-        : this.submitMany(copy ?? requests, options);
+        : this.#submitMany(copy ?? requests, options);
     const handles: TaskHandle[] = [];
     for await (const some of batches) handles.push(...some);
     return handles;
@@ -278,13 +290,13 @@ export class Reeve {
    * await order?.sendSignal('approve');
    */
   async find(query: FindQuery, options?: CallOptions): Promise<ShareableTaskHandle | undefined> {
-    const taskId = await findTask(this.#session, query, options);
+    const taskId = await findTask(this.#session, query, takeOptions(options, 'find()'));
     return taskId && this.task(taskId);
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(options: ListOptions & CallOptions = {}): Promise<TaskPage> {
-    warnUnknownOptions(options, { of: 'list()', known: [...FILTER_FIELDS, 'limit', 'before', 'signal', 'timeoutMs'] });
+    requireKnownOptions(options, { of: 'list()', known: [...FILTER_FIELDS, 'limit', 'before', 'signal', 'timeoutMs'] });
     return this.#list(listWithArchived, options);
   }
 
@@ -297,11 +309,13 @@ export class Reeve {
   /** Streams the state changes of all tasks or of `taskIds`, until `signal` is aborted. */
   watch(options?: WatchOptions): AsyncGenerator<TaskChange>;
   watch(options: WatchOptions = {}): AsyncGenerator<TaskChange | PublishedChange> {
-    return new ChangeFeed(this.#connection, this.#layout, options).read();
+    requireKnownOptions(options, { of: 'watch()', known: ['taskIds', 'progress', 'published', 'signal'] });
+    return new ChangeFeed(this.#connection, this.#layout, { ...options }).read();
   }
 
   /** Lists the connected workers. */
-  workers(options?: CallOptions): Promise<readonly WorkerSummary[]> {
+  async workers(given?: CallOptions): Promise<readonly WorkerSummary[]> {
+    const options = takeOptions(given, 'workers()');
     return this.#connection.run(
       (client, request) => new MembershipReader(client, this.#layout, request).workers(),
       options,
@@ -309,12 +323,14 @@ export class Reeve {
   }
 
   /** Lists the releases that have workers or pinned tasks, and whether each is still needed. */
-  releases(options?: CallOptions): Promise<readonly ReleaseSummary[]> {
+  async releases(given?: CallOptions): Promise<readonly ReleaseSummary[]> {
+    const options = takeOptions(given, 'releases()');
     return listReleases(this.#session, options);
   }
 
   /** Lists the primary and standby masters. */
-  masters(options?: CallOptions): Promise<readonly MasterSummary[]> {
+  async masters(given?: CallOptions): Promise<readonly MasterSummary[]> {
+    const options = takeOptions(given, 'masters()');
     return this.#connection.run(
       (client, request) => new MembershipReader(client, this.#layout, request).masters(),
       options,
@@ -322,7 +338,8 @@ export class Reeve {
   }
 
   /** Returns the cluster status: the primary, workers, task counts, and why tasks are waiting. */
-  status(options?: CallOptions): Promise<Overview> {
+  async status(given?: CallOptions): Promise<Overview> {
+    const options = takeOptions(given, 'status()');
     return this.#connection.run((client, request) => new OverviewReader(client, this.#layout, request).read(), options);
   }
 
@@ -335,6 +352,11 @@ export class Reeve {
   /** Calls `close()` at the end of an `await using` scope. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** A middleware reads the payload, so it gets a copy instead of the JSON. */
+  #take(request: TaskRequest): TaskRequest {
+    return this.#middleware.length === 0 ? takeRequest(request) : copyArgument(request);
   }
 
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
@@ -408,9 +430,9 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
 
 async function openReeve(options: ConnectOptions): Promise<Reeve> {
   requireOptions(options, "Example: connect({ connect: '127.0.0.1:2181' }).");
-  warnUnknownOptions(options, { of: 'connect()', known: CONNECT_OPTIONS });
-  const { middleware = [] } = options;
-  requireMiddleware(middleware);
+  requireKnownOptions(options, { of: 'connect()', known: CONNECT_OPTIONS });
+  requireMiddleware(options.middleware ?? []);
+  const middleware = [...(options.middleware ?? [])];
   const target = resolveTarget(options);
   const { connect: servers, root } = target;
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
@@ -428,9 +450,10 @@ async function openReeve(options: ConnectOptions): Promise<Reeve> {
     tls,
     timeoutMs,
   });
+  const namespace = resolveNamespace(options);
   await connection.open();
-  await requireNamespace(connection, layout, resolveNamespace(options));
-  return recordTarget(new Reeve(connection, layout, process.env.REEVE_TASK_ID, [...middleware]), target);
+  await requireNamespace(connection, layout, namespace);
+  return recordTarget(new Reeve(connection, layout, process.env.REEVE_TASK_ID, middleware), target);
 }
 
 /** Fails on connect for a mistyped namespace, instead of accepting tasks that never run. */

@@ -1,9 +1,9 @@
 /** Internal API for the relay of an outbox, which submits on a session of its own. */
 export { ReconnectingClient } from './connection/reconnecting-client.ts';
 export { parseSignal, parseWait } from './durable/signals.ts';
+export { requireKnownOptions } from './options/known-options.ts';
 export { OPTION_NAMES } from './options/option-names.ts';
 export { resolveOptions, suggestOption, WORK_FIELDS } from './options/resolve-options.ts';
-export { warnUnknownOptions } from './options/warnings.ts';
 export { escapeToAscii } from './outbox/rows.ts';
 export { FinalStatuses } from './results/final-statuses.ts';
 export { SubmittedTask } from './results/submitted-task.ts';

@@ -1,7 +1,6 @@
 /** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
 export { resolveOptions } from './options/resolve-options.ts';
-export { warnOnce } from './options/warnings.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSameTask } from './submit/submitter.ts';
 export { taskIdOf } from './submit/task-id.ts';

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { applyHandlerDefaults, decodeSpec, encodeSpec } from '@reeve/tasks';
 import * as z from 'zod';
 import { type HandlerDefaults, handler, newTaskId, type SubmitOptions } from '../src/index.ts';
@@ -14,9 +14,6 @@ const defaults = { queue: 'mail', retries: 5, backoff: '2s', timeout: '30s' };
 const run = () => null;
 const send = handler({ name: 'send', payload: z.object({ to: z.email(), n: z.number().optional() }), defaults, run });
 const store = (options: SubmitOptions) => decodeSpec(encodeSpec(buildSpec({ handler: 'send', ...options }, 0)));
-const spyOnWarnings = () => jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-
-afterEach(() => void jest.restoreAllMocks());
 
 describe('handler defaults', () => {
   test.each<[SubmitOptions, number[]]>([
@@ -56,12 +53,10 @@ describe('handler defaults', () => {
     },
   );
 
-  test('checkHandler() warns once about a task option outside of defaults', () => {
-    const warn = spyOnWarnings();
+  test('checkHandler() refuses a task option outside of defaults, and an unknown one inside', () => {
     const parts = { run, retries: 3 };
-    checkHandler(handler(parts), 'h');
-    checkHandler(handler(parts), 'h');
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('under "defaults"'), expect.anything()]]);
+    expect(() => checkHandler(handler(parts), 'h')).toThrow('under "defaults"');
+    expect(() => checkHandler(handler({ run, defaults: { retrys: 3 } as object }), 'h')).toThrow('"retries"');
   });
 });
 
@@ -92,14 +87,13 @@ describe('buildSchedule()', () => {
     await expect(build('nobody')).rejects.toMatchObject({ code: 'invalid_task' });
   });
 
-  test('warns about options that it ignores', async () => {
-    const warn = spyOnWarnings();
-    const request = { every: '1m', tz: 'UTC', task: { ...task, delay: '1s' } };
-    await buildSchedule('s', request);
-    expect(warn.mock.calls.map(([message]) => message)).toEqual([
-      expect.stringContaining('"timeZone"'),
-      expect.stringContaining('"delay"'),
-    ]);
+  test.each([
+    [{ tz: 'UTC' }, '"timeZone"'],
+    [{ task: { ...task, delay: '1s' } }, '"delay"'],
+    [{ everyMs: 5_000 }, '"everyMs"'],
+  ])('refuses %j', async (fields, words) => {
+    const refusal = { code: 'invalid_schedule', message: expect.stringContaining(words) };
+    await expect(buildSchedule('s', { every: '1m', task, ...fields })).rejects.toMatchObject(refusal);
   });
 });
 

@@ -1,12 +1,10 @@
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { listOptions, toRerunOptions } from '../src/options/task-options.ts';
 import { newTaskId } from '../src/submit/task-id.ts';
 import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const build = (options: object) => buildSpec({ handler: 'h', ...options } as TaskRequest, NOW);
-
-afterEach(() => void jest.restoreAllMocks());
 
 describe('buildSpec()', () => {
   test.each([
@@ -51,6 +49,12 @@ describe('buildSpec()', () => {
     [{ runAt: '2030-02-30T09:00Z' }, 'runAt'],
     [{ runAt: 1_900_000_000 }, 'runAt'],
     [{ runAt: NOW + 1, delay: '1s' }, 'both'],
+    [{ timeout: '1s', timeoutMs: 5 }, 'both "timeout" and "timeoutMs"'],
+    [{ repeat: 'once', once: false }, 'both "once" and "repeat"'],
+    [{ backoff: { type: 'exponential', delay: 5 } }, '"backoff" must be a duration'],
+    [{ unique: { key: 'k', forms: 5 } }, 'Did you mean "forMs"?'],
+    [{ shard: { index: 0, count: 2, of: 3 } }, 'Unknown option "of"'],
+    [{ env: { A: 'b' } }, 'cannot have "env"'],
   ])('rejects %j', (options, words) => {
     expect(() => build(options)).toThrow(words);
   });
@@ -58,10 +62,9 @@ describe('buildSpec()', () => {
   test.each([
     ['attempts', '"retries"'],
     ['prioritty', '"priority"'],
-  ])('warns once about the unknown option %s and suggests %s', (name, suggestion) => {
-    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    expect([build({ [name]: 3 }), build({ [name]: 3 })]).toEqual([build({}), build({})]);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(suggestion), expect.anything()]]);
+  ])('refuses the unknown option %s and suggests %s', (name, suggestion) => {
+    expect(() => build({ [name]: 3 })).toThrow(suggestion);
+    expect(build({ [name]: undefined })).toEqual(build({}));
   });
 });
 

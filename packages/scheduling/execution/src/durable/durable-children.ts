@@ -1,4 +1,4 @@
-import { deferred, ignoreCodes } from '@reeve/base';
+import { copyArgument, deferred, ignoreCodes } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { DurableChildOptions } from '@reeve/sdk/handlers';
 import {
@@ -7,6 +7,7 @@ import {
   quoteValue,
   ReeveError,
   type RetryOptions,
+  takeOptions,
   unwrapResult,
 } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
@@ -117,7 +118,9 @@ export class DurableChildren {
     const key = entry?.key ?? childKey;
     if (key !== childKey) given.childKey = this.#claim(key, handlerName);
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
-    const submission = { handler, payload, options: given, attached: !detach && call.isCancellable };
+    // The submit may wait for its turn, while the handler changes its objects.
+    const taken = { payload: copyArgument(payload), options: copyArgument(given) };
+    const submission = { handler, ...taken, attached: !detach && call.isCancellable };
     const send = () => {
       const work = { entryName: toChildEntryName(childKey), past, hasUndo: undo !== undefined };
       // Send the record first, but do not wait for it: that would let later submits overtake this one.
@@ -275,7 +278,8 @@ class DurableChild extends ChildTask<unknown> {
     return replay.expose(result, replay.history.beginChildWait(wait));
   }
 
-  override cancel(options?: CancelOptions): Promise<void> {
+  override cancel(given?: CancelOptions): Promise<void> {
+    const options = copyArgument(given);
     return this.#change('cancel', () => super.cancel(options).catch(ignoreFinished));
   }
 
@@ -283,7 +287,8 @@ class DurableChild extends ChildTask<unknown> {
     return this.#change('start', () => super.start(options).catch(ignoreFinished));
   }
 
-  override retry(options?: RetryOptions): Promise<void> {
+  override retry(given?: RetryOptions): Promise<void> {
+    const options = copyArgument(given);
     return this.#change('retry', () => super.retry(options));
   }
 
@@ -312,7 +317,8 @@ class DurableChild extends ChildTask<unknown> {
     const { replay, outcomes } = this.#parent;
     return replay.track('wait', async (call) => {
       replay.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);
-      if (options?.timeoutMs !== undefined || options?.signal !== undefined) {
+      const { timeoutMs, signal } = takeOptions(options, 'the wait for a child');
+      if (timeoutMs !== undefined || signal !== undefined) {
         throw misuse(
           'step_invalid',
           `The wait for child ${quoteValue(this.key)} has a timeoutMs or signal, which a replay cannot reproduce. Remove it, and race the wait with a sleep or submit the child with a timeout.`,

@@ -1,3 +1,4 @@
+import { copyArgument } from '@reeve/base';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue, failed } from '../attempt/attempt-result.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
@@ -25,7 +26,7 @@ export class Restart {
 
   createToken(payload: unknown): unknown {
     this.#isCalled = true;
-    return new RestartToken(payload);
+    return new RestartToken(copyArgument(payload));
   }
 
   /**

@@ -9,6 +9,7 @@ import {
   invalid,
   mergeDefaults,
   ReeveError,
+  requireName,
   type SubmitChild,
   type TaskHandle,
   warnIfEmptied,
@@ -132,14 +133,14 @@ export class ChildSubmitter implements ChildCalls {
     const { signal, childKey, ...given } = options;
     // Numbered before the first await, so that children are numbered in call order.
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
-    const send = (name: string, merged: object) => {
-      warnIfEmptied(payload, { what: 'payload', of: 'handler', name });
-      const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
-      const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
-      return this.#sendSubmit({ do: 'submit', task, mark, attached, ...(mark === undefined && { childKey }) }, signal);
-    };
-    if (typeof handler === 'string') return send(handler, given);
-    return checkedName(handler, payload).then((name) => send(name, mergeDefaults(handler, given)));
+    const name = typeof handler === 'string' ? handler : requireName(handler);
+    const merged = typeof handler === 'string' ? given : mergeDefaults(handler, given);
+    warnIfEmptied(payload, { what: 'payload', of: 'handler', name });
+    const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
+    const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
+    const send = () =>
+      this.#sendSubmit({ do: 'submit', task, mark, attached, ...(mark === undefined && { childKey }) }, signal);
+    return typeof handler === 'string' ? send() : checkedName(handler, payload).then(send);
   }
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {

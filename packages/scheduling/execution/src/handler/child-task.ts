@@ -1,11 +1,14 @@
 import {
+  CANCEL_OPTIONS,
   type CancelOptions,
   type ChildPlacement,
   type ChildRequest,
+  RETRY_OPTIONS,
   type RetryOptions,
   requireText,
   type TaskHandle,
   type TaskReport,
+  takeOptions,
   unwrapResult,
   waitForTask,
 } from '@reeve/sdk/in-handler';
@@ -40,13 +43,19 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async describe(options?: CallLimits): Promise<TaskReport> {
-    return (await this.#worker.call({ do: 'describe', taskId: this.taskId }, options)) as TaskReport;
+    return (await this.#worker.call(
+      { do: 'describe', taskId: this.taskId },
+      takeOptions(options, 'child.describe()'),
+    )) as TaskReport;
   }
 
   async finished(options?: CallLimits): Promise<TaskStatus> {
     const endWait = waitForTask();
     try {
-      return (await withCallLimits(() => this.#awaitFinish(), options)) as TaskStatus;
+      return (await withCallLimits(
+        () => this.#awaitFinish(),
+        takeOptions(options, 'the wait for a child'),
+      )) as TaskStatus;
     } finally {
       const resuming = endWait();
       if (resuming !== undefined) await resuming;
@@ -57,7 +66,8 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     return this.finished(options).then((status) => unwrapResult(this.taskId, status) as Result);
   }
 
-  async cancel({ by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
+  async cancel(given?: CancelOptions): Promise<void> {
+    const { by, reason, force, cascade, ...options } = takeOptions(given, 'child.cancel()', CANCEL_OPTIONS);
     requireText(by, 'by');
     requireText(reason, 'reason');
     const details = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
@@ -66,10 +76,13 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async start(options?: CallLimits): Promise<void> {
-    await this.#worker.call({ do: 'start', taskId: this.taskId }, options);
+    await this.#worker.call({ do: 'start', taskId: this.taskId }, takeOptions(options, 'child.start()'));
   }
 
-  async retry({ by, fresh, from, fromRelease, repeatCaught, ...options }: RetryOptions = {}): Promise<void> {
+  async retry(given?: RetryOptions): Promise<void> {
+    // A child keeps its id.
+    const known = RETRY_OPTIONS.filter((option) => option !== 'newTaskId');
+    const { by, fresh, from, fromRelease, repeatCaught, ...options } = takeOptions(given, 'child.retry()', known);
     requireText(by, 'by');
     const details = {
       ...(by !== undefined && { by }),

@@ -1,6 +1,6 @@
 import { ReeveError } from '@reeve/sdk/connecting';
 import { defineWorker, handlersOf, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
-import { warnUnknownOptions } from '@reeve/sdk/in-handler';
+import { requireKnownOptions } from '@reeve/sdk/in-handler';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 
 /** The arguments of `runWorker()`, separated into what to run and how to run it. */
@@ -40,8 +40,8 @@ export function splitArguments(
   more: WorkerRunSettings,
 ): SplitArguments {
   const { handlers, middleware, onStart, onStop, ...rest } = given;
-  warnUnknownOptions(rest, { of: 'runWorker()', known: [...SETTINGS, 'handlers', 'middleware', 'onStart', 'onStop'] });
-  warnUnknownOptions(more, { of: 'runWorker()', known: SETTINGS });
+  requireKnownOptions(rest, { of: 'runWorker()', known: [...SETTINGS, 'handlers', 'middleware', 'onStart', 'onStop'] });
+  requireKnownOptions(more, { of: 'runWorker()', known: SETTINGS });
   if (isWorkerDefinition(given)) {
     // Defined again, because an application may have spread the definition and replaced parts of it.
     const { onError: _, ...settings } = rest;

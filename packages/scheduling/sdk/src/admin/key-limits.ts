@@ -15,7 +15,7 @@ import {
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { invalidArgument, quoteValue, requireOptions } from '../submit/argument-checks.ts';
 import { removeSetting, setSetting } from './queue-changes.ts';
 
@@ -64,7 +64,7 @@ export class Keys {
   async set(key: string, options: SetKeyLimitOptions): Promise<KeyLimit> {
     const setting = requireSetting(key);
     requireOptions(options, "Example: keys.set('api', { limit: 5 }).");
-    warnUnknownOptions(options, SET_OPTIONS);
+    requireKnownOptions(options, SET_OPTIONS);
     const { limit, by = 'sdk' } = options;
     if (!Number.isInteger(limit) || limit < 0 || limit > AT_ONCE_MAX) {
       const advice = `Use a whole number from 0 to ${AT_ONCE_MAX}. To remove the limit, call keys.remove().`;
@@ -91,14 +91,16 @@ export class Keys {
   }
 
   /** Returns the limit that applies to a key, which may be that of its family. Undefined if it is unlimited. */
-  async get(key: string, options?: CallOptions): Promise<number | undefined> {
+  async get(key: string, given?: CallOptions): Promise<number | undefined> {
+    const options = takeOptions(given, 'keys.get()');
     if (!isName(key)) throw invalidName(key);
     const limits = await this.#connection.run((client, request) => this.#read(client, request), options);
     return findKeyLimit(key.includes(':') ? key : `${key}:`, limits);
   }
 
   /** Lists the limits that are set, sorted by key. */
-  async list(options?: CallOptions): Promise<readonly KeyLimit[]> {
+  async list(given?: CallOptions): Promise<readonly KeyLimit[]> {
+    const options = takeOptions(given, 'keys.list()');
     const limits = await this.#connection.run((client, request) => this.#read(client, request), options);
     return [...flattenKeyLimits(limits)]
       .map(([key, limit]) => ({ key, limit }))
@@ -106,7 +108,8 @@ export class Keys {
   }
 
   /** Removes a limit, and resolves to whether it existed. A key then has the limit of its family. */
-  async remove(key: string, options?: KeyLimitOptions): Promise<boolean> {
+  async remove(key: string, given?: KeyLimitOptions): Promise<boolean> {
+    const options = takeOptions(given, 'keys.remove()', ['by']);
     const change = { key: requireSetting(key), by: options?.by ?? 'sdk' };
     return this.#audited(
       { action: 'limit.remove', call: 'keys.remove()', object: `limit:${key}`, by: options?.by, isChange: Boolean },

@@ -4,6 +4,7 @@ import { UNKNOWN_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { takeOptions } from '../options/known-options.ts';
 import type { Duration } from '../options/submit-options.ts';
 import { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses } from '../query/limits.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -67,13 +68,15 @@ export class Queues {
    * @example
    * const { waiting, running, failed, paused } = await reeve.queues.get('mail');
    */
-  async get(queue: string, options?: CallOptions): Promise<QueueReport> {
+  async get(queue: string, given?: CallOptions): Promise<QueueReport> {
+    const options = takeOptions(given, 'queues.get()');
     requireQueueName(queue, 'queue');
     return (await this.#run(readQueues, options)).describe(queue);
   }
 
   /** Lists the queues that have tasks or settings, largest backlog first. */
-  async list(options?: CallOptions): Promise<readonly QueueReport[]> {
+  async list(given?: CallOptions): Promise<readonly QueueReport[]> {
+    const options = takeOptions(given, 'queues.list()');
     const { names, describe } = await this.#run(readQueues, options);
     return names.map(describe).sort(byBacklog);
   }

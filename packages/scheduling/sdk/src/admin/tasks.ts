@@ -1,10 +1,11 @@
-import { findTimeAdvice, toDateIfTemporal } from '@reeve/base';
+import { copyArgument, findTimeAdvice, toDateIfTemporal } from '@reeve/base';
 import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { listWithArchived } from '../history/list-archived.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import { FILTER_FIELDS, type FilterTime, requireFields, type TaskFilter, toIndexFilter } from '../query/task-filter.ts';
 import type { PageOptions, TaskPage } from '../query/task-list.ts';
@@ -111,7 +112,7 @@ const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
   delete: [],
 };
 
-const BULK_OPTIONS = ['dryRun', 'limit', 'perSecond', 'upTo'];
+const BULK_OPTIONS = ['dryRun', 'limit', 'perSecond', 'upTo'] as const;
 
 /** Lists, counts and changes tasks by filter. Each call reads the candidates, so `state` and `since` make it faster. */
 export class Tasks {
@@ -122,7 +123,8 @@ export class Tasks {
   }
 
   /** Downloads a large value that a report holds as a reference, such as `payloadBlob` or `resultBlob`. */
-  async readValue(blob: BlobReference, options?: CallOptions): Promise<unknown> {
+  async readValue(blob: BlobReference, given?: CallOptions): Promise<unknown> {
+    const options = takeOptions(given, 'tasks.readValue()');
     if (typeof blob?.id !== 'string' || !Number.isInteger(blob.bytes))
       throw invalidArgument('readValue() requires a reference, such as `status.resultBlob`. An inline value has none.');
     return LargeValues.of(this.#session).load(blob, options);
@@ -170,8 +172,12 @@ export class Tasks {
    * await reeve.tasks.repin({ pinnedTo: 'v41' }, { to: 'v42' });
    */
   repin(filter: TaskFilter, options: RepinOptions & BulkOptions): Promise<BulkResult>;
-  async repin(which: string | TaskFilter, options: RepinOptions & BulkOptions): Promise<unknown> {
-    requireFields(options, 'option', ['to', 'force', 'signal', ...(typeof which === 'string' ? [] : BULK_OPTIONS)]);
+  async repin(tasks: string | TaskFilter, given: RepinOptions & BulkOptions): Promise<unknown> {
+    requireFields(given, 'option', ['to', 'force', 'signal', ...(typeof tasks === 'string' ? [] : BULK_OPTIONS)]);
+    const [which, options] = [
+      copyArgument(tasks),
+      takeOptions(given, 'tasks.repin()', ['to', 'force', ...BULK_OPTIONS]),
+    ];
     await requireRepinTarget(this.#session, options);
     if (typeof which === 'string')
       return void (await this.#audited(
@@ -187,8 +193,12 @@ export class Tasks {
     return this.#change('delete', filter, options);
   }
 
-  async #change(action: Change, filter: TaskFilter, options: AnyOptions): Promise<BulkResult> {
-    checkOptions(action, options);
+  async #change(action: Change, which: TaskFilter, given: AnyOptions): Promise<BulkResult> {
+    checkOptions(action, given);
+    const [filter, options] = [
+      copyArgument(which),
+      takeOptions(given, `tasks.${action}()`, [...OWN_OPTIONS[action], ...BULK_OPTIONS]),
+    ];
     const { by, to, limit, dryRun } = options;
     const apply = () => this.#apply(action, filter, options);
     const call = { action: `tasks.${action}`, call: `tasks.${action}()`, by, about: { filter, to, limit } } as const;

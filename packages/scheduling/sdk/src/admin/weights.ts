@@ -15,6 +15,7 @@ import {
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { type SlotShare, SlotShares } from '../query/slot-shares.ts';
 import { scanAssignments } from '../query/task-scan.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
@@ -46,18 +47,16 @@ export class TenantWeights {
   }
 
   /** Lists the tenants that have a weight, sorted by fairness key. */
-  async list(options?: CallOptions): Promise<readonly TenantWeight[]> {
+  async list(given?: CallOptions): Promise<readonly TenantWeight[]> {
+    const options = takeOptions(given, 'weights.list()');
     const weights = await this.#connection.run((client, request) => this.#read(client, request), options);
     const all = [...weights].map(([fairnessKey, weight]) => ({ fairnessKey, weight }));
     return all.sort((a, b) => (a.fairnessKey < b.fairnessKey ? -1 : 1));
   }
 
   /** Sets the weight of a tenant, from 0.01 to 10000. It applies to the next free slot. */
-  async set(
-    fairnessKey: string | number,
-    weight: number,
-    { by = 'sdk', ...options }: WeightOptions = {},
-  ): Promise<TenantWeight> {
+  async set(fairnessKey: string | number, weight: number, given: WeightOptions = {}): Promise<TenantWeight> {
+    const { by = 'sdk', ...options } = takeOptions(given, 'weights.set()', ['by']);
     const key = requireSetting(fairnessKey);
     if (!isWeight(weight)) throw invalidArgument(`Invalid weight ${quoteValue(weight)}. Use ${WEIGHT_RULE}.`);
     await this.#audited(
@@ -72,7 +71,8 @@ export class TenantWeights {
   }
 
   /** Restores the default weight of a tenant, and returns whether it had another. */
-  async remove(fairnessKey: string | number, { by = 'sdk', ...options }: WeightOptions = {}): Promise<boolean> {
+  async remove(fairnessKey: string | number, given: WeightOptions = {}): Promise<boolean> {
+    const { by = 'sdk', ...options } = takeOptions(given, 'weights.remove()', ['by']);
     const key = requireSetting(fairnessKey);
     return await this.#audited(
       { action: 'weight.remove', call: 'weights.remove()', object: `tenant:${fairnessKey}`, by, isChange: Boolean },
@@ -85,7 +85,8 @@ export class TenantWeights {
   }
 
   /** Returns how the running tasks of each queue are divided among tenants. It inspects up to 10,000 tasks. */
-  shares(options?: CallOptions): Promise<readonly SlotShare[]> {
+  async shares(given?: CallOptions): Promise<readonly SlotShare[]> {
+    const options = takeOptions(given, 'weights.shares()');
     const layout = this.#layout;
     return this.#connection.run(async (client, request) => {
       const [weights, assigned] = await Promise.all([

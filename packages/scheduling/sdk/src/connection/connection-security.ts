@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { decodeText, messageOf, type TextSource } from '@reeve/base';
+import { copyArgument, decodeText, messageOf, type TextSource } from '@reeve/base';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { followTlsFiles } from '@reeve/client/tls';
+import { requireKnownOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 /** The credentials and TLS options that an application has set. */
@@ -25,8 +26,9 @@ export function resolveSecurity(
 ): { readonly auth: readonly AuthInfo[]; readonly tls: ClientTls | undefined } {
   if (!Array.isArray(options.auth ?? []))
     throw invalid('auth must be an array.', "Use [{ scheme: 'digest', auth: Buffer.from('user:password') }].");
+  requireKnownOptions(options.tls ?? {}, { of: '"tls"', known: ['ca', 'cert', 'key', 'passphrase', 'servername'] });
   return {
-    auth: options.auth ?? parseAuth(env.REEVE_AUTH ?? ''),
+    auth: copyArgument(options.auth) ?? parseAuth(env.REEVE_AUTH ?? ''),
     tls: options.tls === UNSECURED.tls ? undefined : (options.tls ?? readTls(env)),
   };
 }

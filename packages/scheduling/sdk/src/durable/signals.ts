@@ -23,17 +23,17 @@ import { warnIfEmptied } from '../values/emptied-values.ts';
 const ID_LENGTH_MAX = 256;
 const WAITS_QUOTED_MAX = 5;
 
-const senders = new WeakMap<object, SignalSender>();
+/** A symbol, because it must survive the copy of the options, and is no option. */
+const SENDER = Symbol('sender of the signal');
 
 /** Marks the options of a `sendSignal()` call, or the signal of a submit, that the CLI or the console makes, for the audit log. */
 export function withSender<Options extends SignalOptions>(options: Options, sender: SignalSender): Options {
-  senders.set(options, sender);
-  return options;
+  return { ...options, [SENDER]: sender };
 }
 
 /** Returns the sender that `withSender` has set. */
 export function findSender(options: SignalOptions): SignalSender | undefined {
-  return senders.get(options);
+  return (options as { readonly [SENDER]?: SignalSender })[SENDER];
 }
 
 /** Validates a signal, and gives it an id if it has none. @throws ReeveError `invalid_argument` */

@@ -1,14 +1,14 @@
-import { ignoreCodes } from '@reeve/base';
+import { copyArgument, ignoreCodes } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference, HandlerResult } from '../handlers/handler-reference.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import type { HostResults, SubmitOptions } from '../options/submit-options.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
 import type { FindQuery } from '../query/find-task.ts';
 import { invalidArgument, isSubmitSignal, requireMilliseconds, requireOptions } from '../submit/argument-checks.ts';
-import { type AnyNamedHandler, checkedName, requireDurable } from '../submit/handler-name.ts';
+import { type AnyNamedHandler, checkedName, requireDurable, requireName } from '../submit/handler-name.ts';
 import type { SubmitArgument } from '../submit/submit-argument.ts';
 import type { SubmitManyOptions } from '../submit/submitter.ts';
 import { taskIdOf } from '../submit/task-id.ts';
@@ -74,10 +74,11 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
   const transport = createTransport(options);
   const submit = async (handler: string | AnyNamedHandler, payload: unknown = null, given: SubmitArgument = {}) => {
     const { signal, ...own } = given as SubmitOptions & Pick<SubmitArgument, 'signal'>;
-    const sent = isSubmitSignal(signal) ? signal : undefined;
+    const sent = isSubmitSignal(signal) ? copyArgument(signal) : undefined;
     let request = { ...own, handler: handler as string, payload };
     if (typeof handler !== 'string') {
-      request = { ...mergeDefaults(handler, own), handler: await checkedName(handler, payload), payload };
+      request = copyArgument({ ...mergeDefaults(handler, own), handler: requireName(handler), payload });
+      await checkedName(handler, payload);
       if (sent !== undefined) requireDurable(handler);
     }
     const call = sent === undefined ? { signal: signal as AbortSignal | undefined } : {};
@@ -87,11 +88,11 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
   return {
     submit: submit as unknown as HttpReeve['submit'],
     submitAll: async (requests, given = {}) =>
-      (await submitAll(transport, [...requests], given)).map((one) => new HttpTask(transport, one.taskId, one)),
+      (await submitAll(transport, requests, given)).map((one) => new HttpTask(transport, one.taskId, one)),
     task: (taskId) => new HttpTask(transport, taskIdOf(taskId)),
     find: async (query, given) => {
       const found = await transport
-        .call<{ readonly taskId: TaskId }>({ path: `/tasks/find?${toSearch(query)}` }, given)
+        .call<{ readonly taskId: TaskId }>({ path: `/tasks/find?${toSearch(query)}` }, takeOptions(given, 'find()'))
         .catch(ignoreCodes('task_unknown'));
       return found && new HttpTask(transport, found.taskId, {});
     },
@@ -100,7 +101,7 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
 
 function createTransport(options: HttpConnectOptions): Transport {
   requireOptions(options, "Call connect({ console: 'https://reeve.example.com', apiKey }).");
-  warnUnknownOptions(options, { of: 'reeve/http', known: ['console', 'apiKey', 'timeoutMs', 'fetch', 'headers'] });
+  requireKnownOptions(options, { of: 'reeve/http', known: ['console', 'apiKey', 'timeoutMs', 'fetch', 'headers'] });
   const { fetch, timeoutMs } = options;
   requireMilliseconds(timeoutMs ?? 0, 'timeoutMs');
   const { urls, key } = parseConsoles(options.console ?? Reflect.get(globalThis, 'process')?.env?.REEVE_CONSOLE);
@@ -115,6 +116,7 @@ function createTransport(options: HttpConnectOptions): Transport {
 
 function toSearch(query: FindQuery): URLSearchParams {
   requireOptions(query, "Call find({ handler: 'fulfil', unique: 'order-4711' }).");
+  requireKnownOptions(query, { of: 'the query of find()', known: ['unique', 'handler', 'workflow', 'scope'] });
   const { handler } = query;
   const fields = Object.entries({ ...query, handler: typeof handler === 'string' ? handler : handler?.name });
   return new URLSearchParams(fields.filter((field): field is [string, string] => field[1] !== undefined));

@@ -1,7 +1,9 @@
 import { codeOf } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { RETRY_OPTIONS } from '../results/handle-options.ts';
 import type {
   CancelOptions,
   RetryOptions,
@@ -13,7 +15,7 @@ import type {
   TaskReport,
 } from '../results/task-handle.ts';
 import { unwrapResult } from '../results/task-result.ts';
-import { checkEventOptions } from '../streams/event-options.ts';
+import { checkEventOptions, takeEventOptions } from '../streams/event-options.ts';
 import { createStreamResponse } from '../streams/stream-response.ts';
 import type {
   FollowedEvent,
@@ -57,17 +59,20 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     this.#graceMs = placed === undefined ? GRACE_MS : 0;
   }
 
-  describe(options?: CallOptions): Promise<TaskReport> {
+  async describe(given?: CallOptions): Promise<TaskReport> {
+    const options = takeOptions(given, 'task.describe()');
     const { transport, path } = this.#routes;
     return transport.call({ path }, options);
   }
 
-  async payload<Payload = unknown>(options?: CallOptions): Promise<Payload> {
+  async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
+    const options = takeOptions(given, 'task.payload()');
     const { transport, path } = this.#routes;
     return (await transport.call<{ readonly value: Payload }>({ path: `${path}/value?of=payload` }, options)).value;
   }
 
-  async finished(options: CallOptions = {}): Promise<TaskStatus> {
+  async finished(given: CallOptions = {}): Promise<TaskStatus> {
+    const options = takeOptions(given, 'task.finished()');
     const { transport, path } = this.#routes;
     const deadline = new Deadline(options);
     let graceEnd = Date.now() + this.#graceMs;
@@ -100,7 +105,8 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     return postCancel(this.#routes, options).catch((error: unknown) => this.#addStatus(error, options));
   }
 
-  retry({ signal, timeoutMs, ...fields }: RetryOptions = {}): RetryPromise {
+  async retry(options?: RetryOptions): RetryPromise {
+    const { signal, timeoutMs, ...fields } = takeOptions(options, 'task.retry()', RETRY_OPTIONS);
     const { transport, path } = this.#routes;
     const body = JSON.stringify(fields);
     const request = { method: 'POST', path: `${path}/retry`, body, isWrite: true, key: newTaskId() } as const;
@@ -119,7 +125,11 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     );
   }
 
-  async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+  stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+    return this.#stream(name, takeOptions(options, 'task.stream()', ['after']));
+  }
+
+  async *#stream<Value>(name: string, options: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
     for await (const event of this.events({ ...options, streams: [name] }))
       if (event.type === 'chunk' || event.type === 'reset') yield event as StreamEvent<Value>;
   }
@@ -127,7 +137,11 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
   events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  async *events(options: StateEventOptions = {}): AsyncGenerator<FollowedEvent<Result>, void> {
+  events(options?: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
+    return this.#events(takeEventOptions(options));
+  }
+
+  async *#events(options: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
     for await (const events of this.#readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
   }
 
@@ -135,7 +149,14 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     return createStreamResponse((given) => this.#readEvents(given), request, options);
   }
 
-  async createToken({ signal, timeoutMs, ...grant }: TokenOptions = {}): Promise<string> {
+  async createToken(options?: TokenOptions): Promise<string> {
+    const { signal, timeoutMs, ...grant } = takeOptions(options, 'createToken()', [
+      'streams',
+      'signals',
+      'cancel',
+      'expires',
+      'by',
+    ]);
     const { transport, path } = this.#routes;
     const request = { method: 'POST', path: `${path}/tokens`, body: toJson(grant, 'invalid_argument') } as const;
     return (await transport.call<{ readonly token: string }>(request, { signal, timeoutMs })).token;
@@ -148,9 +169,9 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   }
 
   /** An error response lacks the final status, which not every API key may see. */
-  async #addStatus(error: unknown, options: CallOptions): Promise<never> {
+  async #addStatus(error: unknown, { signal, timeoutMs }: CallOptions): Promise<never> {
     if (!(error instanceof ReeveError) || !['task_finished', 'wait_closed'].includes(error.code)) throw error;
-    const status = (await this.describe(options).catch(() => undefined))?.status;
+    const status = (await this.describe({ signal, timeoutMs }).catch(() => undefined))?.status;
     throw status === undefined ? error : withFacts(error, { status });
   }
 }

@@ -1,5 +1,5 @@
 import type { CallOptions } from '../connection/call.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import type { SignalOptions, SignalReceipt } from '../results/task-handle.ts';
 import type { FollowedEvent } from '../streams/stream-types.ts';
 import { invalidArgument, requireOptions } from '../submit/argument-checks.ts';
@@ -59,14 +59,17 @@ export function openTask<Result = unknown>(options: TokenAccess | RouteOptions):
     throw invalidArgument('A task that was opened by `url` can only be followed.', { advice });
   };
   return {
-    follow: (given) => new EventFollower({ transport, path }, { ...given, state: true, waits: true }).read() as never,
+    follow: (given) => {
+      const taken = takeOptions(given, 'task.follow()', ['after', 'onConnection']);
+      return new EventFollower({ transport, path }, { ...taken, state: true, waits: true }).read() as never;
+    },
     sendSignal: async (name, payload, given = {}) => postSignal(toRoutes(), { name, payload }, given),
     cancel: async (given = {}) => postCancel(toRoutes(), given),
   };
 }
 
 function withRoute(options: RouteOptions): Transport {
-  warnUnknownOptions(options, { of: 'openTask()', known: ['url', 'credentials', ...COMMON_OPTIONS] });
+  requireKnownOptions(options, { of: 'openTask()', known: ['url', 'credentials', ...COMMON_OPTIONS] });
   const { url, fetch, credentials } = options;
   const headers = toHeaders(options.headers);
   const prepare = async () => ({ headers: new Headers(headers), ...(credentials && { credentials }) });
@@ -74,7 +77,7 @@ function withRoute(options: RouteOptions): Transport {
 }
 
 function withToken(options: TokenAccess): Transport {
-  warnUnknownOptions(options, { of: 'openTask()', known: ['console', 'token', 'refresh', ...COMMON_OPTIONS] });
+  requireKnownOptions(options, { of: 'openTask()', known: ['console', 'token', 'refresh', ...COMMON_OPTIONS] });
   const { refresh, fetch, timeoutMs } = options;
   let token = options.token ?? undefined;
   let taskId = token && readTokenTaskId(token);

@@ -1,11 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import { OPTION_NAMES } from '../options/option-names.ts';
-import { resolveOptions, WORK_FIELDS } from '../options/resolve-options.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
+import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireCount } from '../submit/argument-checks.ts';
-import { withRequestIndex } from '../submit/invalid-task.ts';
+import { mapRequests, withRequestIndex } from '../submit/invalid-task.ts';
 import type { SubmitSignal } from '../submit/signal-submitter.ts';
 import type { SubmitManyOptions } from '../submit/submitter.ts';
 import { newTaskId, taskIdOf } from '../submit/task-id.ts';
@@ -21,7 +20,6 @@ export interface Submitted {
   readonly joined?: boolean;
 }
 
-const FIELDS: readonly string[] = [...OPTION_NAMES, ...WORK_FIELDS.handler, ...WORK_FIELDS.command];
 const BATCH_DEFAULT = 500;
 const BATCH_MAX = 1_000;
 /** With three bytes per character, a batch stays below the 1 MiB that nginx accepts by default. */
@@ -45,17 +43,12 @@ export async function submitOne(
 /** Submits tasks in batches, in order. If one is invalid, it submits none. */
 export async function submitAll(
   transport: Transport,
-  requests: readonly TaskRequest[],
-  { by, batchMax = BATCH_DEFAULT, ...options }: SubmitManyOptions,
+  requests: Iterable<TaskRequest>,
+  given: SubmitManyOptions,
 ): Promise<readonly Submitted[]> {
+  const { by, batchMax = BATCH_DEFAULT, ...options } = takeOptions(given, 'submitAll()', ['batchMax', 'by']);
   requireCount(batchMax, 'batchMax');
-  const texts = requests.map((request, index) => {
-    try {
-      return toJson(toFields(request), 'invalid_task');
-    } catch (error) {
-      throw withRequestIndex(error, requests, index);
-    }
-  });
+  const texts = mapRequests(requests, (request) => toJson(toFields(request), 'invalid_task'));
   const batches = toBatches(texts, Math.min(batchMax, BATCH_MAX));
   const send = async ({ first, tasks }: Batch, { dryRun }: { readonly dryRun: boolean }) => {
     const body = `${toJson({ dryRun, by }, 'invalid_argument').slice(0, -1)},"tasks":[${tasks.join()}]}`;
@@ -66,7 +59,7 @@ export async function submitAll(
       const { index } = (error as ReeveError).facts ?? {};
       if (index === undefined) throw error;
       const { index: _, ...facts } = toSubmitError(error).facts;
-      throw withRequestIndex(new ReeveError(facts, (error as Error).message), requests, first + index);
+      throw withRequestIndex(new ReeveError(facts, (error as Error).message), texts, first + index);
     }
   };
   // The console checks a batch before it submits any of it, so the first needs no dry run.
@@ -97,16 +90,15 @@ function toBatches(texts: readonly string[], countMax: number): readonly Batch[]
   return batches;
 }
 
-/** Gives a task the id that makes its submit safe to repeat, and drops unknown options, with a warning as in the SDK. */
+/** Gives a task the id that makes its submit safe to repeat. @throws ReeveError `invalid_task` */
 export function toFields(request: TaskRequest): { readonly id: TaskId } {
   if ('handler' in request) warnIfEmptied(request.payload, { what: 'payload', of: 'handler', name: request.handler });
-  const known = Object.entries(resolveOptions(request)).filter(([name]) => FIELDS.includes(name));
-  return { ...Object.fromEntries(known), id: request.id === undefined ? newTaskId() : taskIdOf(request.id) };
+  return { ...resolveOptions(request), id: request.id === undefined ? newTaskId() : taskIdOf(request.id) };
 }
 
 export function toSignalFields(sent: SubmitSignal): object {
   const { name, payload, id, by } = sent;
-  warnUnknownOptions(sent, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
+  requireKnownOptions(sent, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   requireSignalName(name);
   warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
   return { name, payload, id, by };

@@ -1,7 +1,10 @@
 /* The writes that an API key and a task token send in the same way. */
+
 import { messageOf } from '@reeve/base';
 import { isSignalName, SIGNAL_NAME_RULE } from '@reeve/tasks';
+import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { CANCEL_OPTIONS, SIGNAL_OPTIONS } from '../results/handle-options.ts';
 import type { CancelOptions, SignalOptions, SignalReceipt } from '../results/task-handle.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { newTaskId } from '../submit/task-id.ts';
@@ -17,8 +20,9 @@ export interface TaskRoutes {
 export async function postSignal(
   { transport, path }: TaskRoutes,
   { name, payload }: { readonly name: string; readonly payload: unknown },
-  { id, wait, by, ...options }: SignalOptions,
+  given: SignalOptions,
 ): Promise<SignalReceipt> {
+  const { id, wait, by, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
   requireSignalName(name);
   warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
   const body = toJson({ payload, id: id ?? newTaskId(), wait, by }, 'invalid_argument');
@@ -28,10 +32,8 @@ export async function postSignal(
   return { duplicate: duplicate && id !== undefined };
 }
 
-export async function postCancel(
-  { transport, path }: TaskRoutes,
-  { by, reason, force, cascade, ...options }: CancelOptions,
-): Promise<void> {
+export async function postCancel({ transport, path }: TaskRoutes, given: CancelOptions): Promise<void> {
+  const { by, reason, force, cascade, ...options } = takeOptions(given, 'task.cancel()', CANCEL_OPTIONS);
   const body = toJson({ by, reason, force, cascade }, 'invalid_argument');
   const recover = ({ outcome }: { readonly outcome: string | undefined }) => (outcome === 'cancelled' ? {} : undefined);
   await transport.call({ method: 'POST', path: `${path}/cancel`, body, isWrite: true, recover }, options);

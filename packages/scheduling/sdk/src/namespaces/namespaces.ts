@@ -20,7 +20,7 @@ import {
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import type { NamespaceLead } from '../query/overview.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -74,7 +74,8 @@ export class Namespaces {
    * await reeve.namespaces.create('images');
    * const images = await connect({ namespace: 'images' });
    */
-  async create(name: string, options?: CallOptions): Promise<CreatedNamespace> {
+  async create(name: string, given?: CallOptions): Promise<CreatedNamespace> {
+    const options = takeOptions(given, 'namespaces.create()');
     checkName(name);
     return this.#audited(
       {
@@ -101,7 +102,8 @@ export class Namespaces {
   }
 
   /** Lists all namespaces, starting with the default one. */
-  async list(options?: CallOptions): Promise<readonly NamespaceReport[]> {
+  async list(given?: CallOptions): Promise<readonly NamespaceReport[]> {
+    const options = takeOptions(given, 'namespaces.list()');
     return this.#connection.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
       const names = await store.names();
@@ -115,7 +117,8 @@ export class Namespaces {
   }
 
   /** Returns one namespace. Rejects with `namespace_unknown`. */
-  async get(name: string, options?: CallOptions): Promise<NamespaceReport> {
+  async get(name: string, given?: CallOptions): Promise<NamespaceReport> {
+    const options = takeOptions(given, 'namespaces.get()');
     checkName(name);
     return this.#connection.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
@@ -129,10 +132,12 @@ export class Namespaces {
    * @example
    * await reeve.namespaces.limit('images', { tasks: 100_000, workers: 20 });
    */
-  async limit(name: string, change: BoundsChange, options?: CallOptions): Promise<NamespaceReport> {
+  async limit(name: string, bounds: BoundsChange, given?: CallOptions): Promise<NamespaceReport> {
+    const options = takeOptions(given, 'namespaces.limit()');
     checkName(name);
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot have limits.`);
-    warnUnknownOptions(change, { of: 'namespaces.limit()', known: ['tasks', 'bytes', 'workers'] });
+    requireKnownOptions(bounds, { of: 'namespaces.limit()', known: ['tasks', 'bytes', 'workers'] });
+    const change = { ...bounds };
     for (const [bound, max] of Object.entries(change)) {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
       throw invalidArgument(`Invalid \`${bound}\` limit ${quoteValue(max)}: expected a positive integer or null.`);
@@ -156,7 +161,7 @@ export class Namespaces {
    * await reeve.namespaces.delete('images', { confirm: 'images' });
    */
   async delete(name: string, given: DeleteNamespaceOptions): Promise<void> {
-    const { confirm, ...options } = { ...given };
+    const { confirm, ...options } = takeOptions(given, 'namespaces.delete()', ['confirm']);
     checkName(name);
     if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot be deleted.`);
     if (confirm !== name) {

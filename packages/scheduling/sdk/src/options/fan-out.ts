@@ -10,6 +10,7 @@ import {
 } from '@reeve/tasks';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
+import { requireKnownOptions } from './known-options.ts';
 import type { TaskOptions } from './submit-options.ts';
 import { TASK_OPTIONS } from './task-options.ts';
 
@@ -51,6 +52,7 @@ export function parseShard({ shard, shards, eachHost }: TaskOptions): Pick<TaskS
     );
   if (shards !== undefined || eachHost === true)
     throw invalid('"shard" cannot be combined with "shards" or "eachHost".', 'Remove one of them.');
+  requireKnownOptions(shard, { of: '"shard"', known: ['index', 'count'], code: 'invalid_task' });
   const count = within(shard.count, { name: 'shard.count', min: 1, max: FAN_OUT_ITEMS_MAX });
   return { shard: { index: within(shard.index, { name: 'shard.index', min: 0, max: count - 1 }), count } };
 }

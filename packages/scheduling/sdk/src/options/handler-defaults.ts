@@ -7,11 +7,11 @@ import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { invalid, within } from '../submit/invalid-task.ts';
 import { parseKeepOrder } from './keep-order.ts';
+import { requireKnownOptions } from './known-options.ts';
 import { OPTION_NAMES } from './option-names.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { parseRetain } from './retain.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
-import { warnUnknownOptions } from './warnings.ts';
 
 /** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */
 const REPLACES: Readonly<Partial<Record<keyof TaskOptions, readonly (keyof TaskOptions)[]>>> = {
@@ -86,7 +86,7 @@ const DURABLE_OPTIONS = { ...HANDLER_OPTIONS, of: 'durableHandler()', known: [..
 export function checkHandler(handler: Handler, name: string): void {
   // The other fields of a class instance are its own state.
   if (!(Symbol.for('reeve.handler.instance') in handler))
-    warnUnknownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);
+    requireKnownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);
   if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
   const problem = findPathProblem(listSensitive(handler));
   if (problem !== undefined) {

@@ -11,16 +11,16 @@ import { isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { type AliasKind, CANONICAL_OPTIONS, isAlias, OPTION_ALIASES, OPTION_NAMES } from './option-names.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
-import { warnOnce } from './warnings.ts';
 
 export const WORK_FIELDS = { handler: ['handler', 'payload'], command: ['argv', 'shell', 'cwd', 'env'] } as const;
 
 const CANONICAL: ReadonlySet<string> = new Set([...CANONICAL_OPTIONS, ...WORK_FIELDS.handler, ...WORK_FIELDS.command]);
 
-/** What to use instead of BullMQ's job options. */
-const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
+/** What to use instead of the options of BullMQ and other systems. */
+const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['attempts', 'Use "retries", which does not count the first attempt.'],
   ['jobId', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
+  ['idempotencyKey', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
   ['deduplication', 'Use "unique", or "debounce".'],
   ['removeOnComplete', 'Use "retain", such as retain: { succeeded: 0 }.'],
   ['removeOnFail', 'Use "retain", such as retain: { failed: 0 }.'],
@@ -29,10 +29,9 @@ const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Replaces aliases with the canonical options. An unknown option causes a warning, not an error, because released
- * applications may pass one.
+ * Replaces aliases with the canonical options.
  *
- * @throws ReeveError `invalid_task` for an alias with an invalid value, and for a signal to send
+ * @throws ReeveError `invalid_task` for an unknown option, an invalid alias, and two spellings of an option that disagree
  */
 export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, keyof TaskOptionAliases> {
   let resolved: Record<string, unknown> | undefined;
@@ -48,22 +47,23 @@ export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, key
         'Only reeve.submit() sends a signal with a task.',
         'Submit each task that has a `signal` by itself.',
       );
-    if (!isAlias(name)) {
-      warnOnce(`Unknown task option ${quoteValue(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
-      continue;
-    }
+    if (!isAlias(name))
+      throw invalid(
+        `Unknown task option ${quoteValue(name)}. ${suggestOption(name, OPTION_NAMES)}`.trim(),
+        `The options are ${OPTION_NAMES.join(', ')}.`,
+      );
     resolved ??= { ...options } as Record<string, unknown>;
     delete resolved[name];
     const { of, kind } = OPTION_ALIASES[name];
-    if (name === 'backoff' && typeof toTemporalText(value) === 'object') {
-      warnOnce(
-        'Task option "backoff" is ignored because it is an object. Give the first delay, such as \'2s\'; it doubles each time.',
+    if (name === 'backoff' && typeof toTemporalText(value) === 'object')
+      throw invalid(
+        '"backoff" must be a duration, not an object.',
+        "Give the first delay, such as '2s'; it doubles each time.",
       );
-      continue;
-    }
     const converted = convert(kind, value, name);
-    if (resolved[of] === undefined) resolved[of] = converted;
-    else if (resolved[of] !== converted) warnOnce(`Task option "${name}" is ignored because "${of}" is set too.`);
+    if ((resolved[of] ?? converted) !== converted)
+      throw invalid(`A task cannot have both "${name}" and "${of}".`, 'They are the same option. Remove one of them.');
+    resolved[of] = converted;
   }
   return (resolved ?? options) as Omit<T, keyof TaskOptionAliases>;
 }
@@ -79,7 +79,7 @@ function normalize(name: string, value: unknown): unknown {
 /** A sentence that names the option that was probably meant; empty when none is close. */
 export function suggestOption(name: string, known: readonly string[]): string {
   const similar = nearest(name.slice(0, 200), known);
-  return BULLMQ_ADVICE.get(name) ?? (similar === undefined ? '' : `Did you mean "${similar}"?`);
+  return FOREIGN_ADVICE.get(name) ?? (similar === undefined ? '' : `Did you mean "${similar}"?`);
 }
 
 /** Converts a duration to whole milliseconds. @throws ReeveError `invalid_task` */

@@ -1,12 +1,12 @@
-import { isNestedDeeper, NESTING_MAX } from '@reeve/base';
+import { copyArgument, isNestedDeeper, NESTING_MAX } from '@reeve/base';
 import { OUTBOX_ROW_VERSION, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference } from '../handlers/handler-reference.ts';
 import { toFields, toSignalFields } from '../http/submit-tasks.ts';
 import { toJson } from '../http/task-writes.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
+import { requireKnownOptions } from '../options/known-options.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalidArgument, isSubmitSignal, requireText } from '../submit/argument-checks.ts';
 import { type AnyNamedHandler, checkedName, requireDurable } from '../submit/handler-name.ts';
@@ -61,9 +61,10 @@ export function outboxRow<Handler extends HandlerReference>(
 ): Promise<OutboxRow>;
 export async function outboxRow(
   handler: string | HandlerReference,
-  payload: unknown = null,
-  { signal, ...given }: RowOptions = {},
+  value: unknown = null,
+  options: RowOptions = {},
 ): Promise<OutboxRow> {
+  const [payload, { signal, ...given }] = copyArgument([value, options] as const);
   if (signal !== undefined && !isSubmitSignal(signal))
     throw invalidArgument('`signal` must be a signal to send, such as { name: "approve" }.');
   let request = { ...(given as SubmitOptions), handler: handler as string, payload };
@@ -94,7 +95,7 @@ export async function signalRow(
   payload?: unknown,
   options: SignalRowOptions = {},
 ): Promise<OutboxRow> {
-  warnUnknownOptions(options, { of: 'signalRow()', known: ['id', 'wait', 'by'] });
+  requireKnownOptions(options, { of: 'signalRow()', known: ['id', 'wait', 'by'] });
   const { id, wait, by } = options;
   for (const [option, value] of Object.entries({ id, wait, by })) requireText(value, option);
   const signal = { ...toSignalFields({ name, payload }), id, wait, by };

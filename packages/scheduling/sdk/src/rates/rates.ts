@@ -2,7 +2,7 @@ import type { Layout, RateTarget } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { invalidArgument, requireOptions } from '../submit/argument-checks.ts';
 import {
   checkRate,
@@ -53,7 +53,7 @@ export class Rates {
    */
   async set(subject: RateSubject, rate: string, options: SetRateOptions = {}): Promise<RateLimit> {
     requireOptions(options, "Example: rates.set({ queue: 'mail' }, '10/s', { burst: 1 }).");
-    warnUnknownOptions(options, SET_OPTIONS);
+    requireKnownOptions(options, SET_OPTIONS);
     const change = { target: toTarget(subject), rate: checkRate(rate, options.burst), by: options.by ?? 'sdk' };
     return await this.#audited(
       {
@@ -72,14 +72,16 @@ export class Rates {
   }
 
   /** Lists all rate limits. */
-  async list(options?: CallOptions): Promise<readonly RateLimit[]> {
+  async list(given?: CallOptions): Promise<readonly RateLimit[]> {
+    const options = takeOptions(given, 'rates.list()');
     return listRateLimits(
       await this.#connection.run((client, request) => readRateLimits(client, this.#layout, request), options),
     );
   }
 
   /** Removes a rate limit, and resolves to whether it existed. A key then has the limit of its family. */
-  async remove(subject: RateSubject, options?: RateOptions): Promise<boolean> {
+  async remove(subject: RateSubject, given?: RateOptions): Promise<boolean> {
+    const options = takeOptions(given, 'rates.remove()', ['by']);
     const change = { target: toTarget(subject), by: options?.by ?? 'sdk' };
     return this.#audited(
       {

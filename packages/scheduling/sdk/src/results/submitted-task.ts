@@ -39,10 +39,12 @@ import {
   toRetrySpec,
 } from '../history/archived-run.ts';
 import type { HistoryClient } from '../history/history-client.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { explainRunning, omitAnsweredWaits } from '../query/explain-running.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { takeEventOptions } from '../streams/event-options.ts';
 import { expiredError, StreamReader, type StreamSource } from '../streams/stream-reader.ts';
 import { createStreamResponse } from '../streams/stream-response.ts';
 import type {
@@ -65,6 +67,7 @@ import { LargeValues } from '../values/large-values.ts';
 import { readPayload } from '../values/read-payload.ts';
 import { type Uploads, withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
+import { CANCEL_OPTIONS, RETRY_OPTIONS, SIGNAL_OPTIONS } from './handle-options.ts';
 import { explainUnknownRow, readOnceRelayed } from './outbox-rows.ts';
 import type { Wait } from './pending-waits.ts';
 import type {
@@ -133,7 +136,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return bound;
   }
 
-  async describe(options?: CallOptions): Promise<TaskReport> {
+  async describe(given?: CallOptions): Promise<TaskReport> {
+    const options = takeOptions(given, 'task.describe()');
     const found = await this.#describe(options);
     const [open, reason] = await Promise.all([
       this.#readWaits(found, options),
@@ -144,7 +148,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
   }
 
-  async payload<Payload = unknown>(options?: CallOptions): Promise<Payload> {
+  async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
+    const options = takeOptions(given, 'task.payload()');
     const values = LargeValues.of(this.#context);
     return (await readPayload(await this.#describe(options), (blob) => values.load(blob, options))) as Payload;
   }
@@ -162,11 +167,12 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return task instanceof SubmittedTask ? task.#wait(options, 'reference') : task.finished(options);
   }
 
-  finished(options: CallOptions = {}): Promise<TaskStatus> {
+  finished(options?: CallOptions): Promise<TaskStatus> {
     return this.#wait(options, 'value');
   }
 
-  async #wait({ signal, timeoutMs }: CallOptions, result: 'value' | 'reference'): Promise<TaskStatus> {
+  async #wait(options: CallOptions | undefined, result: 'value' | 'reference'): Promise<TaskStatus> {
+    const { signal, timeoutMs } = takeOptions(options, 'the wait for a task');
     const waiter = this.#context.caller?.();
     if (this.joined) await this.#describe({ signal, timeoutMs });
     const call = this.#context.connection.call({ signal, timeoutMs });
@@ -199,7 +205,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return unwrapResult(this.taskId, await this.finished(options)) as Result;
   }
 
-  cancel(options?: CancelOptions): Promise<void> {
+  async cancel(given?: CancelOptions): Promise<void> {
+    const options = takeOptions(given, 'task.cancel()', CANCEL_OPTIONS);
     return this.#audited('cancel', options?.by, () => this.cancelAs('operator', options));
   }
 
@@ -227,7 +234,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     throw finished(this.taskId, status, 'Only a waiting or running task can be cancelled.');
   }
 
-  start(options?: CallOptions): Promise<void> {
+  async start(given?: CallOptions): Promise<void> {
+    const options = takeOptions(given, 'task.start()');
     return this.#audited('start', undefined, () => this.#start(options));
   }
 
@@ -252,7 +260,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   /** Like `retry`, for a workflow whose steps or definition change. */
-  async retryWith(change: RetryRequest['change'], options?: RetryOptions): Promise<RetryResult> {
+  async retryWith(change: RetryRequest['change'], given?: RetryOptions): Promise<RetryResult> {
+    const options = takeOptions(given, 'task.retry()', RETRY_OPTIONS);
     const { taskId, cleanUps, kept, awaitedAgain, notUndone, warning } = await this.#audited('retry', options?.by, () =>
       this.#rerun(change, options),
     );
@@ -266,7 +275,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     };
   }
 
-  rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & RetryResult> {
+  async rerun(given?: RetryOptions): Promise<ShareableTaskHandle<Result> & RetryResult> {
+    const options = takeOptions(given, 'task.rerun()', RETRY_OPTIONS);
     return this.#audited('retry', options?.by, () => this.#rerun(undefined, options));
   }
 
@@ -341,7 +351,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {
-    const { id, by, wait: reference, ...options } = given;
+    const { id, by, wait: reference, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
     const { taskId } = this;
     const { connection, layout } = this.#context;
     const author = shortText(by, 'by');
@@ -373,14 +383,19 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     throw finished(taskId, status, 'Only a waiting or running task accepts signals.');
   }
 
-  steps(options?: CallOptions): Promise<TaskSteps> {
+  async steps(given?: CallOptions): Promise<TaskSteps> {
+    const options = takeOptions(given, 'task.steps()');
     const target = { layout: this.#context.layout, taskId: this.taskId };
     const read: TreeRead<TaskSteps> = (client, request) =>
       readSteps(client, target, request).catch(ignoreCodes('task_unknown'));
     return this.#readLiveOrArchived(read, toArchivedSteps, options);
   }
 
-  async *stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+  stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
+    return this.#stream(name, takeOptions(options, 'task.stream()', ['after']));
+  }
+
+  async *#stream<Value>(name: string, options: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
     for await (const events of new StreamReader(this.#toStreamSource('reference'), {
       ...options,
       streams: [name],
@@ -393,7 +408,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
   events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  async *events(options: StateEventOptions = {}): AsyncGenerator<FollowedEvent<Result>, void> {
+  events(options?: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
+    return this.#events(takeEventOptions(options));
+  }
+
+  async *#events(options: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
     for await (const events of this.readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
   }
 

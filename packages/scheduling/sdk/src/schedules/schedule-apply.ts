@@ -50,10 +50,10 @@ export async function checkSchedules(requests: Readonly<Record<string, AnySchedu
 export async function buildSchedules(
   requests: Readonly<Record<string, AnyScheduleRequest>>,
 ): Promise<readonly Schedule[]> {
+  const names = Object.keys(requests);
   const found = await Promise.allSettled(
     Object.entries(requests).map(async ([name, request]) => buildSchedule(name, request)),
   );
-  const names = Object.keys(requests);
   const wrong = found.flatMap((one, at) => (one.status === 'rejected' ? [{ name: names[at], error: one.reason }] : []));
   const [first] = wrong;
   if (first === undefined) return found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));

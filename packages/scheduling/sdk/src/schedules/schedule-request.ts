@@ -1,12 +1,12 @@
-import { messageOf, parseDurationMs } from '@reeve/base';
+import { copyArgument, messageOf, parseDurationMs } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
 import { encodeSpec } from '@reeve/tasks';
 import type { NamedHandler } from '../handlers/handler.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
+import { requireKnownOptions } from '../options/known-options.ts';
 import { parseDurationOption } from '../options/resolve-options.ts';
 import type { Duration, SubmitOnlyOption, SubmitOptions } from '../options/submit-options.ts';
 import { listOptions, OPTION_NAMES } from '../options/task-options.ts';
-import { warnOnce, warnUnknownOptions } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { checkedName } from '../submit/handler-name.ts';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
@@ -88,6 +88,7 @@ const SCHEDULE_OPTIONS = {
     task: true,
   } satisfies Record<keyof ScheduleRequest, true>),
   nested: { under: 'task', names: ['handler', 'payload', ...OPTION_NAMES] },
+  code: 'invalid_schedule' as const,
 };
 
 const DAY_MS = 86_400_000;
@@ -106,8 +107,9 @@ export async function buildSchedule(name: string, given: AnyScheduleRequest): Pr
       `Invalid schedule name ${JSON.stringify(name.slice(0, 200))}.`,
       'Use 1 to 128 letters, digits, ".", "_" and "-".',
     );
-  warnUnknownOptions(given, SCHEDULE_OPTIONS);
-  const request = { ...given, ...resolveDurations(given), task: await resolveHandler(given.task) };
+  requireKnownOptions(given, SCHEDULE_OPTIONS);
+  const taken = copyArgument(given);
+  const request = { ...taken, ...resolveDurations(taken), task: await resolveHandler(taken.task) };
   const { times, lateMs, pauseAfterFailures, overlap = 'skip', missed = 'latest' } = request;
   const library = await import('@reeve/schedules');
   const timeZone = library.zoneName(request.timeZone ?? 'UTC');
@@ -159,8 +161,10 @@ function resolveDurations(
   const durations = (['every', 'phase', 'spread', 'late'] as const).flatMap((name) => {
     if (request[name] === undefined) return [];
     if (request[`${name}Ms`] === undefined) return [[`${name}Ms`, parseDuration(request[name], name)] as const];
-    warnOnce(`Schedule option "${name}" is ignored because "${name}Ms" is set too.`);
-    return [];
+    throw invalid(
+      `A schedule cannot have both "${name}" and "${name}Ms".`,
+      'They are the same option. Remove one of them.',
+    );
   });
   return Object.fromEntries(durations);
 }
@@ -245,7 +249,7 @@ function buildScheduledTask(request: ScheduledTaskRequest, overlap: Schedule['ov
   const { submittedAt: _, notBefore: __, schedule: ___, ...task } = spec;
   for (const name of listOptions('submit')) {
     if ((request as SubmitOptions)[name] !== undefined)
-      warnOnce(`Task option "${name}" is ignored in a schedule, because it describes a single submit. Remove it.`);
+      throw invalid(`The task of a schedule cannot have "${name}", which describes a single submit.`, 'Remove it.');
   }
   return task;
 }

@@ -6,6 +6,7 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { readTaskFates } from '../results/task-fates.ts';
 import {
   type BackfilledTick,
@@ -75,7 +76,8 @@ export class Schedules {
     options?: CallOptions,
   ): Promise<PutReport>;
   put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport>;
-  async put(name: string, request: AnyScheduleRequest, options?: CallOptions): Promise<PutReport> {
+  async put(name: string, request: AnyScheduleRequest, given?: CallOptions): Promise<PutReport> {
+    const options = takeOptions(given, 'schedules.put()');
     const schedule = await buildSchedule(name, request);
     return this.#audited(
       { action: 'schedule.put', call: 'schedules.put()', object: `schedule:${name}`, isChange: isChanged },
@@ -84,12 +86,14 @@ export class Schedules {
   }
 
   /** Lists the names of all schedules, sorted. */
-  async names(options?: CallOptions): Promise<readonly string[]> {
+  async names(given?: CallOptions): Promise<readonly string[]> {
+    const options = takeOptions(given, 'schedules.names()');
     return this.#run(options, (store) => store.names());
   }
 
   /** Lists all schedules, sorted by name. */
-  async list(options?: CallOptions): Promise<readonly ScheduleReport[]> {
+  async list(given?: CallOptions): Promise<readonly ScheduleReport[]> {
+    const options = takeOptions(given, 'schedules.list()');
     return this.#run(options, async (store, library, scan) => {
       const found = await store.read(await store.names());
       return buildReports(
@@ -100,14 +104,16 @@ export class Schedules {
   }
 
   /** Returns one schedule. Rejects with `schedule_unknown`. */
-  async get(name: string, options?: CallOptions): Promise<ScheduleReport> {
+  async get(name: string, given?: CallOptions): Promise<ScheduleReport> {
+    const options = takeOptions(given, 'schedules.get()');
     return this.#run(options, async (store, library, scan) =>
       buildOneReport(await readExisting(store, name), { library, scan, ticks: TICKS_SHOWN }),
     );
   }
 
   /** Returns the next run times, in milliseconds since the epoch. */
-  async next(name: string, { count = TICKS_SHOWN, ...options }: CallOptions & { readonly count?: number } = {}) {
+  async next(name: string, given: CallOptions & { readonly count?: number } = {}) {
+    const { count = TICKS_SHOWN, ...options } = takeOptions(given, 'schedules.next()', ['count']);
     return this.#run(options, async (store, library): Promise<readonly number[]> => {
       const fates = new Map();
       return buildReport(await readExisting(store, name), { library, now: Date.now(), ticks: count, fates }).next;
@@ -121,8 +127,9 @@ export class Schedules {
    */
   async run(
     name: string,
-    { id, ...options }: CallOptions & { readonly id?: string } = {},
+    given: CallOptions & { readonly id?: string } = {},
   ): Promise<{ readonly taskId: TaskId; readonly joined?: true }> {
+    const { id, ...options } = takeOptions(given, 'schedules.run()', ['id']);
     const at = Date.now();
     const { newTaskId, taskIdOf } = await import('../submit/task-id.ts');
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
@@ -141,7 +148,8 @@ export class Schedules {
    * Submits the past ticks in a range, by the current rule, and returns every tick in it. A tick is `skipped` if its scheduled
    * task succeeded or is unfinished, or if it was backfilled before; see `rerun`.
    */
-  async backfill(name: string, backfill: BackfillOptions): Promise<readonly BackfilledTick[]> {
+  async backfill(name: string, given: BackfillOptions): Promise<readonly BackfilledTick[]> {
+    const backfill = takeOptions(given, 'schedules.backfill()', ['from', 'until', 'parallel', 'rerun', 'mode']);
     const { from: _, until: __, rerun: ___, parallel, mode, ...options } = backfill;
     let plan: readonly PlannedBackfill[] | undefined;
     return this.#audited(
@@ -166,7 +174,8 @@ export class Schedules {
   }
 
   /** Pauses a schedule until `resume()`. */
-  async pause(name: string, { reason, ...options }: CallOptions & { readonly reason?: string } = {}) {
+  async pause(name: string, given: CallOptions & { readonly reason?: string } = {}) {
+    const { reason, ...options } = takeOptions(given, 'schedules.pause()', ['reason']);
     const since = Date.now();
     return this.#audited({ action: 'schedule.pause', call: 'schedules.pause()', object: `schedule:${name}` }, () =>
       this.#edit(name, options, (schedule) => {
@@ -177,7 +186,8 @@ export class Schedules {
   }
 
   /** Resumes a schedule. With `missed: 'submit'`, the ticks of the pause are handled by the schedule's `missed` policy. */
-  async resume(name: string, { missed, ...options }: CallOptions & { readonly missed?: 'submit' | undefined } = {}) {
+  async resume(name: string, given: CallOptions & { readonly missed?: 'submit' | undefined } = {}) {
+    const { missed, ...options } = takeOptions(given, 'schedules.resume()', ['missed']);
     return this.#audited({ action: 'schedule.resume', call: 'schedules.resume()', object: `schedule:${name}` }, () =>
       this.#edit(name, options, ({ paused, ...schedule }) => {
         if (paused === undefined) return schedule;
@@ -187,10 +197,8 @@ export class Schedules {
   }
 
   /** Deletes a schedule. Its tasks keep running, unless `tasks` is `cancel`. Rejects with `schedule_unknown`. */
-  async delete(
-    name: string,
-    { tasks, ...options }: CallOptions & { readonly tasks?: 'cancel' | undefined } = {},
-  ): Promise<void> {
+  async delete(name: string, given: CallOptions & { readonly tasks?: 'cancel' | undefined } = {}): Promise<void> {
+    const { tasks, ...options } = takeOptions(given, 'schedules.delete()', ['tasks']);
     await this.#audited({ action: 'schedule.delete', call: 'schedules.delete()', object: `schedule:${name}` }, () =>
       this.#run(options, async (store, _, { client, request }) => {
         let unfinished: readonly TaskId[] = [];
@@ -208,14 +216,15 @@ export class Schedules {
   /** Validates several schedules, then creates or updates them. With `prune`, deletes the others from the same source. */
   async apply(
     requests: Readonly<Record<string, AnyScheduleRequest>>,
-    options: ApplyOptions = {},
+    given: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
+    const options = takeOptions(given, 'schedules.apply()', ['source', 'conflicts', 'prune', 'mode']);
     const wanted = await buildSchedules(requests);
     return this.#audited(
       {
         action: 'schedule.apply',
         call: 'schedules.apply()',
-        about: { names: Object.keys(requests) },
+        about: { names: wanted.map(({ name }) => name) },
         isChange: (reports) => options.mode !== 'dry' && reports.some(isChanged),
       },
       () => this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout }, wanted, options)),

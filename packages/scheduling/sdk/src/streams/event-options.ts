@@ -1,13 +1,15 @@
 import { isStreamName, parseEventId, STREAM_NAME_RULE, type StreamCursor } from '@reeve/tasks';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { takeOptions } from '../options/known-options.ts';
 import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
 import type { StateEventOptions } from './stream-types.ts';
 
-const KNOWN = ['after', 'streams', 'waits', 'state', 'signal', 'timeoutMs'];
+/** Checks the names of a reader's options, and copies them. @throws ReeveError `invalid_argument` */
+export function takeEventOptions(options: StateEventOptions | undefined): StateEventOptions {
+  return takeOptions(options, 'a stream reader', ['after', 'streams', 'waits', 'state']);
+}
 
 /** Validates the options of a reader, and returns its position. @throws ReeveError `invalid_argument` */
 export function checkEventOptions(options: StateEventOptions): StreamCursor {
-  warnUnknownOptions(options, { of: 'a stream reader', known: KNOWN });
   checkNames(options.streams ?? []);
   requireBoolean(options.waits, 'waits');
   requireBoolean(options.state, 'state');

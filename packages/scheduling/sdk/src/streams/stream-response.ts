@@ -5,6 +5,7 @@ import { LAST_EVENT_SUFFIX } from '@reeve/tasks';
 import { findNextShutdown } from '../nextjs/next-server.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { takeEventOptions } from './event-options.ts';
 import type { FollowedEvent, StateEventOptions, StreamRequest, TaskEventOptions } from './stream-types.ts';
 
 /** Below the idle timeout of common proxies. */
@@ -26,7 +27,8 @@ const HEADERS = {
 export type ReadEvents = (options: StateEventOptions) => AsyncIterable<readonly FollowedEvent[]>;
 
 /** Answers a request with the events of a task. Nothing is read or held until the body is. */
-export function createStreamResponse(read: ReadEvents, request: StreamRequest, options: StateEventOptions): Response {
+export function createStreamResponse(read: ReadEvents, request: StreamRequest, given: StateEventOptions): Response {
+  const options = takeEventOptions(given);
   const query = new URLSearchParams(/\?([^#]*)/.exec(request?.url ?? '')?.[1]);
   // A page cannot set the header of a new EventSource. Once that reconnects by itself, its header is the later position.
   const lastId = readLastEventId(request) || query.get('lastEventId');

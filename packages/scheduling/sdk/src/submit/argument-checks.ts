@@ -1,4 +1,5 @@
 /** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
+import { copyArgument } from '@reeve/base';
 import { CANCEL_REASON_MAX, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -11,6 +12,11 @@ export function requireMilliseconds(value: unknown, name: string): void {
 /** Whether a `signal` option is a signal to send, and not an `AbortSignal`. */
 export function isSubmitSignal(value: unknown): value is { readonly name: string } {
   return isObject(value, 'name') && !isObject(value, 'addEventListener');
+}
+
+/** Copies a signal to send, and keeps an `AbortSignal`. */
+export function takeSignal<T>(signal: T): T {
+  return isSubmitSignal(signal) ? copyArgument(signal) : signal;
 }
 
 /** @throws ReeveError `invalid_argument` unless the value is an `AbortSignal` or undefined */

@@ -12,6 +12,17 @@ export function withRequestIndex(error: unknown, requests: unknown, index: numbe
   return new ReeveError({ ...error.facts, index }, `Request at index ${index}: ${error.message}`, { cause: error });
 }
 
+/** Converts each request before it pulls the next, which may be the same object. An error names its request. */
+export function mapRequests<Request, T>(requests: Iterable<Request>, convert: (request: Request) => T): T[] {
+  return Array.from(requests, (request, index) => {
+    try {
+      return convert(request);
+    } catch (error) {
+      throw withRequestIndex(error, requests, index);
+    }
+  });
+}
+
 /** Returns `value` if it is an integer within the bounds. @throws ReeveError `invalid_task` */
 export function within(
   value: number,

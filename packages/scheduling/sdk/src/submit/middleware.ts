@@ -1,4 +1,4 @@
-import { type Deferred, deferred, toTemporalText } from '@reeve/base';
+import { copyArgument, type Deferred, deferred, toTemporalText } from '@reeve/base';
 import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -42,7 +42,7 @@ export function submitThrough(
   request: TaskRequest,
   send: (request: TaskRequest) => Promise<TaskHandle>,
 ): Promise<TaskHandle> {
-  const context = { ...resolveOptions(request), queue: request.queue ?? SPEC_DEFAULTS.queue };
+  const context = { ...resolveOptions(copyArgument(request)), queue: request.queue ?? SPEC_DEFAULTS.queue };
   replaceTemporalValues(context);
   const run = async (index: number): Promise<TaskHandle> => {
     const current = middleware[index];

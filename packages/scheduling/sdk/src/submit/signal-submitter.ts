@@ -4,7 +4,7 @@ import { type SignalledSubmit, type SignalSender, submitWithSignal } from '@reev
 import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, toRefusal } from '../durable/signals.ts';
-import { warnUnknownOptions } from '../options/warnings.ts';
+import { requireKnownOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { shortText } from './argument-checks.ts';
 import { invalid } from './invalid-task.ts';
@@ -38,7 +38,7 @@ const FORWARD_WAIT_MS = 5_000;
 
 /** @throws ReeveError `invalid_task`, `invalid_argument` */
 export function parseSubmitSignal(given: SubmitSignal, task: OwnTask): ParsedSignal {
-  warnUnknownOptions(given, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
+  requireKnownOptions(given, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   const { taskId, spec, ifTaken } = task;
   requireSignallable(spec, ifTaken);
   const author = shortText(given.by, 'by');

@@ -37,6 +37,7 @@ import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-mar
 import { groupInOrder } from './serial-groups.ts';
 import { SerialOrder } from './serial-order.ts';
 import { type ParsedSignal, parseSubmitSignal, type SubmitSignal, submitSignalled } from './signal-submitter.ts';
+import { takeRequest } from './take-request.ts';
 import { newTaskId, taskIdOf } from './task-id.ts';
 import { buildSpec, type TaskRequest } from './task-request.ts';
 import { type Duplicates, encodeTask, NO_DUPLICATES, TaskWriter } from './task-writer.ts';
@@ -523,13 +524,15 @@ async function* toBatches(
   let failed: { readonly failure: unknown } | undefined;
   try {
     for await (const request of requests) {
+      let task: OwnTask;
       try {
-        batch.push(checked[index] ?? newTask(request));
+        task = checked[index] ?? newTask(takeRequest(request));
       } catch (error) {
         throw withRequestIndex(error, requests, index);
       }
+      batch.push(task);
       index += 1;
-      if ('payload' in request) bytes += estimateJsonSize(request.payload, BATCH_BYTES_MAX);
+      if (task.spec.work.kind === 'handler') bytes += estimateJsonSize(task.spec.work.payload, BATCH_BYTES_MAX);
       if (batch.length < batchMax && bytes < BATCH_BYTES_MAX) continue;
       yield batch;
       batch = [];

@@ -1,4 +1,4 @@
-import { DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
+import { copyArgument, DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
   findFanOutKind,
@@ -31,7 +31,7 @@ import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
 import { withKeepOrder } from '../options/keep-order.ts';
 import { parseNeeds } from '../options/needs.ts';
-import { resolveOptions } from '../options/resolve-options.ts';
+import { resolveOptions, WORK_FIELDS } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
 import { parseSensitive } from '../options/sensitive.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
@@ -175,6 +175,9 @@ function validated(spec: TaskSpec): TaskSpec {
 }
 
 function parseWork(task: TaskRequest): Work {
+  const [kind, other] = 'handler' in task ? (['handler', 'command'] as const) : (['command', 'handler'] as const);
+  const foreign = WORK_FIELDS[other].find((field) => Reflect.get(task, field) !== undefined);
+  if (foreign !== undefined) throw invalid(`The task of a ${kind} cannot have "${foreign}".`, `It is for a ${other}.`);
   if ('handler' in task) {
     if (task.handler === '') throw invalid('The handler name is empty.');
     return { kind: 'handler', handler: task.handler, payload: parsePayload(task.payload) };
@@ -183,7 +186,7 @@ function parseWork(task: TaskRequest): Work {
     throw invalid('The command is empty.', 'Give "argv" or "shell".');
   return {
     kind: 'command',
-    argv: task.argv,
+    argv: copyArgument(task.argv),
     ...(task.cwd === undefined ? {} : { cwd: task.cwd }),
     ...(task.env === undefined ? {} : { env: parseEnv(task.env) }),
     ...(task.shell === undefined ? {} : { shell: task.shell }),

@@ -1,6 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isExpectation, isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
+import { requireKnownOptions } from '../options/known-options.ts';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 
@@ -48,6 +49,20 @@ export interface UniqueOptions {
 /** What a submit does if its deduplication key is held. */
 export type UniqueThen = 'join' | 'refuse' | 'replace';
 
+const UNIQUE_OPTIONS = {
+  of: '"unique"',
+  known: [
+    'key',
+    'scope',
+    'while',
+    'forMs',
+    'then',
+    'replaceWithinMs',
+    'latestOnly',
+    'expectLatest',
+  ] satisfies (keyof UniqueOptions)[],
+  code: 'invalid_task',
+} as const;
 const SCOPES = ['handler', 'all'] as const;
 const WHILES = ['unfinished', 'waiting'] as const;
 const THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueThen[];
@@ -66,6 +81,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
     latestOnly = false,
     expectLatest,
   } = normalize(given);
+  if (typeof given === 'object') requireKnownOptions(given, UNIQUE_OPTIONS);
   if (!isUniqueKey(key))
     throw invalid(`Invalid deduplication key ${quoteValue(key)}.`, `A deduplication key is ${UNIQUE_KEY_RULE}.`);
   requireOneOf(scope, { name: 'unique.scope', allowed: SCOPES });

@@ -1,6 +1,7 @@
 import { findDurationAdvice, toDurationMs } from '@reeve/base';
 import { isSignalName, isStreamName, SIGNAL_NAME_RULE, STREAM_NAME_RULE } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import { takeOptions } from '../options/known-options.ts';
 import type { Duration } from '../options/submit-options.ts';
 import { invalidArgument, quoteValue, requireBoolean, shortText } from '../submit/argument-checks.ts';
 
@@ -32,12 +33,8 @@ const EXPIRES_MS_MAX = 24 * 3_600_000;
 
 /** @throws ReeveError `invalid_argument` */
 export function parseTokenOptions(options: TokenOptions): TokenGrant & { readonly expiresMs: number } {
-  const { streams = [], signals = [], cancel = false, expires = '15m', by, signal, timeoutMs, ...rest } = options;
-  const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) {
-    const advice = 'Use streams, signals, cancel, expires and by.';
-    throw invalidArgument(`Unknown option ${quoteValue(unknown)} of createToken().`, { advice });
-  }
+  const taken = takeOptions(options, 'createToken()', ['streams', 'signals', 'cancel', 'expires', 'by']);
+  const { streams = [], signals = [], cancel = false, expires = '15m', by } = taken;
   requireNames(streams, { of: 'stream', isName: isStreamName, rule: STREAM_NAME_RULE });
   requireNames(signals, { of: 'signal', isName: isSignalName, rule: SIGNAL_NAME_RULE });
   requireBoolean(cancel, 'cancel');

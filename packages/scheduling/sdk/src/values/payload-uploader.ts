@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { deferred, eachLimited, measureJson, messageOf } from '@reeve/base';
+import { deferred, eachLimited, isNestedDeeper, measureJson, messageOf, NESTING_MAX } from '@reeve/base';
 import { BATCH_VALUES_MAX, encodeBlob, hashBlob, TaskStore } from '@reeve/task-store';
 import {
   estimateJsonSize,
@@ -10,6 +10,7 @@ import {
   type NewTask,
   RECORD_BYTES_MAX,
   readInput,
+  SerializedValue,
   type TaskSpec,
   type Work,
   withInput,
@@ -144,11 +145,16 @@ export function checkLargePayload(spec: TaskSpec): TaskSpec {
     const size = estimateJsonSize(input);
     if (size <= INLINE_BYTES_MIN) return spec;
     // A lower estimate shows that the value is shallow and has no `toJSON`, so only the submit has to serialize it.
-    if (size >= RECORD_BYTES_MAX || hasBigInt(input)) encodeBlob(input, 'payload');
+    if (input instanceof SerializedValue ? isOverLimits(input) : size >= RECORD_BYTES_MAX || hasBigInt(input))
+      encodeBlob(input, 'payload');
   } catch (error) {
     throw invalid(messageOf(error));
   }
   return { ...spec, work: withInput(spec.work, null) };
+}
+
+function isOverLimits({ json }: SerializedValue): boolean {
+  return json.length >= RECORD_BYTES_MAX || isNestedDeeper(json, NESTING_MAX);
 }
 
 function hasBigInt(value: unknown): boolean {

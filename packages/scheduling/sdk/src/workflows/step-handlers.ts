@@ -1,7 +1,6 @@
 import { isWorkflow } from '@reeve/tasks';
 import { check, type Schema, type SchemaIssue } from '../handlers/schema.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
-import { OPTION_NAMES } from '../options/task-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { type AnyNamedHandler, checkedName, requireName, toStoredForm } from '../submit/handler-name.ts';
 import { invalid } from '../submit/invalid-task.ts';
@@ -44,9 +43,6 @@ async function resolveTask(step: Fields, library: Library): Promise<Fields> {
   const isKnown = payload !== undefined || (step.each ?? step.undoes) === undefined;
   if (library.listPaths(payload).length > 0) await checkFixedParts(named, toStoredForm(payload), library);
   else if (isKnown) await checkedName(named, payload);
-  // Keeps unknown options, so that they are rejected like those of any step.
-  const unknown = Object.entries(options).filter(([option]) => !OPTION_NAMES.some((known) => known === option));
-  if (unknown.length > 0) return { ...task, handler: name };
   return { ...mergeDefaults(named, options), handler: name, ...(payload !== undefined && { payload }) };
 }
 

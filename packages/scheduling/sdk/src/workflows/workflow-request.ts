@@ -1,27 +1,14 @@
 import { classifyWork, parseFanOutKind, workflowHandler } from '@reeve/tasks';
 import type { Step, Workflow } from '@reeve/workflows';
-import { resolveOptions, suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
-import { OPTION_NAMES } from '../options/task-options.ts';
+import { resolveOptions } from '../options/resolve-options.ts';
 import { warnOnce } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { checkTask } from '../submit/submitter.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
-import type { UniqueOptions } from '../submit/unique-options.ts';
 import { resolveStepHandlers } from './step-handlers.ts';
 
 type Library = typeof import('@reeve/workflows');
-
-const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = [
-  'key',
-  'scope',
-  'while',
-  'forMs',
-  'then',
-  'replaceWithinMs',
-  'latestOnly',
-  'expectLatest',
-];
 
 /** The task of a step, with placeholders for the values that are known only when it starts. */
 export interface StepRequest {
@@ -90,22 +77,9 @@ function resolveSteps(workflow: Workflow, library: Library): Workflow {
 
 function resolveTask(template: Step['task'], library: Library): Step['task'] {
   const request = library.withPlaceholders(template) as unknown as TaskRequest;
-  checkKeys(request, [...WORK_FIELDS['handler' in request ? 'handler' : 'command'], ...OPTION_NAMES]);
-  if (typeof request.unique === 'object') checkKeys({ ...request.unique }, UNIQUE_KEYS);
   checkTask(request);
   const task = resolveOptions(template);
   const { payload, nested } = library.splitPayload(task);
   if (nested === undefined) return task;
   return { ...task, payload: { ...(payload as object), workflow: resolveSteps(nested as Workflow, library) } };
-}
-
-/** The type of a step's task accepts any key, so the compiler cannot catch a mistyped option. */
-function checkKeys(options: object, known: readonly string[]): void {
-  const [unknown] = Object.entries(options).find(([key, value]) => value !== undefined && !known.includes(key)) ?? [];
-  if (unknown === undefined) return;
-  const key = unknown.slice(0, 200);
-  throw invalid(
-    `Unknown task option ${JSON.stringify(key)}. ${suggestOption(key, known)}`.trim(),
-    `Valid options: ${known.join(', ')}.`,
-  );
 }

@@ -1,14 +1,18 @@
+import { copyArgument } from '@reeve/base';
 import type { FamilyTask } from '@reeve/task-store';
 import { type Layout, parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { takeOptions } from '../options/known-options.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { RETRY_OPTIONS } from '../results/handle-options.ts';
 import type { SubmittedTask } from '../results/submitted-task.ts';
 import type { DurableTaskHandle, RetryOptions, RetryPromise } from '../results/task-handle.ts';
+import { takeSignal } from '../submit/argument-checks.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import { requireStep } from './require-step.ts';
@@ -72,9 +76,10 @@ export class Workflows {
   async submit(
     name: string,
     definition: AnyDefinition,
-    input?: unknown,
-    options: SubmitWorkflowOptions = {},
+    given?: unknown,
+    { signal, ...own }: SubmitWorkflowOptions = {},
   ): Promise<DurableTaskHandle> {
+    const [input, options] = [copyArgument(given), { ...copyArgument(own), signal: takeSignal(signal) }];
     const { schema, workflow } = await checkDefinition(name, definition);
     const parsed = schema ? await parseAsJson(schema, input, `input for workflow ${name}`) : input;
     const payload = { workflow, ...(parsed !== undefined && { input: parsed }) };
@@ -82,7 +87,8 @@ export class Workflows {
   }
 
   /** Returns the status of a workflow and its steps. Rejects with `task_unknown`, or `invalid_argument` for another kind of task. */
-  async get(taskId: string, options: CallOptions = {}): Promise<WorkflowReport> {
+  async get(taskId: string, given: CallOptions = {}): Promise<WorkflowReport> {
+    const options = takeOptions(given, 'workflows.get()');
     const task = await this.#options.task(taskId).describe(options);
     return buildWorkflowReport(task, {
       session: this.#options,
@@ -97,9 +103,10 @@ export class Workflows {
    * Retries a finished workflow under the same id. Succeeded steps keep their results, unless they were undone or follow
    * a step that you name. The result names the clean-up steps that the retry passes.
    */
-  async retry(taskId: string, { from, workflow: corrected, ...options }: RetryWorkflowOptions = {}): RetryPromise {
-    const { by: _, fresh: __, ...call } = options;
-    const task = await this.#options.task(taskId).describe(call);
+  async retry(taskId: string, given?: RetryWorkflowOptions): RetryPromise {
+    const known = [...RETRY_OPTIONS.filter((option) => option !== 'repeatCaught'), 'workflow'] as const;
+    const { from, workflow: corrected, ...options } = takeOptions(given, 'workflows.retry()', known);
+    const task = await this.#options.task(taskId).describe({ signal: options.signal, timeoutMs: options.timeoutMs });
     const { name, workflow: stored } = await readDefinition(task);
     if (task.archived === true) {
       const advice = `Run it again from the start, as a new workflow, with "reeve tasks retry ${task.taskId} --fresh".`;
@@ -142,7 +149,8 @@ export class Workflows {
 }
 
 /** Separates the schema of the input from the definition, and validates that. */
-async function checkDefinition(name: string, definition: AnyDefinition) {
+async function checkDefinition(name: string, given: AnyDefinition) {
+  const definition = copyArgument(given);
   const { input, ...rest }: AnyDefinition = { ...definition };
   const schema = input?.['~standard'] === undefined ? undefined : input;
   return { schema, workflow: await checkedWorkflow(name, schema ? rest : definition) };

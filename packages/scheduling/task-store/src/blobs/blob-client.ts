@@ -5,8 +5,8 @@ import {
   estimateJsonSize,
   INLINE_BYTES_MIN,
   JSON_EXPANSION_MAX,
-  SerializedValue,
   type TaskId,
+  toValueJson,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { BATCH_BYTES_MAX, BATCH_VALUES_MAX } from './blob-batch.ts';
@@ -61,12 +61,11 @@ function belongsToRunningTask({ what, waiter }: StoreOptions): boolean {
 
 /** Serializes a value for the store. @throws BlobError `value_refused` */
 export function encodeBlob(value: unknown, what: StoreOptions['what']): Buffer {
-  if (value instanceof SerializedValue) return Buffer.from(value.json);
   const refuse = (problem: string) => new BlobError({ code: 'value_refused' }, `The ${what} is ${problem}`);
   const tooDeep = `nested more than ${NESTING_MAX} levels deep`;
   let json: string;
   try {
-    json = JSON.stringify(value) ?? 'null';
+    json = toValueJson(value) ?? 'null';
   } catch (error) {
     throw refuse(isTooDeepToWrite(error) ? tooDeep : `not JSON-serializable: ${messageOf(error)}`);
   }
@@ -107,7 +106,7 @@ export class BlobClient {
       if (size * JSON_EXPANSION_MAX <= INLINE_BYTES_MIN) return true;
       const limit = Math.min(inlineMax, this.#policy.peek()?.inlineMax ?? INLINE_BYTES_MIN);
       if (size * JSON_EXPANSION_MAX <= limit) return true;
-      return size <= limit && Buffer.byteLength(JSON.stringify(value)) <= limit;
+      return size <= limit && Buffer.byteLength(toValueJson(value) ?? '') <= limit;
     } catch {
       // The encoder of the record reports an invalid value.
       return true;

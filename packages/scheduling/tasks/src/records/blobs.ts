@@ -15,11 +15,10 @@ export const JSON_EXPANSION_MAX = 6;
 
 const ESTIMATED_LEVELS_MAX = 32;
 
-/** Stands for a large value on its way to the blob store, which saves parsing and serializing it again. */
+/** Stands for a value on its way to its record or the blob store, which saves parsing and serializing it again. */
 export class SerializedValue {
   readonly json: string;
 
-  /** @param json within the limits on the size and nesting of values */
   constructor(json: string) {
     this.json = json;
   }
@@ -27,6 +26,11 @@ export class SerializedValue {
   toJSON(): unknown {
     return JSON.parse(this.json);
   }
+}
+
+/** Like `JSON.stringify`, which would parse a `SerializedValue` first. */
+export function toValueJson(value: unknown): string | undefined {
+  return value instanceof SerializedValue ? value.json : JSON.stringify(value);
 }
 
 /** Parses a number of bytes or a size such as `4K`. Returns undefined if it is invalid or out of range. */

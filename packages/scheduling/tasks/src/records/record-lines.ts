@@ -1,5 +1,5 @@
 import { isRecord } from '@reeve/base';
-import { estimateJsonSize } from './blobs.ts';
+import { estimateJsonSize, toValueJson } from './blobs.ts';
 import { RECORD_BYTES_MAX } from './task.ts';
 
 /*
@@ -35,7 +35,7 @@ export function toRecordLines(record: object, path: ValuePath): Buffer {
     const whole = JSON.stringify(record);
     if (whole.length < SMALL_RECORD_CHARACTERS) return Buffer.from(whole);
   }
-  const text: string | undefined = JSON.stringify(value);
+  const text = toValueJson(value);
   if (text === undefined || text.length < OWN_LINE_CHARACTERS_MIN) return Buffer.from(JSON.stringify(record));
   const data = Buffer.from(`${toFirstLine(record as Members, path)}\n${toEnding(text, path)}`);
   // The line break must not count against the size limit.

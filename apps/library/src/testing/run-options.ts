@@ -1,0 +1,47 @@
+import { copyArgument } from '@reeve/base';
+import { requireKnownOptions } from '@reeve/sdk/in-handler';
+import type { RunDurableOptions } from './durable-run-types.ts';
+import type { RunHandlerOptions } from './run-handler-types.ts';
+
+type RunOptions = RunHandlerOptions & RunDurableOptions;
+
+const OPTIONS = Object.keys({
+  retries: 0,
+  timeoutMs: 0,
+  signal: 0,
+  graceMs: 0,
+  attempt: 0,
+  saved: 0,
+  children: 0,
+  worker: 0,
+  middleware: 0,
+  context: 0,
+  signals: 0,
+  cancelAfter: 0,
+  stopAfter: 0,
+  steps: 0,
+  crashTest: 0,
+} satisfies Record<keyof RunOptions, 0>);
+
+const CONTEXT_FIELDS = Object.keys({
+  taskId: 0,
+  queue: 0,
+  workerId: 0,
+  fence: 0,
+  schedule: 0,
+  shard: 0,
+  devices: 0,
+  tags: 0,
+  submittedAt: 0,
+} satisfies Record<keyof NonNullable<RunOptions['context']>, 0>);
+
+/** Checks the names of the options of `runHandler()`, and copies their data. @throws ReeveError `invalid_argument` */
+export function takeRunOptions(options: RunOptions): RunOptions {
+  requireKnownOptions(options, { of: 'runHandler()', known: OPTIONS });
+  const { context, signals, saved, crashTest } = options;
+  requireKnownOptions(context ?? {}, { of: '"context"', known: CONTEXT_FIELDS });
+  if (typeof crashTest === 'object') requireKnownOptions(crashTest, { of: '"crashTest"', known: ['setup', 'verify'] });
+  for (const signal of signals ?? [])
+    requireKnownOptions(signal, { of: 'a scripted signal', known: ['name', 'payload', 'wait', 'after'] });
+  return { ...options, ...copyArgument({ context, signals, saved }) };
+}

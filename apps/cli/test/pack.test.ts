@@ -17,8 +17,8 @@ function writeTree(paths: readonly string[], contents: Readonly<Record<string, s
   return root;
 }
 
-async function pack(directory: string) {
-  const release = await packRelease(directory);
+async function pack(directory: string, allowSecrets: readonly string[] = []) {
+  const release = await packRelease(directory, [], allowSecrets);
   atTestEnd(release.remove);
   return release;
 }
@@ -37,12 +37,22 @@ describe('packRelease()', () => {
   test('reports the size, likely secrets and skipped special files', async () => {
     const source = writeTree(['.env', '.git/HEAD', '.git/config', 'a.js']);
     execFileSync('mkfifo', [join(source, 'pipe')]);
-    expect(await pack(source)).toMatchObject({
+    expect(await pack(source, ['./.env', '.git/'])).toMatchObject({
       files: 4,
       unpackedBytes: 28,
       likelySecrets: ['.env', '.git'],
       skipped: ['pipe'],
     });
+  });
+
+  test('refuses the likely secrets of a directory or an archive, unless they are allowed or ignored', async () => {
+    const source = writeTree(['.env', 'certs/ca.pem', 'certs/own.key', 'a.js']);
+    for (const place of [source, (await pack(source, ['*'])).file]) {
+      const message = expect.stringMatching(/: \.env, certs\/own\.key$/);
+      await expect(pack(place, ['*.pem'])).rejects.toMatchObject({ code: 'refused', message });
+    }
+    writeFileSync(join(source, '.reeveignore'), '.env\n*.key');
+    expect(await pack(source, ['certs/ca.pem'])).toMatchObject({ files: 2, likelySecrets: ['certs/ca.pem'] });
   });
 
   test.each(['/etc/hostname', '../outside'])('rejects a link to %s, as the agents would', async (target) => {

@@ -12,6 +12,8 @@ export interface FleetFile {
   readonly spec: FleetSpec;
   /** The local directory or archive to upload. Absent if the release is given by digest or URL. */
   readonly ships?: string;
+  /** The likely secrets that `ships` may contain, in gitignore syntax. */
+  readonly allowSecrets?: readonly string[];
 }
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,39}$/;
@@ -48,6 +50,7 @@ const resourcesField = z.unknown().transform((input, context) => {
 const fleet = z.strictObject({
   fleet: z.string().regex(NAME, 'expected 1 to 40 of A-Z a-z 0-9 . _ -, starting with a letter or digit'),
   release: text.optional(),
+  allowSecrets: list.optional(),
   sha256: z.string().regex(DIGEST, 'expected a SHA-256 of 64 hexadecimal digits').optional(),
   handlers: list.optional(),
   offers: list.optional(),
@@ -128,10 +131,18 @@ function findRollConflict({ roll = {}, handlers = [] }: Raw): string | undefined
     : undefined;
 }
 
-function findReleaseConflict({ handlers = [], check, commands, release, sha256 }: Raw): string | undefined {
+function findReleaseConflict({
+  handlers = [],
+  check,
+  commands,
+  release,
+  sha256,
+  allowSecrets,
+}: Raw): string | undefined {
   if (handlers.length === 0 && commands !== true) return 'has nothing to run: set "handlers" or "commands: true"';
   if (handlers.length === 0 && check !== undefined)
     return 'sets "check" without "handlers"; the check must be a handler';
+  if (allowSecrets !== undefined && !isLocal(release)) return 'sets "allowSecrets" without a local "release" to upload';
   if (isUrl(release) && sha256 === undefined) return 'has a release URL but no "sha256" to verify it';
   if (release?.startsWith('sha256:') === true && !DIGEST.test(release))
     return `has an invalid release digest ${quote(release)}: expected 64 hexadecimal digits`;
@@ -160,13 +171,12 @@ function findSizeConflict({
 }
 
 function toFleetFile(raw: Raw, directory: string): FleetFile {
-  const { release, handlers = [], scale } = raw;
-  const isKnown = release === undefined || isUrl(release) || DIGEST.test(release);
+  const { release, handlers = [], scale, allowSecrets } = raw;
   const digest = DIGEST.exec(raw.sha256 ?? release ?? '')?.[1]?.toLowerCase();
-  const ships = isKnown ? undefined : resolve(directory, release);
+  const ships = isLocal(release) ? resolve(directory, release) : undefined;
   const spec: FleetSpec = {
     ...(digest !== undefined && { release: digest }),
-    ...(isUrl(release) && { url: release }),
+    ...(release !== undefined && isUrl(release) && { url: release }),
     // Without a release, handlers are absolute paths on each host.
     handlers: release === undefined ? handlers.map((file) => resolve(directory, file)) : handlers,
     offers: raw.offers ?? [],
@@ -195,7 +205,7 @@ function toFleetFile(raw: Raw, directory: string): FleetFile {
       scale: { min: scale.min, max: scale.max, clearWithinMs: Math.max(1, scale.clearWithinMs ?? 60_000) },
     }),
   };
-  return { name: raw.fleet, spec, ...(ships !== undefined && { ships }) };
+  return { name: raw.fleet, spec, ...(ships !== undefined && { ships }), ...(allowSecrets && { allowSecrets }) };
 }
 
 function toRollRule({ roll = {} }: Raw): FleetSpec['roll'] {
@@ -213,6 +223,10 @@ function toRollRule({ roll = {} }: Raw): FleetSpec['roll'] {
   };
 }
 
-function isUrl(release: string | undefined): release is string {
+function isLocal(release: string | undefined): release is string {
+  return release !== undefined && !isUrl(release) && !DIGEST.test(release);
+}
+
+function isUrl(release: string | undefined): boolean {
   return release !== undefined && /^https?:\/\//.test(release);
 }

@@ -6,11 +6,12 @@ import { pipeline } from 'node:stream/promises';
 import { ReleaseCheck } from '@reeve/agent/unpack';
 import { CodedError, messageOf } from '@reeve/base';
 import { create, list, type ReadEntry } from 'tar';
-import { usageError } from '../cli-error.ts';
+import { refusal, usageError } from '../cli-error.ts';
 import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
 import { findLikelySecrets, IGNORE_FILE, listReleaseFiles } from './release-files.ts';
 
 const MANIFEST = 'package.json';
+const LISTED_MAX = 10;
 
 /** Names that tar would read as another archive to include (`@name`) or as a Windows path. */
 const AMBIGUOUS_NAME = /^(@|\\|[a-z]:)/i;
@@ -23,6 +24,7 @@ export interface ReleaseSummary {
   /** The size of the archive. */
   readonly bytes: number;
   readonly unpackedBytes: number;
+  /** Those that the fleet file allows. */
   readonly likelySecrets: readonly string[];
   /** Sockets, pipes and devices that were left out. */
   readonly skipped: readonly string[];
@@ -42,12 +44,17 @@ export interface PackedRelease extends ReleaseSummary {
  * owner and timestamps.
  *
  * @param handlers files that the release must contain
- * @throws CliError `usage` if the release cannot be read or the agents would reject it
+ * @param allowSecrets patterns of the likely secrets that it may contain
+ * @throws CliError `usage` if the release cannot be read or the agents would reject it, `refused` for a likely secret
  */
-export async function packRelease(source: string, handlers: readonly string[] = []): Promise<PackedRelease> {
+export async function packRelease(
+  source: string,
+  handlers: readonly string[] = [],
+  allowSecrets: readonly string[] = [],
+): Promise<PackedRelease> {
   if (!existsSync(source)) throw usageError(`Release ${source} does not exist`, 'Build it first.');
   if (!statSync(source).isDirectory()) {
-    return { ...(await inspect(source, { source, handlers })), skipped: [], remove: () => {} };
+    return { ...(await inspect(source, { source, handlers, allowSecrets })), skipped: [], remove: () => {} };
   }
   const directory = mkdtempSync(join(tmpdir(), 'reeve-release-'));
   const remove = () => rmSync(directory, { recursive: true, force: true });
@@ -58,7 +65,7 @@ export async function packRelease(source: string, handlers: readonly string[] = 
     const reproducible = { portable: true, noDirRecurse: true, mtime: new Date(0), gzip: { level: 6 } };
     const names = entries.map((name) => (AMBIGUOUS_NAME.test(name) ? `./${name}` : name));
     await create({ ...reproducible, file, cwd: source }, names);
-    return { ...(await inspect(file, { source, handlers })), skipped, remove };
+    return { ...(await inspect(file, { source, handlers, allowSecrets })), skipped, remove };
   } catch (error) {
     remove();
     throw error instanceof CodedError ? error : usageError(`Cannot pack release ${source}: ${messageOf(error)}`);
@@ -69,6 +76,7 @@ interface Expected {
   /** The path that the user gave, for messages. */
   readonly source: string;
   readonly handlers: readonly string[];
+  readonly allowSecrets: readonly string[];
 }
 
 /** Runs the checks that each agent and worker would otherwise fail in the middle of the rollout. */
@@ -93,6 +101,7 @@ async function inspect(file: string, expected: Expected): Promise<Omit<PackedRel
     throw usageError(`Agents would reject release ${source}: ${check.problem}`, advice);
   }
   requireHandlers(paths, expected);
+  refuseSecrets(paths, expected);
   const hash = createHash('sha256');
   await pipeline(createReadStream(file), hash);
   return {
@@ -105,6 +114,24 @@ async function inspect(file: string, expected: Expected): Promise<Omit<PackedRel
     // TextDecoder drops a byte order mark, as npm does.
     needs: parseRequirements(new TextDecoder().decode(Buffer.concat(manifest))),
   };
+}
+
+/** A release is copied to every host of its fleet and into backups. Leaving a file out could break the handlers unnoticed. */
+function refuseSecrets(paths: readonly string[], { source, allowSecrets }: Expected): void {
+  const secrets = findLikelySecrets(paths, allowSecrets);
+  if (secrets.length === 0) return;
+  const exclude = statSync(source).isDirectory()
+    ? `List them in ${join(source, IGNORE_FILE)}`
+    : 'Remove them from the archive';
+  throw refusal(
+    `Release ${source} contains likely secrets: ${listSome(secrets)}`,
+    `${exclude}, and give the workers their secrets with "secrets" in the fleet file. To upload them to the hosts, add "allowSecrets: ${JSON.stringify(secrets.slice(0, 1)).replaceAll('"', "'")}" there.`,
+  );
+}
+
+export function listSome(paths: readonly string[]): string {
+  const more = paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '';
+  return paths.slice(0, LISTED_MAX).join(', ') + more;
 }
 
 function requireHandlers(paths: readonly string[], { source, handlers }: Expected): void {

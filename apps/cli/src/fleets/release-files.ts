@@ -41,8 +41,12 @@ export function listReleaseFiles(root: string): ReleaseFiles {
 function readIgnoreFile(root: string, prefix: string): readonly IgnoreRules[] {
   const file = join(root, prefix, IGNORE_FILE);
   if (!existsSync(file)) return [];
+  return [{ prefix, rules: createRules().add(readTextSync(file)) }];
+}
+
+function createRules(): Ignore {
   // Without `allowRelativePaths`, the library throws for legal names such as "...".
-  return [{ prefix, rules: ignore({ ignorecase: false, allowRelativePaths: true }).add(readTextSync(file)) }];
+  return ignore({ ignorecase: false, allowRelativePaths: true });
 }
 
 /** As in git, the innermost ignore file with a matching rule decides. */
@@ -62,14 +66,19 @@ const SECRET_NAMES = [
   /^(credentials|secrets?|service[-_]?account.*)\.(json|ya?ml|toml)$/,
 ];
 
-/** Finds the paths whose names suggest credentials or repository history. A directory is reported once. */
-export function findLikelySecrets(paths: readonly string[]): readonly string[] {
+/**
+ * Finds the paths whose names suggest credentials or repository history. A directory is reported once.
+ *
+ * @param allowed patterns of the paths to leave out, in gitignore syntax
+ */
+export function findLikelySecrets(paths: readonly string[], allowed: readonly string[] = []): readonly string[] {
   const found = new Set<string>();
+  const rules = createRules().add(allowed.map((pattern) => pattern.replace(/^\.\//, '/')));
   for (const path of paths) {
     const names = path.split('/');
     const at = names.findIndex((name) => name === 'node_modules' || isSecretName(name));
     // Published packages are full of test keys, and none of them is the user's.
-    if (at >= 0 && names[at] !== 'node_modules') found.add(names.slice(0, at + 1).join('/'));
+    if (at >= 0 && names[at] !== 'node_modules' && !rules.ignores(path)) found.add(names.slice(0, at + 1).join('/'));
   }
   return [...found];
 }

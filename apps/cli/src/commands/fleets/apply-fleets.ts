@@ -14,9 +14,8 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
-import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
+import { listSome, type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
-import { IGNORE_FILE } from '../../fleets/release-files.ts';
 import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { inputName } from '../../input/contents.ts';
@@ -60,9 +59,9 @@ async function readFile(file: string): Promise<readonly FleetFile[]> {
   return readFleets(await readCommentedText(file), inputName(file));
 }
 
-async function packFleet({ name, spec, ships }: FleetFile): Promise<PackedFleet> {
+async function packFleet({ name, spec, ships, allowSecrets }: FleetFile): Promise<PackedFleet> {
   if (ships === undefined) return { name, spec, release: undefined };
-  const release = await packRelease(ships, spec.handlers);
+  const release = await packRelease(ships, spec.handlers, allowSecrets);
   if (spec.release === undefined || spec.release === release.digest)
     return { name, spec: { ...spec, release: release.digest }, release };
   release.remove();
@@ -118,20 +117,8 @@ function describeRelease(name: string, release: ReleaseSummary): string {
   const size = `${formatBytes(unpackedBytes)} (${formatBytes(bytes)} compressed)`;
   const lines = [`${name}  release ${digest.slice(0, 12)}: ${count(files, 'file')}, ${size}`];
   if (skipped.length > 0) lines.push(`${name}  skipped sockets, pipes and devices: ${listSome(skipped)}`);
-  if (likelySecrets.length > 0) {
-    lines.push(
-      `${name}  warning: the release includes likely secrets: ${listSome(likelySecrets)}`,
-      `${name}  To exclude them, list them in ${IGNORE_FILE} in the release directory.`,
-    );
-  }
+  if (likelySecrets.length > 0) lines.push(`${name}  includes, by allowSecrets: ${listSome(likelySecrets)}`);
   return lines.join('\n');
-}
-
-const LISTED_MAX = 10;
-
-function listSome(paths: readonly string[]): string {
-  const more = paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '';
-  return paths.slice(0, LISTED_MAX).join(', ') + more;
 }
 
 /** Fails early; otherwise the rollout would fail host by host. @throws CliError `refused` */

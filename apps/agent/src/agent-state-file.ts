@@ -1,8 +1,11 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makePrivateDirectory, PRIVATE_FILE } from '@reeve/base/private-files';
 import type { SessionKey } from '@reeve/client';
 import { AgentError } from './agent-error.ts';
 import { identifyProcess, isAlive, type ProcessIdentity } from './process-identity.ts';
+
+const OWN_ENTRIES = ['agent.json', 'releases', 'workers'];
 
 /** The agent's state file. It also locks the directory, because two agents would restart each other's workers. */
 interface AgentState {
@@ -11,13 +14,13 @@ interface AgentState {
 }
 
 /**
- * Claims the data directory for this agent.
+ * Claims the data directory for this agent, and makes it private.
  *
  * @returns the session left by a previous agent, if any
  * @throws AgentError `agent_running`
  */
 export function claimDirectory(directory: string): SessionKey | undefined {
-  mkdirSync(directory, { recursive: true });
+  makePrivateDirectory(directory, (name) => OWN_ENTRIES.includes(name));
   const before = readState(directory);
   if (before?.process !== undefined && before.process.pid !== process.pid && isAlive(before.process)) {
     const { pid } = before.process;
@@ -32,7 +35,7 @@ export function claimDirectory(directory: string): SessionKey | undefined {
 /** Records the session, so that the next agent can expire it after a crash. */
 export function recordSession(directory: string, session: SessionKey | undefined): void {
   const state: AgentState = { process: identifyProcess(process.pid), ...(session && { session }) };
-  writeFileSync(statePath(directory), JSON.stringify(state), { mode: 0o600 });
+  writeFileSync(statePath(directory), JSON.stringify(state), PRIVATE_FILE);
 }
 
 function readState(directory: string): AgentState | undefined {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable, Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '@reeve/base';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import { setTimeout, timeoutSignal } from '@reeve/base/timers';
 import { AgentError } from './agent-error.ts';
 import { unpack } from './unpack.ts';
@@ -32,7 +33,7 @@ export class ReleaseStore {
 
   constructor(directory: string) {
     this.#directory = directory;
-    mkdirSync(directory, { recursive: true });
+    mkdirSync(directory, PRIVATE_DIRECTORY);
   }
 
   has(digest: string): boolean {
@@ -65,7 +66,7 @@ export class ReleaseStore {
       },
     });
     try {
-      await pipeline(archive, checked, createWriteStream(temporary, { flush: true }));
+      await pipeline(archive, checked, createWriteStream(temporary, { ...PRIVATE_FILE, flush: true }));
       if (hash.digest('hex') !== digest) throw rejection(digest, 'its SHA-256 does not match');
       renameSync(temporary, this.archivePath(digest));
     } finally {

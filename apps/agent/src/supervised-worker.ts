@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import {
   type AttemptSummary,
   type FleetSpec,
@@ -93,7 +94,7 @@ export class SupervisedWorker {
   constructor(options: SupervisedWorkerOptions) {
     this.#options = options;
     this.#since = options.now();
-    mkdirSync(options.directory, { recursive: true });
+    mkdirSync(options.directory, PRIVATE_DIRECTORY);
     if (options.found !== undefined) this.#adopt(options.found);
   }
 
@@ -198,7 +199,7 @@ export class SupervisedWorker {
   }
 
   #launch({ argv: [program = '', ...args], cwd, env }: Launch): void {
-    const log = openSync(this.logFile, 'a');
+    const log = openSync(this.logFile, 'a', PRIVATE_FILE.mode);
     this.#logStart = fstatSync(log).size;
     try {
       // With its own process group and no pipes, the worker outlives this agent and can be adopted by the next one.

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from '@reeve/base';
+import { PRIVATE_DIRECTORY } from '@reeve/base/private-files';
 import {
   type FleetSpec,
   type HostPlan,
@@ -48,7 +49,7 @@ export class Supervisor {
   constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#devices = new WorkerDevices(options.directory, options.devices);
-    mkdirSync(options.directory, { recursive: true });
+    mkdirSync(options.directory, PRIVATE_DIRECTORY);
     for (const name of readdirSync(options.directory)) {
       const state = readWorkerState(join(options.directory, name));
       if (state !== undefined) this.#adopt(state);

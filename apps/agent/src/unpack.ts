@@ -1,5 +1,6 @@
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { posix } from 'node:path';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import { type ReadEntry, x } from 'tar';
 
 /** Limits on the unpacked size and entry count of a release. */
@@ -43,12 +44,25 @@ export class ReleaseCheck {
 export async function unpack(archive: string, directory: string, limits?: UnpackLimits): Promise<void> {
   const temporary = `${directory}.unfinished`;
   rmSync(temporary, { recursive: true, force: true });
-  mkdirSync(temporary, { recursive: true });
+  mkdirSync(temporary, PRIVATE_DIRECTORY);
   const check = new ReleaseCheck(limits);
-  const filter = (_path: string, entry: unknown) => check.add(entry as ReadEntry);
+  const { mode } = PRIVATE_DIRECTORY;
+  const filter = (_path: string, given: unknown) => {
+    const entry = given as ReadEntry;
+    entry.mode = (entry.mode ?? PRIVATE_FILE.mode) & mode;
+    return check.add(entry);
+  };
   try {
     // As root, tar would restore the packer's uid, which may belong to another user on this host.
-    await x({ file: archive, cwd: temporary, strict: true, preservePaths: false, preserveOwner: false, filter });
+    await x({
+      file: archive,
+      cwd: temporary,
+      strict: true,
+      preservePaths: false,
+      preserveOwner: false,
+      dmode: mode,
+      filter,
+    });
     if (check.problem !== undefined) throw new RangeError(check.problem);
     rmSync(directory, { recursive: true, force: true });
     renameSync(temporary, directory);

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { DevicePool, type Devices, formatResources, type Resources } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
 
@@ -23,7 +24,7 @@ export class WorkerDevices {
       const message = `This host has too few free devices for ${formatResources(resources)}`;
       throw new AgentError({ code: 'devices_busy', worker }, message);
     }
-    writeFileSync(join(this.#directory, worker, FILE), JSON.stringify(devices));
+    writeFileSync(join(this.#directory, worker, FILE), JSON.stringify(devices), PRIVATE_FILE);
     return devices;
   }
 

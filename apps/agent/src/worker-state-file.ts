@@ -1,5 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PRIVATE_FILE } from '@reeve/base/private-files';
 import type { FleetSpec, PlannedWorker } from '@reeve/fleets';
 import type { ProcessIdentity } from './process-identity.ts';
 
@@ -24,7 +25,7 @@ export function readWorkerState(directory: string): WorkerState | undefined {
 }
 
 export function writeWorkerState(directory: string, state: WorkerState): void {
-  writeFileSync(join(directory, FILE), JSON.stringify(state));
+  writeFileSync(join(directory, FILE), JSON.stringify(state), PRIVATE_FILE);
 }
 
 export function removeWorkerState(directory: string): void {

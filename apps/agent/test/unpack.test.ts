@@ -14,6 +14,16 @@ async function unpacked(archive: string): Promise<{ readonly parent: string; rea
   return { parent, folder };
 }
 
+test('unpack() keeps a release from other users, and its programs executable', async () => {
+  const entries = [
+    { path: 'bin/run', text: 'x', mode: 0o755 },
+    { path: 'data', text: 'x', mode: 0o666 },
+  ];
+  const { folder } = await unpacked(writeArchive(entries));
+  const modes = ['.', 'bin', 'bin/run', 'data'].map((path) => lstatSync(join(folder, path)).mode & 0o777);
+  expect(modes).toEqual([0o700, 0o700, 0o700, 0o600]);
+});
+
 describe('unpack() rejects an archive with', () => {
   const good: Entry = { path: 'good.js', text: 'good' };
   test.each<[string, readonly Entry[], RegExp]>([

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
@@ -10,6 +10,24 @@ describe('the database contract on SQLite', () => {
 });
 
 describe('openDatabase() with SQLite', () => {
+  test.each(['new', 'world-readable'])(
+    'keeps a %s database private in a directory that others can enter',
+    async (kind) => {
+      const directory = temporaryDirectory();
+      writeFileSync(join(directory, 'notes.txt'), '');
+      chmodSync(directory, 0o755);
+      if (kind !== 'new') {
+        await (await openDatabase({ kind: 'sqlite', directory })).driver.close();
+        chmodSync(join(directory, 'history.db'), 0o644);
+      }
+      const { driver } = await openDatabase({ kind: 'sqlite', directory });
+      atTestEnd(() => driver.close());
+      const files = readdirSync(directory).filter((name) => name.startsWith('history.db'));
+      expect(files).toContain('history.db-wal');
+      expect(files.filter((name) => statSync(join(directory, name)).mode & 0o077)).toEqual([]);
+    },
+  );
+
   test('removes the lock of a dead process, and respects that of a live one', async () => {
     const options = { kind: 'sqlite', directory: temporaryDirectory() } as const;
     mkdirSync(join(options.directory, 'history.db.lock'));

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { identifyProcess, isAlive, type ProcessIdentity } from '@reeve/agent/process-identity';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { readKernelFile, signalGroup } from '@reeve/base/platform';
+import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { sleep } from '@reeve/base/timers';
 import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import { refusal } from '../cli-error.ts';
@@ -42,8 +43,7 @@ export class StateDirectory {
   static async lock(dataDir: string): Promise<StateDirectory> {
     const directory = join(dataDir, 'serve');
     try {
-      mkdirSync(directory, { recursive: true, mode: 0o700 });
-      return new StateDirectory(directory, await lockDirectory(directory));
+      return new StateDirectory(directory, await lockDirectory(directory, () => true));
     } catch (error) {
       if (codeOf(error) !== 'directory_locked') {
         throw refusal(
@@ -73,7 +73,7 @@ export class StateDirectory {
     };
     try {
       rmSync(this.#childFile, { force: true });
-      writeFileSync(this.#childFile, JSON.stringify(record), { flag: 'wx' });
+      writeFileSync(this.#childFile, JSON.stringify(record), { ...PRIVATE_FILE, flag: 'wx' });
     } catch {
       // A full disk must not stop the service.
     }

@@ -3,6 +3,7 @@ import { mkdir, opendir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
+import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import { nodeDisk } from '@reeve/storage';
 import { ByteBudget } from '@reeve/task-store';
 import { type BlobBackend, finishWrites, type HeldBlob, type ListedBlob } from './blob-backend.ts';
@@ -36,7 +37,7 @@ export class FileBackend implements BlobBackend {
 
   put(key: string, { chunks }: BlobContent): Promise<void> {
     const file = join(this.#directory, key);
-    return this.#addFiles(dirname(file), () => writeFile(file, chunks, { mode: 0o600, flush: true }));
+    return this.#addFiles(dirname(file), () => writeFile(file, chunks, { ...PRIVATE_FILE, flush: true }));
   }
 
   /** The thread pool works in order, so all files are written before the first is synced, and one commit covers many. */
@@ -49,7 +50,7 @@ export class FileBackend implements BlobBackend {
   /** Makes the folder durable, and then the names of the files that `write` has created in it. */
   async #addFiles(folder: string, write: () => Promise<void>): Promise<void> {
     await this.#requireSpace();
-    const created = await mkdir(folder, { recursive: true, mode: 0o700 });
+    const created = await mkdir(folder, PRIVATE_DIRECTORY);
     if (created !== undefined || !this.#durableFolders.has(folder)) {
       for (const parent of [dirname(folder), this.#directory, dirname(this.#directory)])
         await nodeDisk.syncDirectory(parent);
@@ -81,7 +82,7 @@ export class FileBackend implements BlobBackend {
 }
 
 async function writeDurably(file: string, data: Buffer): Promise<void> {
-  const descriptor = await descriptors.open(file, 'w', 0o600);
+  const descriptor = await descriptors.open(file, 'w', PRIVATE_FILE.mode);
   try {
     await descriptors.write(descriptor, data);
     await descriptors.sync(descriptor);

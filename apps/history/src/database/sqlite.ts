@@ -1,7 +1,8 @@
-import { mkdir, rm, statfs } from 'node:fs/promises';
+import { appendFile, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import { codeOf, MEBIBYTE, messageOf } from '@reeve/base';
+import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import { HistoryError } from '../history-error.ts';
 import type { Driver, Sql, SqlValue } from './driver.ts';
@@ -26,16 +27,19 @@ export interface SqliteOptions {
   readonly freeBytesMin: number;
 }
 
+const OWN_ENTRY = /^(history\.db|blobs$|replaced-)/;
+
 /** Opens or creates `history.db`. @throws HistoryError `directory_locked`, `directory_unusable` */
 export async function openSqlite(options: SqliteOptions): Promise<Driver> {
   const file = join(options.directory, 'history.db');
   let lock: DirectoryLock | undefined;
   let database: DatabaseSync | undefined;
   try {
-    await mkdir(options.directory, { recursive: true, mode: 0o700 });
-    lock = await lockDirectory(options.directory);
+    lock = await lockDirectory(options.directory, (name) => OWN_ENTRY.test(name));
     // A crash of an earlier release leaves this lock behind. The directory lock proves that its owner is dead.
     await rm(`${file}.lock`, { recursive: true, force: true });
+    // SQLite gives its other files the mode of this one.
+    await appendFile(file, '', PRIVATE_FILE);
     database = new DatabaseSync(file);
     database.exec(PRAGMAS);
     return new SqliteDriver(database, lock, options);

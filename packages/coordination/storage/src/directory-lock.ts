@@ -4,8 +4,10 @@ import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codeOf, messageOf } from '@reeve/base';
+import { makeDataPrivate } from '@reeve/base/private-files';
 import { sleep } from '@reeve/base/timers';
 import { nodeDisk } from './disk.ts';
+import { isCoordinatorEntry } from './file-names.ts';
 import { StorageError } from './storage-error.ts';
 
 const NAME_PATTERN = /^owner\.(\d+)\.[0-9a-f]+\.sock$/;
@@ -25,16 +27,17 @@ export interface DirectoryLock {
 }
 
 /**
- * Locks a data directory.
+ * Locks a data directory, and makes it private.
  *
  * Each contender first listens on its own Unix socket in the directory and then looks for others, so of two that start
  * together at least one sees the other. A socket that refuses connections belongs to a dead process, even if its pid
  * has been reused.
  *
+ * @param isOwn selects the caller's entries in the directory, besides the locks
  * @throws StorageError `directory_locked` or `directory_unusable`
  */
-export async function lockDirectory(directory: string): Promise<DirectoryLock> {
-  await makeUsable(directory);
+export async function lockDirectory(directory: string, isOwn = isCoordinatorEntry): Promise<DirectoryLock> {
+  await makeUsable(directory, (name) => NAME_PATTERN.test(name) || isOwn(name));
   for (let attempt = 1; ; attempt += 1) {
     const lock = await claim(directory);
     const holder = await otherOwner(directory, lock.name);
@@ -46,9 +49,10 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   }
 }
 
-async function makeUsable(directory: string): Promise<void> {
+async function makeUsable(directory: string, isOwn: (name: string) => boolean): Promise<void> {
   try {
     await nodeDisk.list(directory);
+    makeDataPrivate(directory, isOwn);
   } catch (error) {
     throw new StorageError({ code: 'directory_unusable', directory, reason: messageOf(error) }, { cause: error });
   }

@@ -26,3 +26,8 @@ export function isCoordinatorFile(name: string): boolean {
   const isData = /^(log|snapshot|install)\.([0-9a-f]{1,16}|tmp|cut|spare|probe)$/.test(name);
   return isData || STATE_FILES.some((file) => name === file || name === `${file}.tmp`);
 }
+
+/** Whether an entry of a data directory belongs to its coordinator. `replaced-` holds the data from before a restore. */
+export function isCoordinatorEntry(name: string): boolean {
+  return isCoordinatorFile(name) || /^(myid$|owner\.|replaced-)/.test(name);
+}

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,6 +59,14 @@ test('supports truncation and snapshot installation', async () => {
 });
 
 describe('lockDirectory()', () => {
+  test("makes a coordinator's directory and its files private", async () => {
+    const paths = [location, join(location, 'log.1'), join(location, 'session.secret')];
+    for (const path of paths.slice(1)) writeFileSync(path, '');
+    for (const path of paths) chmodSync(path, 0o755);
+    await (await lockDirectory(location)).release();
+    expect(paths.map((path) => statSync(path).mode & 0o077)).toEqual([0, 0, 0]);
+  });
+
   test('excludes other owners until it is released', async () => {
     const lock = await lockDirectory(location);
     await expect(lockDirectory(location)).rejects.toMatchObject({

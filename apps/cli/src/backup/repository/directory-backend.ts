@@ -2,14 +2,17 @@ import { randomBytes } from 'node:crypto';
 import { chown, mkdir, opendir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ignoreCodes } from '@reeve/base';
+import { makeDataPrivate, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import type { BlobContent } from '@reeve/history/backup';
 import { nodeDisk } from '@reeve/storage';
 
 const PAGE_MAX = 1_000;
+const FOLDERS = ['backups', 'objects', 'locks'];
 
 /** Keeps each key in a file that only its owner can read. As in a bucket, a file appears whole or not at all. */
 export class DirectoryBackend {
   readonly #directory: string;
+  #isRepaired = false;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -19,12 +22,14 @@ export class DirectoryBackend {
     const file = join(this.#directory, key);
     const folder = dirname(file);
     const temporary = `${file}.${randomBytes(6).toString('hex')}.tmp`;
-    if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) {
+    if ((await mkdir(folder, PRIVATE_DIRECTORY)) !== undefined) {
       await this.#handOver(folder);
       await nodeDisk.syncDirectory(this.#directory);
     }
+    if (!this.#isRepaired) makeDataPrivate(this.#directory, (name) => FOLDERS.includes(name));
+    this.#isRepaired = true;
     try {
-      await writeFile(temporary, chunks, { mode: 0o600, flush: true });
+      await writeFile(temporary, chunks, { ...PRIVATE_FILE, flush: true });
       await this.#handOver(temporary);
       await rename(temporary, file);
     } catch (error) {

@@ -3,6 +3,7 @@ import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { addAbortSignal } from 'node:stream';
 import { AccessRules } from '@reeve/access';
 import { messageOf, TextError } from '@reeve/base';
+import { PRIVATE_FILE } from '@reeve/base/private-files';
 import type { Client } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import { NO_SESSION, OPEN_ACL, parentPath } from '@reeve/wire';
@@ -98,7 +99,7 @@ function toExportLine({ path, znode, acl }: Visited, root: string): string {
 
 async function writeAtomically<T>(name: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const part = `${name}.part`;
-  const file = await open(part, 'w').catch((error) => {
+  const file = await open(part, 'w', PRIVATE_FILE.mode).catch((error) => {
     throw usageError(`Cannot write ${name}: ${messageOf(error)}`);
   });
   try {

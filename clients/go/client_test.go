@@ -131,7 +131,7 @@ func runLoggingTask(t *testing.T, bytesMax int64) reportedTask {
 			finish.Do(func() { reports <- report }) // The shutdown may repeat the poll.
 			stop()
 		}
-		_, _ = io.WriteString(w, `{"workerId":"w","lease":"l","leaseMs":30000,"tasks":[`+tasks+`]}`)
+		_, _ = io.WriteString(w, `{"workerId":"w","lease":"l","leaseMs":30000,"inlineBytesMax":33554432,"tasks":[`+tasks+`]}`)
 	}))
 	defer server.Close()
 	talk := func(_ context.Context, task *Task) (any, error) {
@@ -180,7 +180,7 @@ func TestADrainFinishesAnAtMostOnceTask(t *testing.T) {
 		if strings.HasSuffix(r.URL.Path, "/turn") {
 			assign.Do(func() { tasks = `{"taskId":"a","handler":"charge","attempt":1,"once":true}` })
 		}
-		_, _ = w.Write([]byte(`{"workerId":"w","lease":"l","leaseMs":30000,"tasks":[` + tasks + `]}`))
+		_, _ = w.Write([]byte(`{"workerId":"w","lease":"l","leaseMs":30000,"inlineBytesMax":33554432,"tasks":[` + tasks + `]}`))
 	}))
 	defer server.Close()
 	charge := func(own context.Context, _ *Task) (any, error) {

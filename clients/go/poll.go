@@ -46,7 +46,7 @@ func (p *pollRequest) limitWait(msMax int) {
 func (w *Worker) buildPoll(isBare bool) *pollRequest {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	poll := &pollRequest{Lease: w.lease, Free: w.Slots, WaitMs: waitMs, Downloads: w.inlineBytesMax > 0}
+	poll := &pollRequest{Lease: w.lease, Free: w.Slots, WaitMs: waitMs, Downloads: true}
 	poll.Running, poll.Finished = []map[string]any{}, []map[string]any{}
 	poll.carried, poll.room, poll.isBare = map[*Task][]*part{}, w.pollBytesMax, isBare
 	w.polls++
@@ -68,7 +68,7 @@ func (w *Worker) buildPoll(isBare bool) *pollRequest {
 		if task.fraction != nil {
 			one["progress"], one["note"] = task.fraction, task.note
 		}
-		isUploading := isWaiting && task.end != nil && w.inlineBytesMax > 0
+		isUploading := isWaiting && task.end != nil
 		if isUploading {
 			one["uploading"], heldBytes = true, heldBytes+task.end.size
 			if task.saving != nil {
@@ -111,7 +111,7 @@ func (w *Worker) waitsForStore(task *Task, value *part) bool {
 	if value.what != "result" && value.what != "checkpoint" {
 		return false
 	}
-	if !value.isUploading && w.inlineBytesMax > 0 && value.size > w.inlineBytesMax {
+	if !value.isUploading && value.size > w.inlineBytesMax {
 		value.isUploading = true
 		go w.upload(task, value, w.path, w.lease)
 	}

@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// protocol is the number that the worker shares with its consoles.
+const protocol = 2
+
 // Worker polls a console for tasks and runs each in a goroutine.
 type Worker struct {
 	Client   *Client
@@ -25,7 +28,7 @@ type Worker struct {
 	wake           chan struct{}
 	transfers      chan struct{}
 	path, lease    string
-	inlineBytesMax int // A larger value gets its own request. It is 0 if the console is too old for that.
+	inlineBytesMax int // A larger value gets its own request.
 	pollBytesMax   int // Shrinks when polls fail, until the value at fault travels alone.
 	renewals       int
 	polls          int
@@ -59,7 +62,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	for name := range w.Handlers {
 		handlers = append(handlers, name)
 	}
-	registration := map[string]any{"host": host, "pid": os.Getpid(), "slots": w.Slots, "handlers": handlers}
+	registration := map[string]any{"protocol": protocol, "host": host, "pid": os.Getpid(), "slots": w.Slots, "handlers": handlers}
 	for name, value := range w.Options {
 		registration[name] = value
 	}

@@ -14,7 +14,6 @@ const REPAIR_MEMBER =
 const RAISE_FILE_LIMIT = 'If `reason` is EMFILE, raise the open file limit (`ulimit -n`).';
 const RAISE_QUOTA = 'Delete znodes under `root`, or raise its quota.';
 const REPORT_BUG = 'Report it as a bug, with the log line.';
-const UPGRADE_MEMBER = "The members' versions are incompatible. Upgrade the older one, one release at a time.";
 
 /** What an operator should do about each warning and error. A test requires exactly one entry per event. */
 export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
@@ -118,11 +117,11 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   http_accept_failed: RAISE_FILE_LIMIT,
   http_request_failed: REPORT_BUG,
   leader_handshake_failed: COMPARE_MEMBERS,
-  leader_incompatible: UPGRADE_MEMBER,
   leader_left: 'If the member does not rejoin soon, check the leader and the network.',
   leadership_lost: 'If no leader is elected soon, check that a majority of members can reach each other.',
   log_close_failed: 'The next start repairs the log. If it repeats, check the disk.',
   log_end_removed: NO_ACTION,
+  master_incompatible: 'Stop that master, or start it with the major version of the others.',
   master_session_failed: CHECK_COORDINATOR,
   divergence_unwritten: 'Stop this member, and replace its data before you start it again.',
   replica_diverged: REPAIR_MEMBER,
@@ -136,7 +135,6 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
     'The member serves no clients. Follow the advice in the message, which `reeve coordinator status` also shows.',
   lineage_unreadable: 'No action is needed after a power failure. Otherwise check the disk.',
   lineage_unwritten: 'Check the free space and permissions of the data directory.',
-  member_incompatible: UPGRADE_MEMBER,
   member_lost: 'If the member does not return soon, check it and the network.',
   member_message_invalid: ONLY_MEMBERS,
   member_ports_open: 'Set `reeve.ensembleSecretFile` or `sslQuorum=true` on all members.',

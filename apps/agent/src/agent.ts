@@ -5,7 +5,15 @@ import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
 import { type SessionSubscriber, Sessions } from '@reeve/discovery';
-import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec, type HostPlan } from '@reeve/fleets';
+import {
+  type AgentRecord,
+  decodeRecord,
+  encodeRecord,
+  FleetPaths,
+  type FleetSpec,
+  type HostPlan,
+  tryDecodeRecord,
+} from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
 import { readAll, recordWorkerStop, TaskStoreError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
@@ -329,7 +337,7 @@ class Agent implements RunningAgent, SessionSubscriber {
       client,
       hosts.map((host) => this.#paths.path('agents', host)),
     );
-    return found.flatMap((result) => ('data' in result ? [decodeRecord('agent', result.data).address] : []));
+    return found.flatMap((result) => ('data' in result ? (tryDecodeRecord('agent', result.data)?.address ?? []) : []));
   }
 
   /** A worker that the agent had to kill could not record its own stop. If this fails, its tasks show `worker_lost`. */

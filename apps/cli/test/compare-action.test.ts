@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { showComparison } from '../src/commands/coordinator/compare-action.ts';
 import type { Context } from '../src/context.ts';
 
-test('coordinator compare refuses a leader of an earlier release without sending it an unknown word', async () => {
+test('coordinator compare refuses a leader of Apache ZooKeeper without sending it an unknown word', async () => {
   const words: string[] = [];
   const leader = createServer((socket) =>
     socket.once('data', (word) => {

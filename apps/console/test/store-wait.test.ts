@@ -32,7 +32,7 @@ test('a silent store holds up one poll for a quarter of the rest of the lease, u
   expect(await measure(waits, LARGE, take(4_000))).toBe(4_000);
 });
 
-test('the wait is bounded if the lease comes from a console of 1.2, or one whose clock is ahead', () => {
+test('the wait is bounded if the lease has no end, or comes from a console whose clock is ahead', () => {
   expect(findStoreDeadline({ leaseMs: 8_000 }) - performance.now()).toBe(1_000);
   expect(findStoreDeadline({ leaseMs: 8_000, endsAt: Date.now() + 3_600_000 }) - performance.now()).toBe(2_000);
 });

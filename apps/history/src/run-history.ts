@@ -173,7 +173,6 @@ class History {
         database: driver.kind,
         databaseId,
         blobs: backend.kind,
-        takesBlobBatches: true,
         expectedProcesses: this.#options.expectedProcesses,
       },
       readCertificate: () => this.#readCertificate(),

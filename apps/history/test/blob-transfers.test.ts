@@ -50,7 +50,7 @@ async function startHistory(times: ConstructorParameters<typeof BlobApi>[1] = {}
 }
 
 function createClient(...addresses: string[]) {
-  const servers = addresses.map((address) => ({ address, blobs: 's3', takesBlobBatches: true }));
+  const servers = addresses.map((address) => ({ address, blobs: 's3' }));
   jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
   const events = new EventEmitter();
   const client = { sessionId: 1n, create: async () => {} } as unknown as Coordination;
@@ -160,7 +160,7 @@ test.each([
   expect([put.method, put.complete, s3.objects.size]).toEqual(['PUT', false, 0]);
 });
 
-test('history accepts an upload without an MD5, as a client of version 1.2 sends it', async () => {
+test('history accepts an upload without an MD5, as a client in FIPS mode sends it', async () => {
   const { s3, address } = await startHistory();
   const [response] = await once(startUpload(address, `sha256=${UPLOAD.sha256}`).end(DATA), 'response');
   expect(s3.objects.get(`reeve/default/${await response.toArray()}`)?.equals(DATA)).toBe(true);

@@ -127,7 +127,7 @@ describe('masters and namespaces', () => {
     expect(masters.map(({ role }) => role)).toEqual(['primary', 'backup', 'backup', 'backup', 'backup']);
   });
 
-  test('no handover involves a master of an earlier release', async () => {
+  test('no handover involves a master without a rank', async () => {
     const { stage } = await platform();
     const master = await stage.master('new', { rank: 2, handOverAfterMs: 1 });
     const record = encodePrimary({ masterId: 'old', host: 'box', pid: 8, since: 1 });

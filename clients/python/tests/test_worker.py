@@ -168,20 +168,6 @@ def test_a_log_that_a_proxy_refuses_does_not_fail_its_task(console: MemoryConsol
         assert console.run("wordy")["result"] == 1
 
 
-def test_a_console_without_calls_fails_only_the_parent(console: MemoryConsole) -> None:
-    @handler
-    async def parent(_: None, context: Context) -> None:
-        await context.submit("child")
-
-    def refuse(_: str, body: Json) -> None:
-        if any("exchange" in task for task in body.get("running", ())):
-            raise Refusal(400, "invalid_argument", 'Unknown field "exchange" in "running.0".')
-
-    console.intercept = refuse
-    with working(console, parent):
-        assert "version 1.3" in console.run("parent")["error"]["message"]
-
-
 @pytest.mark.parametrize("seed", range(20))
 def test_a_live_log_gives_each_byte_one_offset(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(live_log, "UNSENT_BYTES_MAX", 300 if seed % 2 else 100_000)

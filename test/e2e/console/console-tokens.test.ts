@@ -204,7 +204,7 @@ describe('an API key', () => {
     const orders = [
       ['/tasks', { ...task, queue: 'reeve-notify' }],
       ['/tasks/change', { do: 'move', to: 'reeve-notify', filter: {} }],
-      ['/workers', { handlers: ['reeve.notify'], queues: ['reeve-notify'] }],
+      ['/workers', { protocol: 2, handlers: ['reeve.notify'], queues: ['reeve-notify'] }],
     ] as const;
     for (const [path, order] of orders) expect(await it.ask(path, order)).toMatchObject({ code: 'not_allowed' });
   });

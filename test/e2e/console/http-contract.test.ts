@@ -168,7 +168,7 @@ describe('Idempotency-Key', () => {
 
   test('registers one worker', async () => {
     const register = () =>
-      call<{ workerId: string; lease: string }>('POST /workers', { handlers: ['remote'] }, { key: 'w' });
+      call<{ workerId: string; lease: string }>('POST /workers', { protocol: 2, handlers: ['remote'] }, { key: 'w' });
     const { workerId, lease } = await register();
     expect((await register()).workerId).toBe(workerId);
     const next = await call<{ lease: string }>(`POST /workers/${workerId}/turn`, { lease, free: 1 });
@@ -177,7 +177,7 @@ describe('Idempotency-Key', () => {
 });
 
 test('a worker downloads and uploads large values at another console than it polls', async () => {
-  const registration = { handlers: ['large'], queues: ['large'] };
+  const registration = { protocol: 2, handlers: ['large'], queues: ['large'] };
   const { workerId, lease } = await call<{ workerId: string; lease: string }>('POST /workers', registration);
   const value = 'x'.repeat(300_000);
   const { taskId } = await call('POST /tasks', { handler: 'large', queue: 'large', payload: value });

@@ -165,7 +165,7 @@ describe('sensitive values', () => {
     await worker.stop();
     const { token } = await viewer.read(`/tasks/${task.taskId}/tokens`, { streams: ['notes'] });
     expect(await follow(token)).toContain(SECRET);
-    await web.ask('/workers', { handlers: ['later'], defaults: { later: { sensitive: ['card'] } } });
+    await web.ask('/workers', { protocol: 2, handlers: ['later'], defaults: { later: { sensitive: ['card'] } } });
     const body = await follow(token);
     expect(body).toContain('"code":"not_allowed"');
     expect(body).not.toContain(SECRET);
@@ -175,7 +175,7 @@ describe('sensitive values', () => {
     const byReference = await cluster.reeve.submit({ ...charge, name: 'unseen' }, toOrder('a'));
     const byName = await cluster.reeve.submit('remote', toOrder('b'));
     const register = (sensitive: string[]) =>
-      web.ask('/workers', { handlers: ['remote'], defaults: { remote: { sensitive } } });
+      web.ask('/workers', { protocol: 2, handlers: ['remote'], defaults: { remote: { sensitive } } });
     expect(await register(['users[0]'])).toMatchObject({ code: 'invalid_argument' });
     await register(['card', 'users']);
     const requests = [byReference, byName].flatMap(({ taskId }) => [

@@ -5,7 +5,7 @@ import { connect, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 
-const worker = { handlers: ['double'], leaseMs: 4_000 };
+const worker = { protocol: 2, handlers: ['double'], leaseMs: 4_000 };
 let reeve: Reeve;
 let first: TestConsole;
 let second: TestConsole;
@@ -23,6 +23,12 @@ type Registered = Pick<TurnAnswer, 'lease'> & { readonly workerId: string };
 type Held = TurnAnswer['tasks'][number];
 
 describe('an HTTP worker', () => {
+  test.each([undefined, 1, 3])('is refused with the protocol number %s', async (protocol) => {
+    const refusal = await first.ask('/workers', { protocol, handlers: ['a'] });
+    expect(refusal).toMatchObject({ status: 400 });
+    expect(JSON.stringify(refusal)).toContain('this process uses protocol 2');
+  });
+
   test('takes many tasks at once, and switches consoles while they run', async () => {
     const requests = Array.from({ length: 400 }, (_, n) => ({ handler: 'double', payload: n, queue: 'many' }));
     const { workerId, lease } = await first.ask<Registered>('/workers', { ...worker, slots: 60, queues: ['many'] });
@@ -179,7 +185,7 @@ describe('an HTTP worker', () => {
     expect(await turn(one?.workerId, one?.lease, { waitMS: 5 })).toMatchObject({
       advice: expect.stringContaining('"waitMs"'),
     });
-    expect(await first.ask('/workers', { handlers: ['a'], queues: ['a/b'] })).toMatchObject({
+    expect(await first.ask('/workers', { protocol: 2, handlers: ['a'], queues: ['a/b'] })).toMatchObject({
       code: 'invalid_argument',
       detail: expect.stringMatching(/queues/),
     });

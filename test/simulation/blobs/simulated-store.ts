@@ -141,7 +141,7 @@ async function register(client: Client): Promise<void> {
   const { folder, servers, token } = new HistoryLayout('/reeve');
   const server = { address: 'simulated', host: '', pid: 0, startedAt: 0, database: 'sqlite', blobs: 'files' } as const;
   for (const path of [folder, servers, token]) await client.create(path, Buffer.from('token'));
-  await client.create(`${servers}/1`, encodeHistoryRecord({ ...server, takesBlobBatches: true }));
+  await client.create(`${servers}/1`, encodeHistoryRecord(server));
   await client.create(new Layout().blobs, encodeHistoryRecord({ tree: '0'.repeat(12), bytes: 0 }));
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { codeOf, ignoreCodes } from '@reeve/base';
+import { codeOf, ignoreCodes, PROTOCOL } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { RunOptionsByHandler, TakenTask } from '@reeve/execution/remote';
 import { seal, unseal } from '@reeve/sdk/following';
@@ -9,6 +9,8 @@ import { ApiError } from '../api/api-error.ts';
 import type { StoredValue } from './worker-values.ts';
 
 const KEY_BYTES = 32;
+/** The holder of a lease of another protocol has to register again, which checks its protocol number. */
+const LEASE_SCOPE = `protocol ${PROTOCOL}`;
 
 /** State that the worker sends back with each poll, so that any console can serve it. */
 export interface Lease {
@@ -56,12 +58,12 @@ export async function leaseKey(client: Coordination, root: string): Promise<Buff
 }
 
 export function sealLease(key: Buffer, lease: Lease): string {
-  return seal(key, lease, '');
+  return seal(key, lease, LEASE_SCOPE);
 }
 
 /** @throws ApiError `worker_gone` if no console of this namespace issued the lease */
 export function openLease(key: Buffer, text: string): Lease {
-  const lease = unseal<Lease>(key, text, '');
+  const lease = unseal<Lease>(key, text, LEASE_SCOPE);
   if (lease === undefined) throw workerGone('the lease was not issued by a console of this namespace');
   return lease;
 }

@@ -10,7 +10,7 @@ const LEFT_SHARE = 1 / 4;
 
 /** Until when a poll that arrives now may wait for the blob store, in the time of `performance.now()`. */
 export function findStoreDeadline({ leaseMs, endsAt }: Pick<Lease, 'leaseMs' | 'endsAt'>): number {
-  // Do not trust `endsAt` fully: a console of an earlier release omits it, and another console's clock may differ.
+  // Do not trust `endsAt` fully: another console's clock may differ.
   const leftMs = endsAt === undefined ? leaseMs / 2 : Math.min(leaseMs, endsAt - Date.now());
   return performance.now() + leftMs * LEFT_SHARE;
 }

@@ -1,3 +1,4 @@
+import { describeOtherProtocol, PROTOCOL } from '@reeve/base';
 import * as z from 'zod';
 import { taskOptions } from '../api/schemas/task-request.ts';
 import { exchangeAnswer, exchangeReport } from './exchange-schemas.ts';
@@ -14,6 +15,12 @@ const taskId = z.string();
 
 export const registration = z
   .strictObject({
+    protocol: z
+      .literal(PROTOCOL, {
+        error: ({ input }) =>
+          `the worker is refused, because ${describeOtherProtocol(input)}. A worker of your own sends "protocol": ${PROTOCOL}`,
+      })
+      .describe('The protocol number that the worker follows.'),
     name: z.string().optional().meta({ description: 'Prefix of the worker id.' }),
     handlers: z
       .array(z.string().min(1))
@@ -71,10 +78,7 @@ const leaseMs = z.int().meta({
     'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
 });
 
-const inlineBytesMax = z
-  .int()
-  .optional()
-  .describe('Upload a larger result or checkpoint with its own request. Absent if the console is too old for that.');
+const inlineBytesMax = z.int().describe('Upload a larger result or checkpoint with its own request.');
 
 export const registered = z
   .object({ workerId: z.string(), lease, leaseMs, inlineBytesMax })

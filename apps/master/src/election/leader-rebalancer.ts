@@ -1,4 +1,13 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf, type Random, SingleFlight } from '@reeve/base';
+import {
+  type Backoff,
+  backoffMs,
+  codeOf,
+  type Logger,
+  messageOf,
+  type Random,
+  SingleFlight,
+  tryParseJson,
+} from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import type { LeaderElection, Participant } from '@reeve/recipes';
@@ -46,6 +55,8 @@ export class LeaderRebalancer {
     this.#failures = 0;
   });
   #failures = 0;
+  /** When the last master that it has reported joined. */
+  #reportedSince = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
@@ -97,7 +108,24 @@ export class LeaderRebalancer {
     const line = await election.candidates();
     // An abandoned candidate znode may linger, so use the last match.
     const own = line.findLastIndex(({ sessionId }) => sessionId === client.sessionId);
-    return nextElectionStep({ line: line.map(toCandidate), own, namespace, equals: equals(), now: now(), settledMs });
+    const candidates = line.map((candidate) => this.#toCandidate(candidate));
+    return nextElectionStep({ line: candidates, own, namespace, equals: equals(), now: now(), settledMs });
+  }
+
+  /** A master whose record cannot be read, such as one with another protocol number, gets no rank. */
+  #toCandidate({ data, since }: Participant): ElectionCandidate {
+    try {
+      const { masterId, rank } = decodePrimary(data);
+      return { masterId, since, ...(rank !== undefined && { rank }) };
+    } catch (error) {
+      if (since > this.#reportedSince)
+        this.#options.logger.error(
+          { event: 'master_incompatible', host: Object(tryParseJson(data)).host, reason: messageOf(error) },
+          'an incompatible master stands for election; stop it',
+        );
+      this.#reportedSince = Math.max(since, this.#reportedSince);
+      return { masterId: '', since };
+    }
   }
 
   async #handOver(election: LeaderElection): Promise<void> {
@@ -116,15 +144,5 @@ export class LeaderRebalancer {
     await client.unwatch(layout.primary, taken).catch((error: unknown) => {
       logger.debug({ code: codeOf(error) }, 'cannot remove a watch');
     });
-  }
-}
-
-function toCandidate({ data, since }: Participant): ElectionCandidate {
-  try {
-    const { masterId, rank } = decodePrimary(data);
-    return { masterId, since, ...(rank !== undefined && { rank }) };
-  } catch {
-    // Written by another release, so it gets no rank.
-    return { masterId: '', since };
   }
 }

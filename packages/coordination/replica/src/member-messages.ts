@@ -55,10 +55,10 @@ const synced = record({ request: long, zxid: long });
 const moved = record({ session: sessionId });
 /**
  * The capacities that the sender knows, without the receiver's. The leader sends them to a learner that reports its
- * resources, which answers with those that were missing. Version 1.1 rejects this message.
+ * resources, which answers with those that were missing.
  */
 const capacity = record({ members: vector(record({ member: long, capacityBytes: long })) });
-/** A learner offers to compare its tree. It does so only on a link of a revision that has this and the next four. */
+/** A learner offers to compare its tree. */
 const comparable = record({});
 /** The leader requests the digest of the tree at `zxid`. */
 const compare = record({ round: long, zxid: long });
@@ -124,7 +124,7 @@ export function readMemberMessage(reader: Reader): MemberMessage {
 
 const PER_MILLE = 1000;
 
-/** Appends a learner's resources to a `heard` message, where a leader of version 1.1 ignores them. */
+/** Appends a learner's resources to a `heard` message. */
 export function writeResources(writer: Writer, { capacityBytes, usage }: Resources): void {
   writer.long(capacityBytes);
   writer.int(Math.floor(usage * PER_MILLE));

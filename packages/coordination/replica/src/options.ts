@@ -7,6 +7,8 @@ import type { SaslOptions } from './sasl-exchange.ts';
 
 /** The options of a replica. A replica has no clock, randomness or cryptography of its own. */
 export interface ReplicaOptions extends WriteRules {
+  /** `off`: it takes no part in the comparisons of the replicas, which would dominate a simulation of days. */
+  readonly comparisons?: 'off' | undefined;
   /** The unit of session timeouts. */
   readonly tickMs: number;
   /** Requested session timeouts are clamped to this range. */

@@ -115,7 +115,14 @@ export class Replica {
     });
     const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
     const { id } = options.zab;
-    this.#comparisons = new Comparisons({ id, tree, zab, outbox, standing: options.standing ?? 'trusted' });
+    this.#comparisons = new Comparisons({
+      id,
+      tree,
+      zab,
+      outbox,
+      standing: options.standing ?? 'trusted',
+      isEnabled: options.comparisons !== 'off',
+    });
     this.#learners = new LearnerRequests({ ...shared, id, zab, pressure, comparisons: this.#comparisons });
     this.#leaderService = new LeaderService({
       ...shared,
@@ -299,7 +306,7 @@ export class Replica {
   #replicate(event: Extract<ReplicaEvent, { kind: 'zab' }>['event']): void {
     const { elapsedMs } = this.#sessions;
     if (event.kind === 'timer') this.#comparisons.advance(elapsedMs);
-    else if (event.kind === 'link_opened') this.#comparisons.linkOpened(event.peer, event.revision);
+    else if (event.kind === 'link_opened') this.#comparisons.linkOpened(event.peer);
     this.#zab.step(event, elapsedMs);
   }
 

@@ -2,7 +2,6 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import type { ReplicaOptions } from '@reeve/replica';
 import { Tree, type Znode } from '@reeve/tree';
 import { OPEN_ACL, Span } from '@reeve/wire';
-import { REVISIONS } from '@reeve/zab';
 import { judgeDigests } from '../src/comparison/verdict.ts';
 import { TestEnsemble, type TestMember } from './test-ensemble.ts';
 
@@ -143,19 +142,6 @@ describe('the comparison of replicas', () => {
     const ensemble = new TestEnsemble(3, { divergedZxid: 7 });
     ensemble.pass(5_000);
     expect(ensemble.members.map(standing)).toEqual(['diverged', 'diverged', 'diverged']);
-  });
-
-  test('sends none of its messages over a link to an older release', () => {
-    const ensemble = new TestEnsemble(3);
-    ensemble.revision = REVISIONS.original;
-    ensemble.kill(ensemble.leader);
-    ensemble.pass(2_000);
-    const [follower] = ensemble.followers as [TestMember];
-    const before = follower.replica.status().comparison.digests;
-    ensemble.leader.replica.requestComparison();
-    ensemble.pass(ROUND_MS);
-    expect(verdicts(ensemble)?.sort()).toEqual(['absent', 'absent', 'agrees']);
-    expect(follower.replica.status().comparison.digests).toBe(before);
   });
 });
 

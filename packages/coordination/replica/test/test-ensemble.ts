@@ -1,14 +1,6 @@
 import { type Entry, type Outbox, Replica, type ReplicaOptions } from '@reeve/replica';
 import { type OpName, type RequestOf, type SessionId, Writer } from '@reeve/wire';
-import {
-  type LinkId,
-  type MemberId,
-  REVISIONS,
-  writeSlice,
-  writeSnapshotEnd,
-  ZAB_DEFAULTS,
-  type ZabOptions,
-} from '@reeve/zab';
+import { type LinkId, type MemberId, writeSlice, writeSnapshotEnd, ZAB_DEFAULTS, type ZabOptions } from '@reeve/zab';
 import { type Arrival, TestClient } from './test-client.ts';
 import { testOptions } from './test-replica.ts';
 
@@ -33,8 +25,6 @@ export interface TestMember {
 /** Several replicas connected by instant, lossless links, for testing how an ensemble serves clients. */
 export class TestEnsemble {
   now = 1_000_000;
-  /** The revision of the links that open from now on. */
-  revision: number = REVISIONS.verified;
   readonly members: readonly TestMember[];
   readonly #clients = new Map<TestClient, { readonly member: TestMember; readonly arrivals: Arrival[] }>();
   readonly closed = new Set<TestClient>();
@@ -223,7 +213,7 @@ export class TestEnsemble {
     const [here, there] = [this.#numbers - 1, this.#numbers];
     member.links.set(here, { member: other, link: there });
     other.links.set(there, { member, link: here });
-    const opened = { kind: 'link_opened', revision: this.revision } as const;
+    const opened = { kind: 'link_opened' } as const;
     other.replica.step(
       { kind: 'zab', event: { ...opened, link: there, peer: member.id, origin: 'accepted' } },
       this.now,

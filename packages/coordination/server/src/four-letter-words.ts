@@ -199,7 +199,7 @@ function server(report: CoordinatorReport, clients: readonly string[]): string {
       `Mode: ${mode}`,
       `Node count: ${znodes}`,
       ...(proposalBytes === undefined ? [] : [proposalSizes(proposalBytes)]),
-      // Announces `cmpr`, which an earlier release takes for the length of a frame, and logs as an error.
+      // Announces `cmpr`, which Apache ZooKeeper takes for the length of a frame, and logs as an error.
       ...(mode === 'leader' ? [`Comparisons: ${report.comparison.rounds}`] : []),
     ]) +
     formatMembers(report) +

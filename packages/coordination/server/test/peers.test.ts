@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, test } from '@jest/globals';
 import { eventually, startFaultProxy } from '@reeve/testkit';
-import { type Membership, REVISIONS } from '@reeve/zab';
+import type { Membership } from '@reeve/zab';
 import { membershipOf, outbox, TestPeer, type TestPeerOptions } from './test-peer.ts';
 
 describe('election notifications', () => {
@@ -19,7 +19,15 @@ describe('election notifications', () => {
     });
     const vote = { leader: 1, epoch: 3, zxid: 3 * 2 ** 32 + 7 };
     expect(second.notifications).toEqual([
-      { from: 1, vote, round: 5, state: 'looking', membership: { version: 0, members: [] } },
+      {
+        from: 1,
+        vote,
+        round: 5,
+        state: 'looking',
+        membership: { version: 0, members: [] },
+        recovering: false,
+        lastZxid: 0,
+      },
     ]);
     expect(third.notifications.map(({ from }) => from).sort()).toEqual([1, 2]);
   });
@@ -88,26 +96,6 @@ describe('a link', () => {
       what: 'both ends close the link',
     });
     expect(learner.heard).toEqual(['last']);
-  });
-});
-
-describe('members of different revisions', () => {
-  const { original, verified } = REVISIONS;
-  test.each([
-    [original, verified],
-    [verified, original],
-  ])('exchange votes and messages if the leader has revision %i and the learner %i', async (leaders, learners) => {
-    const membership = await membershipOf([1, 2]);
-    const leader = await TestPeer.start(1, membership, { parts: { revision: leaders } });
-    const learner = await TestPeer.start(2, membership, { parts: { revision: learners } });
-    await learner.follow(leader);
-    leader.say('down');
-    learner.say('up');
-    leader.notify(2, 1);
-    learner.notify(1, 1);
-    await Promise.all([learner.hasHeard('down'), leader.hasHeard('up')]);
-    await eventually(() => leader.notifications.length + learner.notifications.length === 2, { what: 'votes arrive' });
-    expect([...leader.warnings, ...learner.warnings]).toEqual([]);
   });
 });
 

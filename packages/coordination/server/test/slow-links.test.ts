@@ -3,9 +3,9 @@ import { type Random, silent } from '@reeve/base';
 import { Outbox } from '@reeve/replica';
 import { eventually, seededRandom, slowSocketPair, TEST_SEED } from '@reeve/testkit';
 import type { Writer } from '@reeve/wire';
-import { REVISIONS, type ZabEvent } from '@reeve/zab';
+import type { ZabEvent } from '@reeve/zab';
 import * as fc from 'fast-check';
-import { Checksums, type Framing, NO_CHECKSUMS } from '../src/peers/checksums.ts';
+import { Checksums } from '../src/peers/checksums.ts';
 import { Links } from '../src/peers/links.ts';
 import { RateLimitedLog } from '../src/rate-limited-log.ts';
 
@@ -48,13 +48,12 @@ class Side {
   }
 }
 
-function link(random: Random, revision: number, bytesPerTurnMax: number) {
+function link(random: Random, bytesPerTurnMax: number) {
   const sockets = slowSocketPair({ random, bytesPerTurnMax });
   const [leader, learner] = [new Side(), new Side()];
-  const common = { peer: 1, revision, rest: Buffer.alloc(0) };
-  const framing = (): Framing => (revision === REVISIONS.verified ? new Checksums() : NO_CHECKSUMS);
-  leader.links.add({ ...common, socket: sockets[0], framing: framing() }, 'accepted');
-  learner.links.add({ ...common, socket: sockets[1], framing: framing() }, 'dialled');
+  const common = { peer: 1, rest: Buffer.alloc(0) };
+  leader.links.add({ ...common, socket: sockets[0], framing: new Checksums() }, 'accepted');
+  learner.links.add({ ...common, socket: sockets[1], framing: new Checksums() }, 'dialled');
   return { leader, learner, leaderSocket: sockets[0] };
 }
 
@@ -74,10 +73,10 @@ const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 const seeds = fc.noShrink(fc.nat());
 
 describe('a link over a slow socket', () => {
-  test.each(Object.entries(REVISIONS))('delivers messages and snapshots intact in revision %s', async (_, revision) => {
+  test('delivers messages and snapshots intact', async () => {
     const property = fc.property(seeds, async (seed) => {
       const random = seededRandom(seed);
-      const { leader, learner } = link(random, revision, 100_000);
+      const { leader, learner } = link(random, 100_000);
       const [down, up]: [Buffer[], Buffer[]] = [[], []];
       for (let turn = 0; turn < 40; turn += 1) {
         down.push(...leader.turn(anyMessages(random, 3), random() < 0.05 ? anyMessages(random, 40) : undefined));
@@ -102,7 +101,7 @@ describe('a link over a slow socket', () => {
     const offsets = fc.oneof(fc.nat(12), fc.nat(70_000));
     const property = fc.property(seeds, offsets, fc.nat(7), async (seed, flipped, bit) => {
       const random = seededRandom(seed);
-      const { leader, learner, leaderSocket } = link(random, REVISIONS.verified, 50_000);
+      const { leader, learner, leaderSocket } = link(random, 50_000);
       leaderSocket.tamper = (bytes, offset) => {
         const at = flipped - offset;
         if (at >= 0 && at < bytes.length) bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << bit), at);
@@ -118,7 +117,7 @@ describe('a link over a slow socket', () => {
   });
 
   test('reports progress while a large message arrives', async () => {
-    const { leader, learner } = link(seededRandom(TEST_SEED), REVISIONS.verified, 1_000);
+    const { leader, learner } = link(seededRandom(TEST_SEED), 1_000);
     leader.turn([Buffer.alloc(50_000)]);
     await eventually(() => learner.messages.length > 0, { what: 'the message arrives' });
     expect([...learner.events]).toEqual(['link_opened', 'receiving', 'message']);

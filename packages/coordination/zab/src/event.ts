@@ -4,17 +4,6 @@ import type { Notification } from './notification.ts';
 /** Identifies a stream between a learner and its leader. Assigned by the server, and never reused within a process. */
 export type LinkId = number;
 
-/**
- * The revisions of the protocol between members. Two members use the lower of theirs, so that an ensemble can be
- * upgraded one member at a time.
- */
-export const REVISIONS = {
-  /** Releases 1.0 to 1.2. */
-  original: 0,
-  /** Adds checksums on every frame, and comparisons of the replicas. */
-  verified: 1,
-} as const;
-
 /** The inputs of `Zab`. All input, including time, arrives through `step`. */
 export type ZabEvent =
   /** An election notification. These may be lost, duplicated or reordered; only the latest matters. */
@@ -28,8 +17,6 @@ export type ZabEvent =
       readonly link: LinkId;
       readonly peer: MemberId;
       readonly origin: 'dialled' | 'accepted';
-      /** The one of `REVISIONS` that both members know. Default: `original`. */
-      readonly revision?: number;
     }
   /** One complete message, `bytes[start, end)`, delivered in send order. The buffer must not be modified afterwards. */
   | {

@@ -1,12 +1,11 @@
 /** Zab, the atomic broadcast protocol, over opaque entries. A pure state machine with no znodes, sockets or disks. */
 
-export { type LinkId, REVISIONS, type ZabEvent } from './event.ts';
+export type { LinkId, ZabEvent } from './event.ts';
 export type { Entry, Origin, SnapshotSource, ZabHost } from './host.ts';
 export type { EpochStart, Lineage } from './lineage.ts';
 export type { EnsembleMember, MemberId, Membership } from './membership.ts';
 export {
   type Message,
-  PROTOCOL_VERSION,
   readMembership,
   readMessage,
   writeMembership,

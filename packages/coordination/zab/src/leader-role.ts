@@ -9,7 +9,7 @@ import { Learners } from './learners.ts';
 import { appendStart, type EpochStart } from './lineage.ts';
 import type { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
-import { type Message, PROTOCOL_VERSION } from './message.ts';
+import type { Message } from './message.ts';
 import type { Notification } from './notification.ts';
 import type { Quorum } from './quorum.ts';
 import type { EarlyLink, Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
@@ -196,7 +196,6 @@ export class LeaderRole implements Role {
         learner.rolledTo = message.epoch;
         return this.#completeRoll();
       case 'epoch':
-      case 'refused':
       case 'truncate':
       case 'snapshot':
       case 'slice':
@@ -244,21 +243,12 @@ export class LeaderRole implements Role {
 
   #joined(learner: LearnerLink, join: MessageOfKind<'join'>): void {
     if (learner.phase.kind !== 'joining') return this.#disconnect(learner, 'it sent a second join request');
-    if (join.protocolVersion !== PROTOCOL_VERSION) return this.#refuse(learner, join.protocolVersion);
     learner.phase = { kind: 'joining', join };
     this.#leaveStandalone();
     // The learner may have promised this epoch to another leader, or its promise was lost, so it cannot be counted.
     if (this.#phase === 'asking' && join.acceptedEpoch >= this.#epoch) this.#phase = 'discovering';
     if (this.#phase === 'discovering') this.#discover();
     else this.#ask(learner);
-  }
-
-  #refuse(learner: LearnerLink, theirs: number): void {
-    const facts = { ours: PROTOCOL_VERSION, theirs };
-    const message = `member ${learner.peer} was refused because of an incompatible protocol version; upgrade the older member`;
-    this.#member.warn({ event: 'member_incompatible', ...facts }, message);
-    this.#member.send(learner.link, { kind: 'refused', protocolVersion: PROTOCOL_VERSION });
-    this.#disconnect(learner, 'incompatible protocol version');
   }
 
   #discover(): void {
@@ -293,7 +283,7 @@ export class LeaderRole implements Role {
     learner.phase = { kind: 'asked', epoch };
     const { host, starts } = this.#member;
     const history = { cluster: host.clusterId(), lastZxid: this.#member.history.last, starts };
-    this.#member.send(learner.link, { kind: 'epoch', protocolVersion: PROTOCOL_VERSION, epoch, history });
+    this.#member.send(learner.link, { kind: 'epoch', epoch, history });
   }
 
   /** A learner that has promised a later epoch can only follow in a still later one. */

@@ -4,7 +4,7 @@ import type { LinkId } from './event.ts';
 import { type EpochStart, type LeaderHistory, lacksWrites, readStarts } from './lineage.ts';
 import type { Member } from './member.ts';
 import type { MemberId } from './membership.ts';
-import { type Message, PROTOCOL_VERSION } from './message.ts';
+import type { Message } from './message.ts';
 import type { Notification } from './notification.ts';
 import { leaderLacksWrites, type Obstacle, otherCluster } from './obstacle.ts';
 import type { Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
@@ -118,7 +118,6 @@ export class LearnerRole implements Role {
     this.#heardMs = member.awakeMs;
     member.send(link, {
       kind: 'join',
-      protocolVersion: PROTOCOL_VERSION,
       role: member.roleOf(member.id),
       acceptedEpoch: member.epochs.acceptedEpoch,
       membershipVersion: member.membership.version,
@@ -180,8 +179,6 @@ export class LearnerRole implements Role {
         return this.#carried(reader);
       case 'epoch':
         return this.#promise(message);
-      case 'refused':
-        return this.#refused(message.protocolVersion);
       case 'truncate':
         return this.#truncate(message.zxid);
       case 'snapshot':
@@ -259,13 +256,6 @@ export class LearnerRole implements Role {
     const { last: lastZxid, applied: appliedZxid } = history;
     const { currentEpoch } = epochs;
     this.#send({ kind: 'promise', epoch, counted, currentEpoch, lastZxid, appliedZxid, recovering });
-  }
-
-  #refused(theirs: number): void {
-    const facts = { ours: PROTOCOL_VERSION, theirs };
-    const message = `leader ${this.#leader} has an incompatible protocol version; upgrade the older member`;
-    this.#member.warn({ event: 'leader_incompatible', ...facts }, message);
-    this.#leave('incompatible protocol version');
   }
 
   #truncate(zxid: number): void {

@@ -17,7 +17,7 @@ export interface EpochStart {
 export interface Lineage {
   /** Everything up to this zxid is committed, and on this member's disk. */
   readonly committed: number;
-  /** The latest epochs, oldest first. Epochs under a leader of release 1.1 are missing. */
+  /** The latest epochs, oldest first. Stored data may lack those before the first that it lists. */
   readonly starts: readonly EpochStart[];
 }
 

@@ -3,18 +3,11 @@ import type { Origin } from './host.ts';
 import { type LeaderHistory, readStarts, writeStarts } from './lineage.ts';
 import type { EnsembleMember, Membership } from './membership.ts';
 
-/**
- * The peer protocol version. A member with another version is refused and told this one. Readers ignore trailing bytes,
- * so an optional last field needs no new version.
- */
-export const PROTOCOL_VERSION = 1;
-
 /** The messages on a link. Learners send the first six, both sides send `carried`, and the leader sends the rest. */
 export type Message =
   /** Asks to follow. */
   | {
       readonly kind: 'join';
-      readonly protocolVersion: number;
       readonly role: 'participant' | 'observer';
       readonly acceptedEpoch: number;
       readonly membershipVersion: number;
@@ -42,14 +35,12 @@ export type Message =
   | { readonly kind: 'rolled'; readonly epoch: number }
   /** The header of a host message. The rest is in the reader. */
   | { readonly kind: 'carried' }
-  /** Asks for a promise. A leader of release 1.1 sends no `history`. */
+  /** Asks for a promise. */
   | {
       readonly kind: 'epoch';
-      readonly protocolVersion: number;
       readonly epoch: number;
       readonly history: LeaderHistory | undefined;
     }
-  | { readonly kind: 'refused'; readonly protocolVersion: number }
   /** Everything after `zxid` was never committed. */
   | { readonly kind: 'truncate'; readonly zxid: number }
   /** Snapshot slices follow, then `snapshot_end`. */
@@ -85,15 +76,13 @@ const ROLES = ['participant', 'observer'] as const;
 const codecs: { readonly [K in Message['kind']]: MessageCodec<MessageOfKind<K>> } = {
   join: {
     type: 1,
-    write(writer, { protocolVersion, role, acceptedEpoch, membershipVersion }) {
-      writer.int(protocolVersion);
+    write(writer, { role, acceptedEpoch, membershipVersion }) {
       writer.int(ROLES.indexOf(role));
       writer.int(acceptedEpoch);
       writer.long(membershipVersion);
     },
     read: (reader) => ({
       kind: 'join',
-      protocolVersion: reader.int(),
       role: readRole(reader),
       acceptedEpoch: reader.int(),
       membershipVersion: reader.long(),
@@ -146,8 +135,7 @@ const codecs: { readonly [K in Message['kind']]: MessageCodec<MessageOfKind<K>> 
   },
   epoch: {
     type: 16,
-    write(writer, { protocolVersion, epoch, history }) {
-      writer.int(protocolVersion);
+    write(writer, { epoch, history }) {
       writer.int(epoch);
       if (history === undefined) return;
       writer.string(history.cluster);
@@ -156,18 +144,12 @@ const codecs: { readonly [K in Message['kind']]: MessageCodec<MessageOfKind<K>> 
     },
     read: (reader) => ({
       kind: 'epoch',
-      protocolVersion: reader.int(),
       epoch: reader.int(),
       history:
         reader.remaining > 0
           ? { cluster: reader.string(), lastZxid: reader.long(), starts: readStarts(reader) }
           : undefined,
     }),
-  },
-  refused: {
-    type: 17,
-    write: (writer, { protocolVersion }) => writer.int(protocolVersion),
-    read: (reader) => ({ kind: 'refused', protocolVersion: reader.int() }),
   },
   truncate: {
     type: 18,

@@ -17,10 +17,10 @@ export interface Notification {
   readonly state: 'looking' | 'following' | 'leading' | 'observing';
   /** The sender's membership, so that members that missed a reconfiguration learn of it. */
   readonly membership: Membership;
-  /** The cluster whose data the sender has or votes for. Absent without data, and from members of release 1.1. */
+  /** The cluster whose data the sender has or votes for. Absent without data. */
   readonly cluster?: string | undefined;
-  /** Whether the sender may have forgotten its promises. Absent from members of release 1.1. */
+  /** Whether the sender may have forgotten its promises. */
   readonly recovering?: boolean | undefined;
-  /** The last zxid in the sender's log. Absent from members of release 1.1. */
+  /** The last zxid in the sender's log. */
   readonly lastZxid?: number | undefined;
 }

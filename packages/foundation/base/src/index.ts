@@ -15,6 +15,7 @@ export * from './json-text.ts';
 export * from './merge-metrics.ts';
 export * from './nearest.ts';
 export * from './ports.ts';
+export * from './protocol.ts';
 export * from './retry-after-header.ts';
 export * from './secrets.ts';
 export * from './single-flight.ts';

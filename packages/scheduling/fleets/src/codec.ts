@@ -1,4 +1,4 @@
-import { CodedError } from '@reeve/base';
+import { CodedError, describeOtherProtocol, PROTOCOL } from '@reeve/base';
 import * as z from 'zod';
 import type { AgentRecord, FleetRecord, FleetState, HostPlan, HostRecord } from './fleet.ts';
 
@@ -167,8 +167,8 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
   }),
 };
 
-export function encodeRecord<Name extends keyof Records>(_name: Name, record: Records[Name]): Buffer {
-  return Buffer.from(JSON.stringify({ v: VERSION, ...record }));
+export function encodeRecord<Name extends keyof Records>(name: Name, record: Records[Name]): Buffer {
+  return Buffer.from(JSON.stringify({ v: name === 'agent' ? PROTOCOL : VERSION, ...record }));
 }
 
 /** Ignores the order of keys, which decoding changes. */
@@ -186,12 +186,25 @@ export function decodeRecord<Name extends keyof Records>(name: Name, data: Uint8
   if (data === null) throw new FleetRecordError(name, 'the znode has no data');
   try {
     const raw = JSON.parse(Buffer.from(data).toString('utf8')) as { readonly v?: unknown };
-    if (raw.v !== VERSION)
+    if (name === 'agent' && raw.v !== PROTOCOL) throw new FleetRecordError(name, describeOtherProtocol(raw.v));
+    if (name !== 'agent' && raw.v !== VERSION)
       throw new FleetRecordError(name, `unsupported version ${JSON.stringify(raw.v)}, expected ${VERSION}`);
     return types[name].parse(raw);
   } catch (error) {
     if (error instanceof FleetRecordError) throw error;
     const [issue] = error instanceof z.ZodError ? error.issues : [];
     throw new FleetRecordError(name, issue === undefined ? String(error) : `${issue.path.join('.')}: ${issue.message}`);
+  }
+}
+
+/** Returns undefined for a record that cannot be read. */
+export function tryDecodeRecord<Name extends keyof Records>(
+  name: Name,
+  data: Uint8Array | null,
+): Records[Name] | undefined {
+  try {
+    return decodeRecord(name, data);
+  } catch {
+    return undefined;
   }
 }

@@ -78,15 +78,6 @@ test("BlobEndpoint starts elsewhere after a caller's timeout that was too short 
   expect(send.mock.calls.map(([address]) => address)).toEqual(['frozen', 'healthy']);
 });
 
-test('BlobEndpoint sends no batch while a process of an earlier release is registered', async () => {
-  const servers = [{ takesBlobBatches: true }, {}].map((own, at) => ({ address: `${at}`, blobs: 'files', ...own }));
-  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue({ servers } as never);
-  const send = jest.spyOn(BlobTransport.prototype, 'send');
-  const endpoint = new BlobEndpoint({ run: (work) => work({} as never), layout: new Layout() });
-  const { status } = await endpoint.send({ do: 'putAll', data: Buffer.alloc(1) }, undefined);
-  expect([status, send.mock.calls]).toEqual([BLOB_STATUS.unsupported, []]);
-});
-
 test.each([
   ['has recovered', 10, ['ok', 'ok', 'ok'], 3],
   ['is silent', 15_000, ['waiting', 'blob_store_unavailable', 'blob_store_unavailable'], 1],

@@ -41,7 +41,7 @@ test.each([
 });
 
 test.each<[string, (ids: readonly string[]) => BlobResponse, unknown[]]>([
-  ['takes no batches', () => ({ status: BLOB_STATUS.unsupported, body: Buffer.alloc(0) }), [2, 'alone', 'alone']],
+  ['refuses the batch', () => ({ status: BLOB_STATUS.missing, body: Buffer.alloc(0) }), [2, 'alone', 'alone']],
   ['declines one', (ids) => toReply(ids.with(0, '')), [2, 'alone']],
 ])('UploadBatcher uploads values alone if history %s', async (_, answer, sizes) => {
   const { batcher, listSizes } = createBatcher(async (ids) => answer(ids));

@@ -10,6 +10,7 @@ import {
   decodeStatus,
   decodeWorker,
   encodeAssignment,
+  encodeHistoryRecord,
   encodePrimary,
   encodeRetry,
   encodeSpec,
@@ -103,7 +104,7 @@ describe('record codec', () => {
   });
 
   test('drops fields that a later release added', () => {
-    const raw = { v: 1, masterId: 'm', host: 'h', pid: 1, since: 2, colour: 'green' };
+    const raw = { v: 2, masterId: 'm', host: 'h', pid: 1, since: 2, colour: 'green' };
     expect(decodePrimary(bytes(raw))).toEqual({ masterId: 'm', host: 'h', pid: 1, since: 2 });
   });
 });
@@ -146,7 +147,6 @@ test('changedSpec() keeps version 2, which only specs may have', () => {
   const moved = changedSpec(bytes({ ...raw(), v: 2 }), { queue: 'other' });
   expect(JSON.parse(moved.toString())).toMatchObject({ v: 2, queue: 'other' });
   expect(decodeSpec(moved).queue).toBe('other');
-  expect(() => decodePrimary(bytes({ v: 2 }))).toThrow('it has version 2, and this release supports 1');
 });
 
 describe('optional fields of a spec', () => {
@@ -191,4 +191,18 @@ test('decodeHistoryRecord() reads both kinds of erasure', () => {
 test('decodeProgress() keeps the report of each task', () => {
   const tasks = { [idOf(1)]: { fraction: 0.5, note: 'half', at: 7 } };
   expect(decodeProgress(bytes({ v: 1, tasks }))).toEqual({ tasks });
+});
+
+test.each([1, 3])('the record of a process with protocol %i is refused', (v) => {
+  const withProtocol = (data: Buffer) => bytes({ ...JSON.parse(String(data)), v });
+  const refusal = expect.objectContaining({ code: 'protocol_mismatch' });
+  expect(() => decodeWorker(withProtocol(encodeWorker(workerOf({}))))).toThrow(refusal);
+  expect(() => decodePrimary(withProtocol(encodePrimary({ masterId: 'm', host: 'h', pid: 1, since: 2 })))).toThrow(
+    refusal,
+  );
+  const server = encodeHistoryRecord({ address: 'a', host: 'h', pid: 1, startedAt: 0, database: 'sqlite' });
+  expect([server, withProtocol(server)].map((data) => decodeHistoryRecord('server', data)?.pid)).toEqual([
+    1,
+    undefined,
+  ]);
 });

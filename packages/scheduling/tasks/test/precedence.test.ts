@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 
 const SETTLED_MS = 30_000;
 
-/** `a:1` is master a with rank 1. `old` is a master of an earlier release. */
+/** `a:1` is master a with rank 1. `old` is a master without a rank. */
 function lineOf(text: string): readonly ElectionCandidate[] {
   return text.split(' ').map((word) => {
     const [masterId = '', rank] = word.split(':');
@@ -27,7 +27,7 @@ describe('nextElectionStep()', () => {
     ['b:2 c:3 a:1', 1, 'step back', 'it is in the way'],
     ['c:3 b:2 a:1', 0, 'stay', 'the first of all is not the next yet'],
     ['c:3 a:1 d:1', 0, 'step back', 'of two equals the one that came first leads'],
-    ['b:2 old', 0, 'stay', 'masters of earlier releases would never let it pass again'],
+    ['b:2 old', 0, 'stay', 'masters without a rank would never let it pass again'],
     ['b:2 old a:1', 0, 'stay', 'one of them would lead in between'],
     ['old a:1', 1, 'stay', 'it stands by, as ever'],
     ['b:2 a:1 old', 0, 'step back', 'those behind do not matter'],

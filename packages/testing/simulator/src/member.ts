@@ -19,8 +19,6 @@ export interface MemberWorld {
   readonly network: Network;
   readonly sabotage: Sabotage;
   readonly setup: Pick<Setup, 'learnerBacklogBytesMax'>;
-  /** The revision of all links between members. */
-  readonly revision: number;
   member(id: MemberId): Member | undefined;
   replicaOptions(member: Member): ReplicaOptions;
   /** Called when a leader announces its epoch to a member. */
@@ -205,7 +203,6 @@ export class Member implements DiskListener, LinkOwner {
       link: link.id,
       peer: link.peer,
       origin: 'accepted',
-      revision: this.#world.revision,
     });
   }
 
@@ -453,7 +450,7 @@ export class Member implements DiskListener, LinkOwner {
     far.attach(streams.far);
     this.#links.set(near.id, near);
     other.accept(far);
-    this.#zab({ kind: 'link_opened', link: near.id, peer: leader, origin: 'dialled', revision: this.#world.revision });
+    this.#zab({ kind: 'link_opened', link: near.id, peer: leader, origin: 'dialled' });
   }
 
   #wakeLater(): void {

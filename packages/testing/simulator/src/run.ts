@@ -1,4 +1,3 @@
-import { REVISIONS } from '@reeve/zab';
 import { dumpState, firstDifference, listEphemerals } from './checkers/equal-members.ts';
 import { checkHistory } from './checkers/history.ts';
 import type { Client } from './client.ts';
@@ -27,7 +26,7 @@ const EQUAL_MS_MAX = 20_000;
 
 /** Runs a plan, ends all faults, checks the guarantees, and runs the recovery checks. */
 export function run(plan: Plan, options: WorldOptions = {}): RunResult {
-  const world = new World(plan.setup, { revision: REVISIONS.verified, ...options });
+  const world = new World(plan.setup, { comparesReplicas: true, ...options });
   play(world, plan, options);
   if (world.violations.length === 0) settle(world);
   runRecoveryChecks(world);

@@ -1,6 +1,6 @@
 import { type ReplicaOptions, replicaDefaults } from '@reeve/replica';
 import { sessionIdOf } from '@reeve/wire';
-import { type EnsembleMember, type MemberId, type Membership, REVISIONS, ZAB_DEFAULTS } from '@reeve/zab';
+import { type EnsembleMember, type MemberId, type Membership, ZAB_DEFAULTS } from '@reeve/zab';
 import { CommitOrder, type CommittedTxn } from './checkers/commit-order.ts';
 import { Leaders } from './checkers/leaders.ts';
 import { CLIENT_TIMEOUT_MS, Client, type ClientWorld } from './client.ts';
@@ -37,8 +37,8 @@ export const TIMING = {
 
 export interface WorldOptions {
   readonly sabotage?: Sabotage;
-  /** The revision of the links between members. Default: the original one, without comparisons of the replicas. */
-  readonly revision?: number;
+  /** Whether the members compare their replicas. Default: false. */
+  readonly comparesReplicas?: boolean;
   /** The delays of the network, the disks and the members' turns. Default: `random`. */
   readonly delays?: 'random' | 'constant';
   /** Receives the lines of the trace. */
@@ -53,7 +53,7 @@ export class World implements MemberWorld, ClientWorld {
   readonly timeline = new Timeline();
   readonly network: Network;
   readonly sabotage: Sabotage;
-  readonly revision: number;
+  readonly #comparesReplicas: boolean;
   readonly members = new Map<MemberId, Member>();
   readonly clients = new Map<string, Client>();
   readonly violations: Violation[] = [];
@@ -70,11 +70,11 @@ export class World implements MemberWorld, ClientWorld {
 
   constructor(
     setup: Setup,
-    { sabotage = noSabotage, revision = REVISIONS.original, delays, trace, onCommit }: WorldOptions = {},
+    { sabotage = noSabotage, comparesReplicas = false, delays, trace, onCommit }: WorldOptions = {},
   ) {
     this.setup = setup;
     this.sabotage = sabotage;
-    this.revision = revision;
+    this.#comparesReplicas = comparesReplicas;
     this.#trace = trace;
     this.#Random = delays === 'constant' ? MeanRandom : SeededRandom;
     this.network = new Network(this.timeline, new this.#Random(setup.seed, 'network'));
@@ -206,6 +206,7 @@ export class World implements MemberWorld, ClientWorld {
     const { id, disk } = member;
     const { recentEntriesMax, learnerBacklogBytesMax, counterRollAt } = this.setup;
     return {
+      comparisons: this.#comparesReplicas ? undefined : 'off',
       ...replicaDefaults,
       ...TIMING,
       sessionTimeoutMinMs: CLIENT_TIMEOUT_MS / 4,

@@ -30,7 +30,7 @@ const VERDICTS: Readonly<Record<ComparedMember['verdict'], string>> = {
   agrees: 'agrees with the other members that were compared',
   differs: 'differs from the majority, and has stopped serving',
   disputed: 'has its own data, which differs from that of another member; there is no majority',
-  absent: 'not compared: it has stopped, is down or behind, or runs an older version',
+  absent: 'not compared: it has stopped, or is down or behind',
 };
 
 /** `reeve coordinator compare`. */
@@ -107,8 +107,8 @@ function noLeader(): CliError {
 }
 
 function unsupported(leader: string): CliError {
-  const message = `The leader ${leader} cannot compare replicas: it runs Reeve 1.2 or earlier, or Apache ZooKeeper`;
-  return refusal(message, 'Upgrade all members to Reeve 1.3.');
+  const message = `The leader ${leader} cannot compare replicas: it runs Apache ZooKeeper`;
+  return refusal(message);
 }
 
 function refusal(message: string, advice?: string): CliError {

@@ -191,7 +191,7 @@ class Attempts:
         poll.unstarted += not attempt.is_started
         if attempt.end is None:
             members += self._report_calls(poll, attempt)
-        elif is_waiting and poll.inline_bytes_max < math.inf:
+        elif is_waiting:
             members.append(b'"uploading":true')
             poll.held_bytes += attempt.end.size + (attempt.saving.size if attempt.saving else 0)
             poll.free += poll.held_bytes <= HELD_BYTES_MAX

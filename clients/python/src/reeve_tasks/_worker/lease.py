@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 
 from .link import Json
 
@@ -19,8 +18,8 @@ class Lease:
         """Takes over the lease of a response. It counts from when the request was sent."""
         self.text: str = answer["lease"]
         self.until: float = sent + answer["leaseMs"] / 1000
-        self.inline_bytes_max: float = answer.get("inlineBytesMax", math.inf)
-        """A larger value gets its own request, unless the console is too old for that."""
+        self.inline_bytes_max: float = answer["inlineBytesMax"]
+        """A larger value gets its own request."""
         self.output_id: str | None = answer.get("outputId")
         """Names the console that keeps the output of running tasks, if the latest one does."""
         self.console_id: str | None = answer.get("consoleId")

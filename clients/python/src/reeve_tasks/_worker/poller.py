@@ -17,13 +17,15 @@ from .attempts import Attempts, Poll
 from .consoles import Consoles, RequestError
 from .lease import Lease
 from .link import Executor, Json
-from .outcome import to_failure, to_stopped
+from .outcome import to_stopped
 from .part import Part, to_members
 from .shutdown import Shutdown
 from .task_log import log
 from .threads import Threads
 from .transfers import Transfers, has_downloads
 
+PROTOCOL = 2
+"""The number that the worker shares with its consoles."""
 REGISTER_SECONDS, LEAVE_SECONDS = 10.0, 3.0
 POLLS_MAX = 4
 """In flight, including those that a newer one has superseded."""
@@ -64,7 +66,7 @@ class Poller:
             log.warning("worker %s has lost its lease; its tasks are stopped, and will be reassigned", lease.worker_id)
 
     def _register(self) -> Lease | None:
-        body, pause, untrusted = dumps(self._registration), 0.1, 0
+        body, pause, untrusted = dumps({"protocol": PROTOCOL, **self._registration}), 0.1, 0
         while not self._shutdown.draining.is_set():
             sent = time.monotonic()
             try:
@@ -121,14 +123,12 @@ class Poller:
         return False
 
     def _format(self, poll: Poll) -> bytes:
-        fields: Json = {"lease": self._lease.text}
+        fields: Json = {"lease": self._lease.text, "downloads": True}
         if self._shutdown.draining.is_set():
             poll.wait_ms = min(1000, poll.wait_ms)
             fields.update(phase="draining", free=0)
         else:
             fields["free"] = self._executor.offer(poll.free, poll.unstarted)
-        if self._lease.inline_bytes_max < math.inf:
-            fields["downloads"] = True
         members = to_members({**fields, "waitMs": poll.wait_ms})
         return b'{%b,"running":[%b],"finished":[%b]}' % (members, b",".join(poll.running), b",".join(poll.finished))
 
@@ -164,11 +164,6 @@ class Poller:
         return call.done()
 
     def _on_failure(self, poll: Poll, error: RequestError, failures: int) -> None:
-        if poll.calls and error.is_refusal and 'Unknown field "exchange"' in error.error.message:
-            message = "Child tasks require consoles of version 1.3 or later. Upgrade all consoles."
-            for attempt in poll.calls:
-                attempt.abandon(to_failure("handler_failed", message, is_final=False))
-            return
         if error.code is not None and error.is_permanent and not ((poll.carried or poll.output) and error.is_refusal):
             raise error.error from None
         if error.code == "other_console" or error.is_console_down:
@@ -273,8 +268,6 @@ def _has_nothing_to_report(attempt: Attempt) -> bool:
 
 def _explain_refusal(error: RequestError) -> ReeveError:
     cause = error.error
-    if cause.code == "invalid_argument" and '"durable"' in cause.message:
-        cause.advice = "Durable handlers require consoles of version 1.3 or later. Upgrade all consoles."
     return ReeveError(
         cause.code, f"Cannot register the worker: {cause.message}", advice=cause.advice, reason=cause.reason
     )

@@ -1,5 +1,5 @@
 import type { Tree } from '@reeve/tree';
-import { disputed, diverged, type MemberId, REVISIONS, type Zab } from '@reeve/zab';
+import { disputed, diverged, type MemberId, type Zab } from '@reeve/zab';
 import { type MemberMessage, sendMemberMessage } from '../member-messages.ts';
 import type { Outbox, Standing } from '../outbox.ts';
 import { OwnDigest } from './own-digest.ts';
@@ -36,6 +36,7 @@ export interface ComparisonsOptions {
   readonly zab: Zab;
   readonly outbox: Outbox;
   readonly standing: Standing;
+  readonly isEnabled: boolean;
 }
 
 type MessageOfKind<K extends MemberMessage['kind']> = Extract<MemberMessage, { kind: K }>;
@@ -47,8 +48,6 @@ type MessageOfKind<K extends MemberMessage['kind']> = Extract<MemberMessage, { k
 export class Comparisons {
   readonly #options: ComparisonsOptions;
   readonly #own: OwnDigest;
-  /** The members whose latest link supports comparisons. */
-  readonly #capable = new Set<MemberId>();
   /** The learners that have offered to take part since they last connected to this leader. */
   readonly #learners = new Set<MemberId>();
   #round: Round | undefined;
@@ -83,9 +82,7 @@ export class Comparisons {
     return { rounds: this.#rounds, result: this.#result, isDisputed, digests: this.#digests };
   }
 
-  linkOpened(peer: MemberId, revision: number = REVISIONS.original): void {
-    if (revision >= REVISIONS.verified) this.#capable.add(peer);
-    else this.#capable.delete(peer);
+  linkOpened(peer: MemberId): void {
     this.#learners.delete(peer);
     this.#round?.awaited.delete(peer);
     this.#round?.digests.delete(peer);
@@ -96,7 +93,7 @@ export class Comparisons {
   }
 
   follows(leader: MemberId): void {
-    if (this.#capable.has(leader)) this.#send(leader, { kind: 'comparable' });
+    if (this.#options.isEnabled) this.#send(leader, { kind: 'comparable' });
   }
 
   looks(): void {

@@ -20,7 +20,7 @@ export interface MemberVerdict {
   readonly isConfirmed: boolean;
   /**
    * `differs`: a majority of the voting members has another digest. `disputed`: the digests differ, and none has such a
-   * majority. `absent`: the member gave none, because it is down, catching up or of an older release.
+   * majority. `absent`: the member gave none, because it is down or catching up.
    */
   readonly verdict: 'agrees' | 'differs' | 'disputed' | 'absent';
 }

@@ -20,23 +20,8 @@ export class ChecksumError extends CodedError<{ readonly code: 'checksum_mismatc
   }
 }
 
-/** The framing of one connection. */
-export interface Framing {
-  /** Returns the bytes to write for `messages`. Call it in the order of the writes. */
-  wrap(messages: Buffer): Buffer;
-  /**
-   * Processes received bytes, and passes on the parts of the message stream that are known to be intact.
-   *
-   * @throws ChecksumError
-   */
-  unwrap(chunk: Buffer, sink: (messages: Buffer) => void): void;
-}
-
-/** Releases before 1.3 exchange bare messages. */
-export const NO_CHECKSUMS: Framing = { wrap: (messages) => messages, unwrap: (chunk, sink) => sink(chunk) };
-
 /** Frames with checksums, in both directions of one connection. */
-export class Checksums implements Framing {
+export class Checksums {
   #sentCrc = 0;
   #receivedCrc = 0;
   readonly #head = Buffer.alloc(HEAD_BYTES);
@@ -45,6 +30,7 @@ export class Checksums implements Framing {
   #parts: Buffer[] = [];
   #missingBytes = 0;
 
+  /** Returns the bytes to write for `messages`. Call it in the order of the writes. */
   wrap(messages: Buffer): Buffer {
     const frames = Buffer.allocUnsafe(messages.length + Math.ceil(messages.length / BODY_BYTES_MAX) * HEAD_BYTES);
     for (let from = 0, at = 0; from < messages.length; from += BODY_BYTES_MAX) {
@@ -59,6 +45,7 @@ export class Checksums implements Framing {
     return frames;
   }
 
+  /** Processes received bytes, and passes on the parts that are known to be intact. @throws ChecksumError */
   unwrap(chunk: Buffer, sink: (messages: Buffer) => void): void {
     for (let at = 0; at < chunk.length;) {
       at = this.#headBytes < HEAD_BYTES ? this.#readHead(chunk, at) : this.#readBody(chunk, at, sink);

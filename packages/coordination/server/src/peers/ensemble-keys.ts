@@ -60,7 +60,7 @@ export function ensembleRules(values: EnsembleValues): Omit<EnsembleConfig, 'id'
   const tickMs = values.tickTime ?? DEFAULTS.tickMs;
   const connectTimeoutMs = values.cnxTimeout ?? 0;
   const syncTimeoutMs = (values.syncLimit ?? DEFAULTS.syncTicks) * tickMs;
-  // At least one tick, because a leader of release 1.1 pings only twice per tick.
+  // At least one tick, so that a longer `tickTime` also tolerates longer pauses.
   const leaderTimeoutMs = Math.min(syncTimeoutMs, Math.max(ZAB_DEFAULTS.leaderTimeoutMs, tickMs));
   return {
     listenOn: values.quorumListenOnAllIPs === 'yes' ? 'every_address' : 'own_address',

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Writer } from '@reeve/wire';
 import type { OutgoingSnapshot, SnapshotSource } from '@reeve/zab';
-import type { Framing } from './checksums.ts';
+import type { Checksums } from './checksums.ts';
 
 /** Maximum time spent serializing a snapshot per event loop iteration. */
 const TIME_SLICE_MS = 5;
@@ -27,14 +27,14 @@ interface SnapshotTransfer {
  */
 export class LinkOutput {
   readonly #socket: Socket;
-  readonly #framing: Framing;
+  readonly #framing: Checksums;
   readonly #frames: SnapshotFrames;
   readonly #queue: (Buffer | SnapshotTransfer)[] = [];
   #queuedBytes = 0;
   #resumeTimer: NodeJS.Immediate | undefined;
   readonly #pump = () => this.#send();
 
-  constructor(socket: Socket, framing: Framing, frames: SnapshotFrames) {
+  constructor(socket: Socket, framing: Checksums, frames: SnapshotFrames) {
     this.#socket = socket;
     this.#framing = framing;
     this.#frames = frames;

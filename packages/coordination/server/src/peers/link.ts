@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
-import { type LinkId, type MemberId, type OutgoingSnapshot, REVISIONS } from '@reeve/zab';
+import type { LinkId, MemberId, OutgoingSnapshot } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { LinkOutput, type SnapshotFrames } from './link-output.ts';
 import { type LinkFacts, LinkTraffic } from './link-traffic.ts';
@@ -32,7 +32,6 @@ export class Link {
   readonly id: LinkId;
   readonly peer: MemberId;
   readonly origin: 'dialled' | 'accepted';
-  readonly revision: number;
   readonly #socket: Socket;
   readonly #host: LinkHost;
   readonly #output: LinkOutput;
@@ -48,14 +47,13 @@ export class Link {
   #largestWriteBytes = 0;
 
   constructor(
-    { peer, socket, revision, framing }: AuthenticatedPeer,
+    { peer, socket, framing }: AuthenticatedPeer,
     { id, origin }: { readonly id: LinkId; readonly origin: Link['origin'] },
     host: LinkHost,
   ) {
     this.id = id;
     this.peer = peer;
     this.origin = origin;
-    this.revision = revision;
     this.#socket = socket;
     this.#host = host;
     this.#output = new LinkOutput(socket, framing, host.frames);
@@ -139,7 +137,6 @@ export class Link {
       this.#host.invalid(this.peer, error);
       return this.destroy();
     }
-    // Without checksums, a corrupt length would make every later ping look like a part of one long message.
-    if (received === this.#traffic.received && this.revision >= REVISIONS.verified) this.#host.receiving(this);
+    if (received === this.#traffic.received) this.#host.receiving(this);
   }
 }

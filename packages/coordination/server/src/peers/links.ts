@@ -48,7 +48,7 @@ export class Links implements LinkHost {
     this.#lastId += 1;
     const link = new Link(known, { id: this.#lastId, origin }, this);
     this.#links.set(link.id, link);
-    this.#emit({ kind: 'link_opened', link: link.id, peer: link.peer, origin, revision: link.revision });
+    this.#emit({ kind: 'link_opened', link: link.id, peer: link.peer, origin });
     link.start(known.rest);
   }
 

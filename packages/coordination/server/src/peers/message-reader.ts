@@ -1,16 +1,16 @@
 import { type FrameSink, FrameSplitter, WireError } from '@reeve/wire';
-import { ChecksumError, type Framing } from './checksums.ts';
+import { ChecksumError, type Checksums } from './checksums.ts';
 
 /** Why the bytes of a connection cannot be read. */
 export type InvalidInput = WireError | ChecksumError;
 
 /** Turns the bytes of a connection between members into verified, complete messages. */
 export class MessageReader {
-  readonly #framing: Framing;
+  readonly #framing: Checksums;
   readonly #splitter: FrameSplitter;
   readonly #split: (messages: Buffer) => void;
 
-  constructor(framing: Framing, messageBytesMax: number, sink: FrameSink) {
+  constructor(framing: Checksums, messageBytesMax: number, sink: FrameSink) {
     this.#framing = framing;
     this.#splitter = new FrameSplitter(messageBytesMax);
     this.#split = (messages) => this.#splitter.push(messages, sink);

@@ -8,7 +8,7 @@ const STATES = ['looking', 'following', 'leading', 'observing'] as const;
 
 /** Encodes an election notification. The sender is known from the handshake, so it is omitted. */
 export function writeNotification(writer: Writer, notification: Notification): void {
-  const { vote, round, state, membership, cluster, recovering, lastZxid = 0 } = notification;
+  const { vote, round, state, membership, cluster, recovering = false, lastZxid = 0 } = notification;
   const start = writer.beginFrame();
   writer.int(vote.leader);
   writer.long(vote.epoch);
@@ -16,12 +16,9 @@ export function writeNotification(writer: Writer, notification: Notification): v
   writer.long(round);
   writer.int(STATES.indexOf(state));
   writeMembership(writer, membership);
-  // Members of release 1.1 neither send nor read the rest.
-  if (recovering !== undefined) {
-    writer.bool(recovering);
-    writer.string(cluster ?? '');
-    writer.long(lastZxid);
-  }
+  writer.bool(recovering);
+  writer.string(cluster ?? '');
+  writer.long(lastZxid);
   writer.endFrame(start);
 }
 
@@ -33,6 +30,5 @@ export function readNotification(frame: Buffer, from: MemberId): Notification {
   const state = STATES[reader.int()];
   if (state === undefined) throw reader.malformed('unknown member state');
   const notification = { from, vote, round, state, membership: readMembership(reader) };
-  if (reader.remaining === 0) return notification;
   return { ...notification, recovering: reader.bool(), cluster: reader.string() || undefined, lastZxid: reader.long() };
 }

@@ -3,7 +3,7 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { Writer } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
-import { type Framing, NO_CHECKSUMS } from './checksums.ts';
+import { Checksums } from './checksums.ts';
 import { writeNotification } from './notification-frame.ts';
 import { PeerCall } from './peer-call.ts';
 import type { PeerContext } from './peer-context.ts';
@@ -36,7 +36,7 @@ export class NotificationSender {
   #retry: NodeJS.Timeout | undefined;
   #failures = 0;
   #socket: Socket | undefined;
-  #framing: Framing = NO_CHECKSUMS;
+  #framing = new Checksums();
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #latest: Buffer | undefined;
   /** Whether the latest notification still has to be written. */

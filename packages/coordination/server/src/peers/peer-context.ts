@@ -11,8 +11,6 @@ export interface PeerContext {
   readonly self: MemberId;
   /** The ensemble's shared secret, if any. */
   readonly secret: Buffer | undefined;
-  /** The latest of `REVISIONS` that this member offers. */
-  readonly revision: number;
   readonly transport: PeerTransport;
   /** The source address allowlist, used when members do not authenticate. Undefined allows any address. */
   readonly addresses: MemberAllowlist | undefined;
@@ -27,9 +25,9 @@ export interface PeerContext {
 
 /** Creates the local parameters of a handshake, with a fresh nonce. */
 export function createHandshakeParams(
-  { self, secret, revision }: PeerContext,
+  { self, secret }: PeerContext,
   purpose: Purpose,
   binding: Buffer,
 ): HandshakeParams {
-  return { self, purpose, secret, binding, revision, nonce: randomBytes(NONCE_BYTES) };
+  return { self, purpose, secret, binding, nonce: randomBytes(NONCE_BYTES) };
 }

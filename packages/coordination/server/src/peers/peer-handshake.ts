@@ -1,15 +1,15 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { PROTOCOL } from '@reeve/base';
 import { Reader, WireError, Writer } from '@reeve/wire';
-import { type MemberId, REVISIONS } from '@reeve/zab';
+import type { MemberId } from '@reeve/zab';
 import { isRefusal, type Refusal } from './peer-refusal.ts';
 
-const HANDSHAKE_VERSION = 1;
 /** Maximum size of a handshake frame. A peer that announces more is not a member. */
 export const HANDSHAKE_BYTES_MAX = 512;
 export const NONCE_BYTES = 32;
 
 const magic = Buffer.from('reeve-member');
-const FRAMES = { hello: 1, answer: 2, proof: 3, refusal: 4, answerWithRevision: 5 } as const;
+const FRAMES = { hello: 1, answer: 2, proof: 3, refusal: 4 } as const;
 const PURPOSES = { election: 1, peer: 2 } as const;
 const MEMBERS = { min: 1, max: 255 } as const;
 const noProof = Buffer.alloc(0);
@@ -27,14 +27,12 @@ export interface HandshakeParams {
   readonly binding: Buffer;
   /** Fresh random bytes. */
   readonly nonce: Buffer;
-  /** The latest of `REVISIONS` that this member knows. */
-  readonly revision: number;
 }
 
 /** The result of processing a frame. `send` must be written before anything else. */
 export type HandshakeStep =
   | { readonly kind: 'continue'; readonly send: Buffer }
-  | { readonly kind: 'known'; readonly peer: MemberId; readonly revision: number; readonly send: Buffer | undefined }
+  | { readonly kind: 'known'; readonly peer: MemberId; readonly send: Buffer | undefined }
   /** This side rejects the peer. */
   | { readonly kind: 'refuses'; readonly why: Refusal; readonly send: Buffer; readonly peer: MemberId | undefined }
   /** The peer rejected this side. */
@@ -60,9 +58,6 @@ interface Transcript {
  * The connecting side. The handshake has three frames: the caller's hello with its nonce, the host's nonce and proof,
  * and the caller's proof. Each proof is an HMAC of the role, both ids, the purpose and both nonces, which prevents
  * replay and reflection.
- *
- * The hello ends with the caller's revision, which a host of the original revision ignores. Any other host names the
- * common revision in its answer.
  */
 export class CallerHandshake implements PeerHandshake {
   readonly opening: Buffer;
@@ -74,21 +69,19 @@ export class CallerHandshake implements PeerHandshake {
     this.#host = host;
     this.opening = buildFrame(FRAMES.hello, (writer) => {
       writer.raw(magic);
-      writer.int(HANDSHAKE_VERSION);
+      writer.int(PROTOCOL);
       writer.int(PURPOSES[params.purpose]);
       writer.bool(params.secret !== undefined);
       writer.int(params.self);
       writer.int(host);
       writer.raw(params.nonce);
-      if (params.revision > REVISIONS.original) writer.int(params.revision);
     });
   }
 
   take(frame: Buffer): HandshakeStep {
     return decodeFrame(frame, (kind, reader) => {
       if (kind === FRAMES.refusal) return refusedBy(reader);
-      if (kind !== FRAMES.answer && kind !== FRAMES.answerWithRevision) return refuses('no_member', this.#host);
-      const revision = kind === FRAMES.answer ? REVISIONS.original : reader.int();
+      if (kind !== FRAMES.answer) return refuses('no_member', this.#host);
       const hostNonce = reader.raw(NONCE_BYTES);
       const proof = reader.raw(reader.remaining);
       const { secret, self, nonce } = this.#params;
@@ -97,7 +90,7 @@ export class CallerHandshake implements PeerHandshake {
         return refuses('secret_differs', this.#host);
       const own = computeProof('caller', this.#params, transcript);
       const send = buildFrame(FRAMES.proof, (writer) => writer.raw(secret === undefined ? noProof : own));
-      return { kind: 'known', peer: this.#host, revision, send };
+      return { kind: 'known', peer: this.#host, send };
     });
   }
 }
@@ -108,7 +101,6 @@ export class HostHandshake implements PeerHandshake {
   readonly #params: HandshakeParams;
   readonly #objection: (caller: MemberId) => Refusal | undefined;
   #transcript: Transcript | undefined;
-  #revision: number = REVISIONS.original;
 
   /** @param objection returns a reason to reject a caller id on this connection, if any */
   constructor(params: HandshakeParams, objection: (caller: MemberId) => Refusal | undefined) {
@@ -126,14 +118,13 @@ export class HostHandshake implements PeerHandshake {
 
   #hello(reader: Reader): HandshakeStep {
     if (!reader.skip(magic)) return refuses('no_member', undefined);
-    if (reader.int() !== HANDSHAKE_VERSION) return refuses('other_version', undefined);
+    if (reader.int() !== PROTOCOL) return refuses('other_version', undefined);
     const purpose = reader.int();
     const hasSecret = reader.bool();
     const caller = reader.int();
     const host = reader.int();
     const callerNonce = Buffer.from(reader.raw(NONCE_BYTES));
-    const { self, secret, nonce, revision } = this.#params;
-    if (reader.remaining > 0) this.#revision = Math.min(revision, reader.int());
+    const { self, secret, nonce } = this.#params;
     if (caller < MEMBERS.min || caller > MEMBERS.max) return refuses('no_member', undefined);
     if (purpose !== PURPOSES[this.#params.purpose]) return refuses('other_port', caller);
     if (host !== self) return refuses('other_member', caller);
@@ -144,9 +135,7 @@ export class HostHandshake implements PeerHandshake {
     if (secret === undefined && hasSecret) return refuses('secret_not_asked', caller);
     const transcript = { caller, host, callerNonce, hostNonce: nonce };
     this.#transcript = transcript;
-    const hasRevision = this.#revision > REVISIONS.original;
-    const send = buildFrame(hasRevision ? FRAMES.answerWithRevision : FRAMES.answer, (writer) => {
-      if (hasRevision) writer.int(this.#revision);
+    const send = buildFrame(FRAMES.answer, (writer) => {
       writer.raw(nonce);
       writer.raw(computeProof('host', this.#params, transcript));
     });
@@ -158,7 +147,7 @@ export class HostHandshake implements PeerHandshake {
     if (kind !== FRAMES.proof) return refuses('no_member', caller);
     const expected = computeProof('caller', this.#params, transcript);
     if (!proofMatches(reader.raw(reader.remaining), expected)) return refuses('secret_differs', caller);
-    return { kind: 'known', peer: caller, revision: this.#revision, send: undefined };
+    return { kind: 'known', peer: caller, send: undefined };
   }
 }
 
@@ -195,7 +184,7 @@ function computeProof(side: 'caller' | 'host', params: HandshakeParams, transcri
   const { secret, purpose, binding } = params;
   if (secret === undefined) return noProof;
   const writer = new Writer(HANDSHAKE_BYTES_MAX);
-  writer.string(`reeve ${side} ${HANDSHAKE_VERSION} ${purpose}`);
+  writer.string(`reeve ${side} ${PROTOCOL} ${purpose}`);
   writer.int(transcript.caller);
   writer.int(transcript.host);
   writer.buffer(transcript.callerNonce);

@@ -1,7 +1,8 @@
 /** The reasons for rejecting a connection between members. The keys are sent on the wire. */
 export const REFUSALS = {
   no_member: 'the peer does not speak the member protocol; it may be a client or a port scan',
-  other_version: 'the peer uses another version of the member protocol; upgrade one release at a time',
+  other_version:
+    'the members use different protocol numbers; stop them all, and start them with the same major version of Reeve',
   other_port: 'the peer confused the peer port and the election port; compare the server.N lines of both members',
   other_member:
     'the peer expected a different member at this address; compare myid and the server.N lines of both members',

@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
-import { type MemberId, type Membership, REVISIONS, ZAB_DEFAULTS, type ZabEvent, type ZabOutbox } from '@reeve/zab';
+import { type MemberId, type Membership, ZAB_DEFAULTS, type ZabEvent, type ZabOutbox } from '@reeve/zab';
 import { RateLimitedLog } from '../rate-limited-log.ts';
 import { Dialler } from './dialler.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
@@ -30,8 +30,6 @@ export interface PeersOptions {
   readonly emit: (event: ZabEvent) => void;
   /** Above this many unsent bytes, a learner is disconnected. */
   readonly backlogBytesMax?: number;
-  /** The latest of `REVISIONS` to offer. Tests lower it to act as an older release. */
-  readonly revision?: number;
 }
 
 /**
@@ -51,7 +49,6 @@ export class Peers {
   readonly #senders = new Map<MemberId, NotificationSender>();
   readonly #inbox: NotificationInbox;
   readonly #links: Links;
-  readonly #revision: number;
   #invalidFrames = 0;
   #context: PeerContext | undefined;
   #dialler: Dialler | undefined;
@@ -59,7 +56,6 @@ export class Peers {
 
   constructor(options: PeersOptions) {
     const { config, logger, frames, emit, backlogBytesMax = ZAB_DEFAULTS.learnerBacklogBytesMax } = options;
-    this.#revision = options.revision ?? REVISIONS.verified;
     this.#config = config;
     this.#logger = logger;
     const throttledLog = new RateLimitedLog(logger);
@@ -81,7 +77,6 @@ export class Peers {
   async listen(): Promise<void> {
     const context = {
       ...(await createContext(this.#config, this.#logger, this.#throttledLog)),
-      revision: this.#revision,
       hostOf: (member: MemberId) => this.#addresses.get(member)?.host,
     };
     this.#context = context;
@@ -229,7 +224,7 @@ async function createContext(
   { id: self, connectTimeoutMs, security, membership, peerAddresses }: EnsembleConfig,
   logger: Logger,
   throttledLog: RateLimitedLog,
-): Promise<Omit<PeerContext, 'hostOf' | 'revision'>> {
+): Promise<Omit<PeerContext, 'hostOf'>> {
   const { secretFile, tls } = security;
   const isOpen = secretFile === undefined && tls === undefined;
   if (isOpen) warnIfUnauthenticated(membership, logger);

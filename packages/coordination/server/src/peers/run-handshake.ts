@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { messageOf } from '@reeve/base';
-import { type MemberId, REVISIONS } from '@reeve/zab';
-import { Checksums, type Framing, NO_CHECKSUMS } from './checksums.ts';
+import type { MemberId } from '@reeve/zab';
+import { Checksums } from './checksums.ts';
 import { HANDSHAKE_BYTES_MAX, type HandshakeStep, type PeerHandshake, refuses } from './peer-handshake.ts';
 import { REFUSALS, type Refusal } from './peer-refusal.ts';
 
@@ -9,10 +9,8 @@ import { REFUSALS, type Refusal } from './peer-refusal.ts';
 export interface AuthenticatedPeer {
   readonly peer: MemberId;
   readonly socket: Socket;
-  /** The one of `REVISIONS` that both members know. */
-  readonly revision: number;
   /** The framing of everything after the handshake. */
-  readonly framing: Framing;
+  readonly framing: Checksums;
   /** Bytes received after the handshake. The socket is paused. */
   readonly rest: Buffer;
 }
@@ -58,9 +56,7 @@ export function runHandshake(socket: Socket, handshake: PeerHandshake, outcome: 
       if (step.kind !== 'known') return fail(toFailure(step));
       socket.pause();
       end();
-      const { peer, revision } = step;
-      const framing = revision >= REVISIONS.verified ? new Checksums() : NO_CHECKSUMS;
-      return outcome.known({ peer, socket, revision, framing, rest: bytes });
+      return outcome.known({ peer: step.peer, socket, framing: new Checksums(), rest: bytes });
     }
   };
   socket.on('data', take).on('error', lose).on('close', closed);

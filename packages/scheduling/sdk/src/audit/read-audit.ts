@@ -93,7 +93,7 @@ export async function readAudit(
   };
 }
 
-/** Returns undefined without history, or with one of version 1.2. @throws ReeveError `history_unavailable` */
+/** Returns undefined without history. @throws ReeveError `history_unavailable` */
 export async function queryAuditArchive(
   { connection, layout, history }: ReeveSession,
   queries: readonly AuditQuery[],

@@ -1,4 +1,4 @@
-import { chunk, messageOf } from '@reeve/base';
+import { chunk } from '@reeve/base';
 import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
 import {
@@ -62,13 +62,8 @@ export class HistoryClient {
     const { filter } = body as HistoryCalls['list']['request'];
     if (this.#readSensitive === undefined || (filter?.text ?? filter?.cause) === undefined)
       return this.#send(name, body, options);
-    const { declarations, isEmpty } = await this.#readSensitive();
-    return this.#send(name, { ...body, sensitive: declarations }, options).catch((error: unknown) => {
-      // History of version 1.2 rejects the field. It may serve searches until a worker declares a path.
-      const failure = messageOf((error as Error).cause ?? error);
-      if (isEmpty && failure.includes('"sensitive"')) return this.#send(name, body, options);
-      throw error;
-    });
+    const { declarations } = await this.#readSensitive();
+    return this.#send(name, { ...body, sensitive: declarations }, options);
   }
 
   async #send<Name extends keyof HistoryCalls>(

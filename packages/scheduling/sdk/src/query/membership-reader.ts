@@ -1,6 +1,13 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import { readBatchedTasks } from '@reeve/task-store';
-import { decodePrimary, isNotificationWorker, type Layout, type PrimaryRecord, type WorkerRecord } from '@reeve/tasks';
+import { readBatchedTasks, toRecordResult } from '@reeve/task-store';
+import {
+  decodePrimary,
+  findValue,
+  isNotificationWorker,
+  type Layout,
+  type PrimaryRecord,
+  type WorkerRecord,
+} from '@reeve/tasks';
 import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
 import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
 
@@ -119,7 +126,8 @@ export class MembershipReader {
   async #primaryRecord(): Promise<PrimarySummary | undefined> {
     const [znode] = await this.#read([{ op: 'getData', path: this.#layout.primary }]);
     if (znode === undefined || !('data' in znode) || znode.data === null) return undefined;
-    return { ...decodePrimary(znode.data), epoch: znode.stat.version };
+    const record = findValue(toRecordResult('primary', znode, decodePrimary));
+    return record && { ...record, epoch: znode.stat.version };
   }
 
   async #names(path: string): Promise<readonly string[]> {
@@ -133,8 +141,10 @@ export class MembershipReader {
 }
 
 function toMasterSummary(candidate: ReadResult, primary: PrimarySummary | undefined): readonly MasterSummary[] {
-  if (!('data' in candidate) || candidate.data === null) return [];
-  const { masterId, host, pid } = decodePrimary(candidate.data);
+  const record = findValue(toRecordResult('primary', candidate, decodePrimary));
+  // A master with another protocol number is no part of the cluster. The other masters log it.
+  if (!('data' in candidate) || record === undefined) return [];
+  const { masterId, host, pid } = record;
   const role = masterId === primary?.masterId ? 'primary' : 'backup';
   return [{ masterId, role, host, pid, since: candidate.stat.ctime }];
 }

@@ -78,7 +78,7 @@ export class BlobEndpoint {
     this.#transport = new BlobTransport(options.tls);
   }
 
-  /** Returns a response with the status `ok`, `missing` or `lost`, or `unsupported` for a batch. @throws BlobError */
+  /** Returns a response with the status `ok`, `missing` or `lost`. @throws BlobError */
   async send(call: Call, signal: AbortSignal | undefined): Promise<BlobResponse> {
     const direction = toDirection(call);
     const { probe } = this.#outages.get(direction) ?? {};
@@ -131,14 +131,10 @@ export class BlobEndpoint {
     const cached = this.#state;
     if (cached !== undefined && performance.now() >= this.#stateFreshUntil) await this.#refresh();
     const { servers = [], token = '' } = this.#state ?? (await this.#read()) ?? {};
-    const candidates = this.#sort(servers.filter(({ blobs }) => blobs !== undefined));
-    // During a rolling upgrade, any process may be the only one that works.
-    if (call.do === 'putAll' && candidates.some(({ takesBlobBatches }) => takesBlobBatches !== true))
-      return { status: BLOB_STATUS.unsupported, body: Buffer.alloc(0) };
+    const candidates = this.#sort(servers);
     const namespace = namespaceAt(layout.root)?.namespace ?? NAMESPACE_DEFAULT;
     let lost: BlobResponse | undefined;
-    const areTooOld = servers.length > 0 && candidates.length === 0;
-    let reason = areTooOld ? 'the history processes are older than version 1.2' : 'no history process is connected';
+    let reason = 'no history process is connected';
     const onProgress = () => {
       // Other calls need not fail until a slow transfer has finished.
       this.#outages.delete(toDirection(call));
@@ -199,8 +195,7 @@ export class BlobEndpoint {
       try {
         await client.create(`${layout.blobs}/${toPermitName(permit, token)}`, null, { mode: 'ephemeral' });
       } catch (cause) {
-        const message =
-          'Storing a large value requires the submitter or worker role. After an upgrade, run "reeve access apply".';
+        const message = 'Storing a large value requires the submitter or worker role.';
         if (codeOf(cause) === 'no_auth') throw new BlobError({ code: 'value_refused' }, message, { cause });
         ignoreCodes('node_exists')(cause);
       }

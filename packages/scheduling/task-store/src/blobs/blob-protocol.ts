@@ -37,7 +37,6 @@ export const BLOB_STATUS = {
   lost: 409,
   missing: 410,
   unreplicated: 412,
-  unsupported: 501,
   unavailable: 503,
 } as const;
 

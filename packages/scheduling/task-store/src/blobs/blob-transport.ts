@@ -102,7 +102,7 @@ function toResource(request: BlobRequest): string {
   return `blobs?${query}`;
 }
 
-/** Writes in slices, because a history process of version 1.2 shows its progress only by accepting them. */
+/** Writes in slices, so that each accepted slice counts as progress. */
 function writeBody(request: ClientRequest, data: Buffer, onWritten: () => void): void {
   if (data.length <= SLICE_BYTES) return void request.end(data);
   request.write(data.subarray(0, SLICE_BYTES), (error) => {

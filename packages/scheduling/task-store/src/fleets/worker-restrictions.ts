@@ -1,11 +1,11 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
   type DrainedHosts,
-  decodeRecord,
   FleetPaths,
   type HostDrain,
   type Records,
   toCoordinatorTime,
+  tryDecodeRecord,
 } from '@reeve/fleets';
 import { readAll } from '../read-records.ts';
 
@@ -71,7 +71,7 @@ async function readDrains(
   for (const [at, host] of hosts.entries()) {
     const record = found[at];
     if (record === undefined || !('data' in record)) continue;
-    const drain = toCoordinatorTime(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
+    const drain = toCoordinatorTime(tryDecodeRecord('host', record.data) ?? {}, record.stat.mtime).drain;
     if (drain !== undefined) drained.set(host, drain);
   }
   return drained;
@@ -82,14 +82,5 @@ function listNames(folder: ReadResult | undefined): readonly string[] {
 }
 
 function decodePlan(result: ReadResult | undefined): Records['host plan'] | undefined {
-  return result !== undefined && 'data' in result ? tryDecode('host plan', result.data) : undefined;
-}
-
-/** Ignores records that this version cannot decode. */
-function tryDecode<Name extends keyof Records>(name: Name, data: Buffer | null): Records[Name] | undefined {
-  try {
-    return decodeRecord(name, data);
-  } catch {
-    return undefined;
-  }
+  return result !== undefined && 'data' in result ? tryDecodeRecord('host plan', result.data) : undefined;
 }

@@ -73,7 +73,7 @@ export interface PrimaryRecord {
   readonly pid: number;
   /** When it took over, on its own clock. */
   readonly since: number;
-  /** Its election priority; lower ranks lead. Masters of earlier releases have none. */
+  /** Its election priority; lower ranks lead. */
   readonly rank?: number;
   /** When the last primary without the feature `families` was replaced. Absent if there was none. */
   readonly familiesSince?: number;

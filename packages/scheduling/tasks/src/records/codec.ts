@@ -1,4 +1,4 @@
-import { CodedError, isNestedDeeper, isRecord, jsonProblem } from '@reeve/base';
+import { CodedError, describeOtherProtocol, isNestedDeeper, isRecord, jsonProblem, PROTOCOL } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
 import { compile, type ZodError, type ZodType } from 'zod';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
@@ -49,7 +49,7 @@ const VERSIONS_MAX: { readonly [Name in RecordName]?: number } = {
 };
 
 /**
- * The maximum nesting depth when reading. New records are limited to less, but earlier releases stored deeper ones.
+ * The maximum nesting depth when reading. New records are limited to less, but stored ones may be deeper.
  * Encoding a much deeper record would overflow the stack.
  */
 const LEVELS_READ_MAX = 3_000;
@@ -60,8 +60,9 @@ const SHELL_START_MAX = 1_024;
 export interface RecordFacts {
   /**
    * `record_invalid`: malformed. `record_newer`: written by a later release. `record_refused`: its ACL denies the read.
+   * `protocol_mismatch`: it registers a process with another protocol number.
    */
-  readonly code: 'record_invalid' | 'record_newer' | 'record_refused';
+  readonly code: 'record_invalid' | 'record_newer' | 'record_refused' | 'protocol_mismatch';
   readonly record: RecordName;
   /** The problem and its location in the record. */
   readonly issue: string;
@@ -267,11 +268,11 @@ export function decodePermit(data: Uint8Array | null): PermitRecord {
 }
 
 export function encodeWorker(record: WorkerRecord): Buffer {
-  return encode(record);
+  return toBytes({ v: PROTOCOL, ...record });
 }
 
 export function decodeWorker(data: Uint8Array | null): WorkerRecord {
-  return validate('worker', open('worker', data));
+  return validate('worker', openProcess('worker', data));
 }
 
 export function encodeUnique(record: UniqueRecord): Buffer {
@@ -283,11 +284,11 @@ export function decodeUnique(data: Uint8Array | null): UniqueRecord {
 }
 
 export function encodePrimary(record: PrimaryRecord): Buffer {
-  return encode(record);
+  return toBytes({ v: PROTOCOL, ...record });
 }
 
 export function decodePrimary(data: Uint8Array | null): PrimaryRecord {
-  return validate('primary', open('primary', data));
+  return validate('primary', openProcess('primary', data));
 }
 
 export function encodeNamespace(record: NamespaceRecord): Buffer {
@@ -386,6 +387,14 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
     throw new RecordError({ code: 'record_invalid', record, issue: `its version is ${JSON.stringify(version)}` });
   }
   return raw;
+}
+
+/** The version of a process's record is its protocol number. */
+function openProcess(record: 'worker' | 'primary', data: Uint8Array | null): Raw {
+  if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
+  const raw = parse(record, data);
+  if (raw.v === PROTOCOL) return raw;
+  throw new RecordError({ code: 'protocol_mismatch', record, issue: describeOtherProtocol(raw.v) });
 }
 
 function parse(record: RecordName, data: Uint8Array): Raw {

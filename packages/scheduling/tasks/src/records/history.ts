@@ -1,4 +1,4 @@
-import { tryParseJson } from '@reeve/base';
+import { PROTOCOL, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { isNamespaceName } from '../names/namespace-name.ts';
 import { isTaskId, type TaskId } from './task-id.ts';
@@ -49,10 +49,8 @@ export interface HistoryServerRecord {
   readonly database: 'sqlite' | 'postgres';
   /** Equal for processes that share a database. */
   readonly databaseId?: string | undefined;
-  /** Where it keeps blobs: `files`, `postgres` or `s3`. Processes of earlier releases serve none. */
+  /** Where it keeps blobs: `files`, `postgres` or `s3`. */
   readonly blobs?: string | undefined;
-  /** Whether it stores several blobs in one request. */
-  readonly takesBlobBatches?: boolean | undefined;
   readonly blobProblem?: BlobStoreProblem | undefined;
   /** The number of history processes that its configuration calls for. */
   readonly expectedProcesses?: number | undefined;
@@ -203,7 +201,6 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       database,
       databaseId: text.optional(),
       blobs: text.optional(),
-      takesBlobBatches: z.boolean().optional(),
       expectedProcesses: number.optional(),
       certificate: z.object({ source: text, subject: text, expiresAt: number, warnAt: number }).optional(),
       blobProblem: z
@@ -238,14 +235,15 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
 let schemas: ReturnType<typeof buildSchemas> | undefined;
 
 export function encodeHistoryRecord(record: HistoryRecords[keyof HistoryRecords]): Buffer {
-  return Buffer.from(JSON.stringify({ v: 1, ...record }));
+  return Buffer.from(JSON.stringify({ v: 'address' in record ? PROTOCOL : 1, ...record }));
 }
 
-/** Returns undefined for an empty or invalid record. */
+/** Returns undefined for an empty or invalid record, and for a process with another protocol number. */
 export function decodeHistoryRecord<Name extends keyof HistoryRecords>(
   name: Name,
   data: Buffer | null,
 ): HistoryRecords[Name] | undefined {
   schemas ??= buildSchemas();
-  return schemas[name].safeParse(tryParseJson(data)).data;
+  const raw = tryParseJson(data);
+  return name === 'server' && Object(raw).v !== PROTOCOL ? undefined : schemas[name].safeParse(raw).data;
 }

@@ -2,7 +2,7 @@ import { hash32 } from '@reeve/base';
 
 export interface ElectionCandidate {
   readonly masterId: string;
-  /** Lower ranks lead. Masters of earlier releases have no rank, and never yield. */
+  /** Lower ranks lead. A master whose record cannot be read has no rank, and never yields. */
   readonly rank?: number;
   /** When it joined, on the coordinators' clock. It had loaded the tree by then. */
   readonly since: number;

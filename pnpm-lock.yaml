@@ -248,18 +248,12 @@ importers:
       pg:
         specifier: ^8.23.1
         version: 8.23.1
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       pino:
         specifier: ^10.4.0
         version: 10.4.0
       prom-client:
         specifier: ^15.1.3
         version: 15.1.3
-      safe-stable-stringify:
-        specifier: ^3.0.1
-        version: 3.0.1
       semver:
         specifier: ^7.8.6
         version: 7.8.6
@@ -495,9 +489,6 @@ importers:
       node-forge:
         specifier: 2.0.1
         version: 2.0.1
-      picocolors:
-        specifier: 1.1.1
-        version: 1.1.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -843,9 +834,6 @@ importers:
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
-      safe-stable-stringify:
-        specifier: 3.0.1
-        version: 3.0.1
     devDependencies:
       '@reeve/testkit':
         specifier: workspace:*
@@ -4416,10 +4404,6 @@ packages:
     resolution: {integrity: sha512-b3rppTKm9T+PsVCBEOUR46GWI7fdOs00VKZ1+9c1EWDaDMvjQc6tUwuFyIprgGgTcWoVHSKrU8H31ZHA2e0RHA==}
     engines: {node: '>=10'}
 
-  safe-stable-stringify@3.0.1:
-    resolution: {integrity: sha512-tQUOE7EhXynTVsedprW7zvmY7sCETpwRRywh0XiF9Ml+yRAfaP6/UnZ+eDhhrX/tkQZeKBb2AZ1c1L8XCmEyzg==}
-    engines: {node: '>=18'}
-
   safer-buffer@2.1.2:
     resolution: {integrity: sha512-YZo3K82SD7Riyi0E1EQPojLz7kpepnSQI9IyPbHHg1XXXevb5dJI7tpyN2ADxGcQbHG7vcyRHk0cbwqcQriUtg==}
 
@@ -7664,8 +7648,6 @@ snapshots:
       regexp-tree: 0.1.27
 
   safe-stable-stringify@2.5.0: {}
-
-  safe-stable-stringify@3.0.1: {}
 
   safer-buffer@2.1.2: {}
 

@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import picocolors from 'picocolors';
+import { colorsFor } from '../src/output/colors.ts';
 import { Output } from '../src/output/output.ts';
 
 /** An output whose streams are pipes. `written` collects their text. */
@@ -13,6 +13,6 @@ export function captureOutput(format: Output['format'] = 'text') {
       },
     });
   const streams = { stdout: collect('stdout'), stderr: collect('stderr') };
-  const output = new Output({ ...streams, format, colors: picocolors.createColors(false), columns: undefined });
+  const output = new Output({ ...streams, format, colors: colorsFor({ isTTY: false, env: {} }), columns: undefined });
   return { output, written };
 }

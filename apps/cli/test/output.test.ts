@@ -1,13 +1,13 @@
 import { getEventListeners } from 'node:events';
 import { Writable } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import picocolors from 'picocolors';
+import { colorsFor } from '../src/output/colors.ts';
 import { Output } from '../src/output/output.ts';
 
 /** An output whose reader applies backpressure on every line, and optionally fails. */
 function slowlyRead(error?: Error): Output {
   const stdout = new Writable({ highWaterMark: 1, write: (_data, _encoding, done) => setImmediate(done, error) });
-  const colors = picocolors.createColors(false);
+  const colors = colorsFor({ isTTY: false, env: {} });
   return new Output({ format: 'text', colors, stdout, stderr: new Writable(), columns: undefined });
 }
 

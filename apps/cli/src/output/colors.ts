@@ -1,8 +1,11 @@
-import picocolors from 'picocolors';
+import { styleText } from 'node:util';
 import { controlSequence } from './terminal-text.ts';
 
+const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'blue', 'cyan'] as const;
+type Style = (typeof STYLES)[number];
+
 /** Color functions. They return the text unchanged when color is disabled. */
-export type Colors = ReturnType<typeof picocolors.createColors>;
+export type Colors = Readonly<Record<Style, (text: string) => string>> & { readonly isColorSupported: boolean };
 
 /** The inputs that decide on color. NO_COLOR and FORCE_COLOR override the TTY check (no-color.org, force-color.org). */
 export interface ColorFacts {
@@ -13,21 +16,14 @@ export interface ColorFacts {
 /** Enables color on a terminal. NO_COLOR takes precedence over FORCE_COLOR. */
 export function colorsFor({ isTTY, env }: ColorFacts): Colors {
   const forced = isSet(env.FORCE_COLOR) && env.FORCE_COLOR !== '0';
-  const colors = picocolors.createColors(!isSet(env.NO_COLOR) && (forced || (isTTY && env.TERM !== 'dumb')));
-  return colors.isColorSupported ? ownColors(colors) : colors;
+  const isColorSupported = !isSet(env.NO_COLOR) && (forced || (isTTY && env.TERM !== 'dumb'));
+  const paints = STYLES.map((style) => [style, isColorSupported ? toPaint(style) : String]);
+  return { ...Object.fromEntries(paints), isColorSupported };
 }
 
-/** Rewrites the colors to use the marked control sequences that `terminalText` lets through. */
-function ownColors(colors: Colors): Colors {
-  const own = Object.entries(colors).map(([name, paint]) => [
-    name,
-    typeof paint === 'function' ? ownPaint(paint) : paint,
-  ]);
-  return Object.fromEntries(own) as Colors;
-}
-
-function ownPaint(paint: (text: string) => string): (text: string) => string {
-  const [open = '', close = ''] = paint('|')
+/** Uses the marked control sequences that `terminalText` lets through. */
+function toPaint(style: Style): (text: string) => string {
+  const [open = '', close = ''] = styleText(style, '|', { validateStream: false })
     .split('|')
     .map((sequence) => controlSequence(sequence.slice('\u001b['.length)));
   return (text) => `${open}${text}${close}`;

@@ -1,11 +1,11 @@
 import type { SessionId } from '@reeve/wire';
-import { configure } from 'safe-stable-stringify';
 
-const stringify = configure({ bigint: true, deterministic: false });
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): object };
+const keepDigits = (_key: string, value: unknown): unknown => (typeof value === 'bigint' ? rawJSON(`${value}`) : value);
 
 /** Formats indented JSON. Like ZooKeeper, writes 64-bit integers without losing precision. */
 export function jsonText(value: unknown): string {
-  return `${stringify(value, null, 2)}\n`;
+  return `${JSON.stringify(value, keepDigits, 2)}\n`;
 }
 
 /** Converts a session id to a signed 64-bit integer, as Java represents it. */

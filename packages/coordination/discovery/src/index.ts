@@ -1,6 +1,5 @@
 /** Service discovery: registration, health checks and client-side load balancing. Compatible with Curator. */
 
-export * from './deprecated.ts';
 export { DiscoveryError, type DiscoveryFacts } from './discovery-error.ts';
 export { decodeInstance, encodeInstance, type ReadRecord, type RecordPlace } from './instance/instance-record.ts';
 export type { ChangeableFields, NewInstance } from './instance/new-instance.ts';

@@ -5,7 +5,6 @@ export type { LossReason, SafetyOptions } from './contenders/contender.ts';
 export * from './contenders/lease.ts';
 export type { Participant } from './contenders/participants.ts';
 export { askToRevoke } from './contenders/revocation.ts';
-export * from './deprecated.ts';
 export * from './election/leader-election.ts';
 export type { AcquireOptions, Lock, LockOptions } from './locks/lock.ts';
 export * from './locks/multi-lock.ts';

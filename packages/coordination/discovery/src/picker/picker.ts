@@ -185,11 +185,6 @@ export class Picker {
     }
   }
 
-  /** @deprecated Use `noInstanceError`. */
-  nobody(): DiscoveryError {
-    return this.noInstanceError();
-  }
-
   /** Returns a `no_instance` error that explains why no instance can be picked. */
   noInstanceError(): DiscoveryError {
     const { size } = this.instances;

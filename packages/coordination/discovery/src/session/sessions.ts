@@ -67,11 +67,6 @@ export class Sessions {
     return () => this.#subscribers.delete(subscriber);
   }
 
-  /** @deprecated Use `subscribe`. */
-  welcome(subscriber: SessionSubscriber): () => void {
-    return this.subscribe(subscriber);
-  }
-
   /** Closes the current session and opens no more. Components that still use it become `lost`. Idempotent. */
   async close(): Promise<void> {
     this.#closed.abort();

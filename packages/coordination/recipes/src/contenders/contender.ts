@@ -178,11 +178,6 @@ export class Contender {
     }
   }
 
-  /** @deprecated Use `recheck`. */
-  look(): void {
-    this.recheck();
-  }
-
   /** Checks the position again, after a change that may affect it. */
   recheck(): void {
     if (this.#isOver || this.#czxid === 0) return;

@@ -57,11 +57,6 @@ export class EventHub<E> implements RecipeEvents<E> {
     }
   }
 
-  /** @deprecated Use `emit`. */
-  tell(event: E): void {
-    this.emit(event);
-  }
-
   /** Ends the stream and all iterations. Idempotent. */
   end(): void {
     this.#ended = true;

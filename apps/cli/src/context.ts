@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Client, ClientOptions, Coordination } from '@reeve/client';
 import type { Reeve } from '@reeve/sdk';
+import type { AuditEvent } from '@reeve/tasks/audit';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { clientTls } from './input/tls-files.ts';
 import { colorsFor } from './output/colors.ts';
@@ -29,6 +30,8 @@ export interface ReportedChange {
   readonly tasks?: number;
   /** The root of another namespace that the command has changed. Its log gets the entry too. */
   readonly root?: string;
+  /** A consequence of the command, which gets an entry of its own in the log of `root`. */
+  readonly effect?: Pick<AuditEvent, 'action' | 'object' | 'about'>;
 }
 
 export function createContext(raw: RawSettings, stop: AbortSignal): Context {

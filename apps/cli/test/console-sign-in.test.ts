@@ -10,6 +10,7 @@ import { planClients } from '../src/serve/plan-components.ts';
 import { resolveSettings } from '../src/settings.ts';
 
 const PROXY = { behindProxy: ['10.0.0.5'] };
+const LOGIN = { ...PROXY, userHeader: 'Remote-User' };
 const OIDC = {
   oidcIssuer: new URL('https://id.example.com'),
   oidcClient: 'reeve',
@@ -21,17 +22,20 @@ test.each<[Partial<RawSignIn>, string]>([
   [{ oidcIssuer: OIDC.oidcIssuer, oidcClient: 'reeve', publicUrl: OIDC.publicUrl }, '--oidc-issuer requires --grant'],
   [{ oidcClient: 'reeve' }, '--oidc-client requires --oidc-issuer'],
   [{ ...OIDC, ...PROXY, userHeader: 'Remote-User' }, '--user-header cannot be used with --oidc-issuer'],
-  [{ grant: ['user:a=read'] }, '--grant requires --oidc-issuer or --behind-proxy'],
-  [{ ...PROXY, grant: ['group:a=read'] }, 'requires --groups-header'],
-  [{ ...PROXY, groupsHeader: 'Remote-Groups' }, '--groups-header requires --grant'],
-  [{ ...PROXY, grant: ['user:a=raed'] }, 'did you mean "read"'],
+  [{ ...PROXY, grant: ['user:a=read'] }, '--grant requires --oidc-issuer or --user-header'],
+  [{ ...LOGIN, grant: ['group:a=read'] }, 'requires --groups-header'],
+  [{ ...PROXY, groupsHeader: 'Remote-Groups' }, '--groups-header requires --user-header'],
+  [LOGIN, '--user-header requires --grant'],
+  [{ ...LOGIN, grant: ['user:a=raed'] }, 'did you mean "read"'],
 ])('parseSignIn() refuses %j', async (raw, message) => {
   await expect(parseSignIn({ links: true, ...raw })).rejects.toThrow(message);
 });
 
-test('with OpenID Connect, a trusted proxy cannot name a user', async () => {
+test('a trusted proxy names a user only with --user-header', async () => {
   expect((await parseSignIn({ links: true, ...OIDC, ...PROXY })).proxy).toEqual({ addresses: PROXY.behindProxy });
-  expect((await parseSignIn({ links: true, ...PROXY })).proxy).toMatchObject({ header: 'X-Forwarded-Email' });
+  expect((await parseSignIn({ links: true, ...PROXY })).proxy).toEqual({ addresses: PROXY.behindProxy });
+  const { proxy } = await parseSignIn({ links: true, ...LOGIN, grant: ['user:a=read'] });
+  expect(proxy).toMatchObject({ header: 'Remote-User' });
 });
 
 test('issuerUrl() accepts the discovery URL, and refuses plain HTTP beyond loopback', () => {

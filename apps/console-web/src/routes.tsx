@@ -24,6 +24,7 @@ const AuditPage = lazy(async () => (await import('./pages/audit.tsx')).AuditPage
 const ChartsPage = lazy(async () => (await import('./pages/charts.tsx')).ChartsPage);
 const FleetPage = lazy(async () => (await import('./pages/fleet.tsx')).FleetPage);
 const HandlerPage = lazy(async () => (await import('./pages/handler.tsx')).HandlerPage);
+const PersonPage = lazy(async () => (await import('./pages/person.tsx')).PersonPage);
 const QueuePage = lazy(async () => (await import('./pages/queue.tsx')).QueuePage);
 const SchedulePage = lazy(async () => (await import('./pages/schedule.tsx')).SchedulePage);
 const SubmitPage = lazy(async () => (await import('./pages/submit.tsx')).SubmitPage);
@@ -70,6 +71,7 @@ const DETAIL_ROUTES: readonly DetailRoute[] = [
   { prefix: '/handlers', render: (name) => <HandlerPage key={name} name={name} /> },
   { prefix: '/schedules', render: (name) => <SchedulePage key={name} name={name} /> },
   { prefix: '/fleets', render: (name) => <FleetPage key={name} name={name} /> },
+  { prefix: '/access', render: (name) => <PersonPage key={name} name={name} /> },
   { prefix: '/workers', section: '/machines', render: (id) => <WorkerPage key={id} workerId={id} /> },
   { prefix: '/problems', section: '/calls', render: (code) => <ProblemPage code={code} /> },
 ];

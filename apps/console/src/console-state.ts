@@ -5,6 +5,7 @@ import type { ReplayCache } from './api/idempotency/replay-cache.ts';
 import type { Overview } from './api/schemas/responses.ts';
 import type { Audit } from './audit/audit.ts';
 import type { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import type { UserDirectory } from './auth/users/user-directory.ts';
 import type { TokenVerifier } from './browsers/token-verifier.ts';
 import type { CachedValue } from './cache/cached-value.ts';
 import type { ClusterCaches } from './cache/cluster-caches.ts';
@@ -25,6 +26,7 @@ export interface ConsoleState {
   /** Reads shared by background refreshes. Tasks are keyed by id. */
   readonly shared: SharedReads;
   readonly tokens: TokenAuthenticator;
+  readonly directory: UserDirectory;
   readonly taskTokens: TokenVerifier;
   readonly audit: Audit;
   readonly idempotency: IdempotencyStore;

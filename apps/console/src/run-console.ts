@@ -16,10 +16,12 @@ import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
 import { Cookies } from './auth/cookies.ts';
 import { type GuardOptions, WILDCARD_HOSTS } from './auth/guard.ts';
+import { KeySessions } from './auth/key-sessions.ts';
 import { ConsoleLinks } from './auth/links/console-links.ts';
 import { linkTo } from './auth/links/links.ts';
 import { type SignInOptions, setUpSignIn } from './auth/set-up-sign-in.ts';
 import { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import { UserDirectory } from './auth/users/user-directory.ts';
 import { TokenVerifier } from './browsers/token-verifier.ts';
 import { CachedValue } from './cache/cached-value.ts';
 import { ClusterCaches } from './cache/cluster-caches.ts';
@@ -115,6 +117,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     startedAt: Date.now(),
     caches,
     tokens,
+    directory: new UserDirectory(reeve, logger),
     taskTokens: new TokenVerifier(reeve, tokens),
     audit,
     idempotency,
@@ -158,17 +161,22 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
 }
 
 async function toGuardOptions(
-  { reeve, tokens }: ConsoleState,
+  { reeve, tokens, directory }: ConsoleState,
   links: ConsoleLinks,
   options: ConsoleOptions,
 ): Promise<GuardOptions> {
   const { secret, publicUrl, allowOrigins, proxy, gateway } = options;
   const cookies = new Cookies(secret, (publicUrl?.protocol ?? gateway?.protocol) === 'https:' ? 'tls' : 'plain');
-  const signIn = await setUpSignIn(reeve, cookies, options).catch(async (error: unknown) => {
-    await reeve.close();
-    throw error;
-  });
-  const stores = { tokens, links: options.links === false ? undefined : links };
+  // Read the sign-outs once now, so that sessions keep working if the coordinators fail before the first request.
+  const signIn = await directory
+    .getSignOuts()
+    .then(() => setUpSignIn(directory, cookies, options))
+    .catch(async (error: unknown) => {
+      await reeve.close();
+      throw error;
+    });
+  const keySessions = new KeySessions(cookies, directory, options.namespace ?? 'default');
+  const stores = { tokens, keySessions, links: options.links === false ? undefined : links };
   return { ...signIn, ...stores, cookies, host: (gateway ?? options).host, publicUrl, allowOrigins, proxy };
 }
 

@@ -1,11 +1,15 @@
 import { expect, test } from '@jest/globals';
 import { Cookies } from '../src/auth/cookies.ts';
 import { Guard, type Request } from '../src/auth/guard.ts';
+import { KeySessions } from '../src/auth/key-sessions.ts';
 import { ProxyLogin } from '../src/auth/proxy-login.ts';
+import { GrantList } from '../src/auth/users/grant-list.ts';
+import { parseGrant } from '../src/auth/users/grants.ts';
 import { UserAccess } from '../src/auth/users/user-access.ts';
 import { MemoryDirectory } from './memory-directory.ts';
 
 const cookies = new Cookies(Buffer.alloc(32, 1), 'plain');
+const keySessions = new KeySessions(cookies, new MemoryDirectory(), 'default');
 /** One reusable link of each kind. */
 const links = {
   open: async (key: string) => ({ is: 'open', kind: key === 'link_read' ? 'read' : 'operate' }) as const,
@@ -23,7 +27,8 @@ test.each<[string, URL | undefined, string, 'ours' | 'refused']>([
   ['*', PUBLIC, 'reeve.example.com', 'ours'],
   ['*', PUBLIC, '10.0.0.5:7338', 'refused'],
 ])('checkHost() on %s with public URL %s treats Host %s as %s', (host, publicUrl, name, whose) => {
-  const check = () => new Guard({ cookies, host, publicUrl }).checkHost({ method: 'GET', headers: { host: name } });
+  const check = () =>
+    new Guard({ cookies, keySessions, host, publicUrl }).checkHost({ method: 'GET', headers: { host: name } });
   if (whose === 'ours') expect(check).not.toThrow();
   else expect(check).toThrow(expect.objectContaining({ code: 'host_refused' }));
 });
@@ -36,7 +41,8 @@ test.each([
   ['127.0.0.1', '10.0.0.5:7338', false],
 ])('checkHost() on %s with a public URL, for an API key and Host %s, accepts: %s', (host, name, isAccepted) => {
   const headers = { host: name, authorization: 'Bearer reeve_key' };
-  const check = () => new Guard({ cookies, host, publicUrl: PUBLIC }).checkHost({ method: 'GET', headers });
+  const check = () =>
+    new Guard({ cookies, keySessions, host, publicUrl: PUBLIC }).checkHost({ method: 'GET', headers });
   if (isAccepted) expect(check).not.toThrow();
   else expect(check).toThrow(expect.objectContaining({ code: 'host_refused' }));
 });
@@ -45,7 +51,9 @@ test.each([
   ['plain', /^reeve-\w{8}=[\w.-]+; Path=\/api\/v1; HttpOnly; SameSite=Strict; Max-Age=2592000$/],
   ['tls', /^__Host-reeve-\w{8}=[\w.-]+; Path=\/; Secure; HttpOnly; SameSite=Strict; Max-Age=2592000$/],
 ] as const)('a %s session cookie has the right attributes and authenticates later requests', async (way, wanted) => {
-  const guard = new Guard({ cookies: new Cookies(Buffer.alloc(32, 1), way), links, host: '127.0.0.1' });
+  const own = new Cookies(Buffer.alloc(32, 1), way);
+  const sessions = new KeySessions(own, new MemoryDirectory(), 'default');
+  const guard = new Guard({ cookies: own, keySessions: sessions, links, host: '127.0.0.1' });
   const { cookie } = await guard.enter({ method: 'POST', headers: {} }, 'link_read', 0);
   expect(cookie).toMatch(wanted);
   const headers = { host: 'localhost', cookie: `other=1; ${cookie.split(';')[0]}` };
@@ -56,9 +64,16 @@ test.each([
 /** Returns the caller's name or the error code, for a console that trusts a proxy at 10.0.0.5. */
 async function whoIs(request: Partial<Request>, may: 'read' | 'operate' = 'read'): Promise<string> {
   const proxy = { addresses: ['10.0.0.5', '10.1.0.0/16'], header: 'X-Forwarded-Email' };
-  const users = new UserAccess({ cookies, directory: new MemoryDirectory(), grants: undefined });
+  const grants = new GrantList(['email:*@example.com=read', 'user:jürgen=read'].map(parseGrant), 'default');
+  const users = new UserAccess({ cookies, directory: new MemoryDirectory(), grants });
   const signIn = { links, proxy, users, proxyLogin: new ProxyLogin(proxy, []) };
-  const guard = new Guard({ cookies, host: '127.0.0.1', ...signIn, allowOrigins: ['https://app.example.com'] });
+  const guard = new Guard({
+    cookies,
+    keySessions,
+    host: '127.0.0.1',
+    ...signIn,
+    allowOrigins: ['https://app.example.com'],
+  });
   const headers = { host: 'localhost', ...request.headers };
   const context = { method: 'GET', ip: '10.0.0.5', ...request, headers };
   return guard.admit(context, may, 0).then(
@@ -70,7 +85,7 @@ async function whoIs(request: Partial<Request>, may: 'read' | 'operate' = 'read'
 const ADA = { 'x-forwarded-email': 'ada@example.com' };
 const OWN = { 'sec-fetch-site': 'same-origin' };
 const cookieOf = (key: string) =>
-  new Guard({ cookies, links, host: '127.0.0.1' })
+  new Guard({ cookies, keySessions, links, host: '127.0.0.1' })
     .enter({ method: 'POST', headers: {} }, key, 0)
     .then(({ cookie }) => cookie.split(';')[0] ?? '');
 
@@ -79,6 +94,7 @@ test.each<[string, Partial<Request>, string]>([
   ['from its network', { headers: ADA, ip: '::ffff:10.1.2.3' }, 'ada@example.com'],
   ['in UTF-8', { headers: { 'x-forwarded-email': Buffer.from('jürgen').toString('latin1') } }, 'jürgen'],
   ['with the proxy credentials', { headers: { ...ADA, authorization: 'Basic eDp5' } }, 'ada@example.com'],
+  ['without a grant', { headers: { 'x-forwarded-email': 'anyone@example.org' } }, 'not_allowed'],
   ['from another address', { headers: ADA, ip: '10.0.0.6' }, 'no_key'],
   ['from this machine', { headers: ADA, ip: '127.0.0.1' }, 'no_key'],
   ['sent twice', { headers: { 'x-forwarded-email': 'eve@example.com, ada@example.com' } }, 'no_key'],

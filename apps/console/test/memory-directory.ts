@@ -1,5 +1,4 @@
 import { addSignOut, NO_SIGN_OUTS } from '../src/auth/users/sign-outs.ts';
-import { toUserId, type User } from '../src/auth/users/user.ts';
 
 /** Stands in for the sign-outs in the coordinators. */
 export class MemoryDirectory {
@@ -13,8 +12,8 @@ export class MemoryDirectory {
     return this.signOuts.latest;
   }
 
-  async signOut(user: User, now: number) {
-    this.signOutName(toUserId(user), now);
+  async signOut(names: readonly string[], now: number) {
+    for (const name of names) this.signOutName(name, now);
     return true;
   }
 

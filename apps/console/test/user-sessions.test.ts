@@ -2,11 +2,19 @@ import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { Cookies } from '../src/auth/cookies.ts';
 import { Guard } from '../src/auth/guard.ts';
+import { findLinkCaller, KeySessions, type Principal } from '../src/auth/key-sessions.ts';
 import { readUser } from '../src/auth/oidc/claims.ts';
 import { parseReturnPath, SignInAttempts } from '../src/auth/oidc/sign-in-attempts.ts';
 import { GrantList } from '../src/auth/users/grant-list.ts';
 import { parseGrant } from '../src/auth/users/grants.ts';
-import { addSignOut, isSignedOut, KEEP_MS, NO_SIGN_OUTS } from '../src/auth/users/sign-outs.ts';
+import {
+  addRemoval,
+  addSignOut,
+  isSignedOut,
+  KEEP_MS,
+  liftRemoval,
+  NO_SIGN_OUTS,
+} from '../src/auth/users/sign-outs.ts';
 import { toUserName, type User } from '../src/auth/users/user.ts';
 import { UserAccess } from '../src/auth/users/user-access.ts';
 import { MemoryDirectory } from './memory-directory.ts';
@@ -38,8 +46,8 @@ test('a session is invalid after its lifetime, for another audience, and when it
   expect(await open(grant, { lifetimeMs: 5_000 }).authenticateSession(header, 1_000)).toBeUndefined();
   expect(await open(grant, { lifetimeMs: 500 }).authenticateSession(header, 500)).toBeUndefined();
   expect(await open(grant, { audience: 'b' }).authenticateSession(header, 1)).toBeUndefined();
-  expect(await open(grant).authenticateSession(header.replace('user.', 'user.A'), 1)).toBeUndefined();
-  expect(cookies.readClaim(header, 1)).toBeUndefined();
+  expect(await open(grant).authenticateSession(header.replace('=', '=A'), 1)).toBeUndefined();
+  expect(cookies.read(header, 'keys of default')).toBeUndefined();
 });
 
 test('a cookie stays small with 500 groups, keeps the granted one, and asks for a new sign-in if grants change', async () => {
@@ -75,15 +83,45 @@ test.each(['ADA@example.com', 'id-ada'])(
   },
 );
 
-test("a sign-out ends the open requests of a proxy's user, but not later ones", async () => {
+test("after a sign-out, a proxy's user is refused until they sign in again", async () => {
   const directory = new MemoryDirectory();
   const users = open('user:ada=read', { directory });
-  const admit = (request: object) =>
-    users.authenticateProxied({ via: 'proxy', subject: 'ada', groups: [] }, { request, link: undefined, now: 0 });
-  const stream = {};
-  await admit(stream);
+  const ada: User = { via: 'proxy', subject: 'ada', groups: [] };
+  const admit = (cookie: string) => users.authenticateProxied(ada, { cookie, link: undefined, now: 0 });
+  expect(await admit('')).toHaveProperty('name', 'ada');
   directory.signOutName('ada', 1);
-  expect([await admit(stream), await admit({})]).toEqual(['signed_out', expect.objectContaining({ name: 'ada' })]);
+  const [own, foreign] = [await users.startProxied(ada), await users.startProxied({ ...ada, subject: 'bob' })];
+  expect([await admit(''), await admit(foreign)]).toEqual(['signed_out', 'signed_out']);
+  expect(await admit(own)).toHaveProperty('name', 'ada');
+  directory.signOutName('ada', 2);
+  expect(await admit(own)).toBe('signed_out');
+});
+
+test('a removed user cannot sign in until the removal is lifted, under any of their names', async () => {
+  const directory = new MemoryDirectory();
+  const users = open('group:dev=read', { directory });
+  const header = await signIn(users);
+  directory.signOuts = addRemoval(directory.signOuts, ['old@example.com', 'oidc:id-ada']);
+  directory.signOutName('bob', 1);
+  expect(await users.authenticateSession(header, 1)).toBe('removed');
+  await expect(signIn(users)).rejects.toEqual(withCode('user_removed'));
+  directory.signOuts = liftRemoval(directory.signOuts, 'OLD@example.com');
+  expect(await users.authenticateSession(await signIn(users), 1)).toHaveProperty('name', ADA.email);
+});
+
+test("a link's session ends alone or with its creator, and is invalid in another namespace", async () => {
+  const directory = new MemoryDirectory();
+  const sessions = new KeySessions(cookies, directory, 'default');
+  const find = async (...given: Parameters<typeof findLinkCaller>) => findLinkCaller(...given);
+  const start = async () =>
+    (await sessions.start(async () => findLinkCaller('operate', ['sasl:ada']) as Principal, 0)).cookie;
+  const [first, second] = [await start(), await start()];
+  expect(await new KeySessions(cookies, directory, 'other').authenticate(first, find, 1)).toBeUndefined();
+  await directory.signOut((await sessions.authenticate(first, find, 1))?.sessionNames ?? [], 1);
+  expect(await sessions.authenticate(first, find, 1)).toBeUndefined();
+  expect(await sessions.authenticate(second, find, 1)).toHaveProperty('person', ['sasl:ada']);
+  directory.signOutName('sasl:ada', 2);
+  expect(await sessions.authenticate(second, find, 1)).toBeUndefined();
 });
 
 test("addSignOut() expires entries by the coordinator's clock, and ends older sessions when the list is full", () => {
@@ -102,8 +140,9 @@ test("addSignOut() expires entries by the coordinator's clock, and ends older se
 test('without links, a console refuses new links and the sessions of earlier ones', async () => {
   const links = { open: async () => ({ is: 'open', kind: 'operate' }) as const };
   const request = { method: 'GET', headers: { host: 'localhost' } };
-  const { cookie } = await new Guard({ cookies, links, host: '127.0.0.1' }).enter(request, 'link_a', 0);
-  const guard = new Guard({ cookies, host: '127.0.0.1' });
+  const keySessions = new KeySessions(cookies, new MemoryDirectory(), 'default');
+  const { cookie } = await new Guard({ cookies, keySessions, links, host: '127.0.0.1' }).enter(request, 'link_a', 0);
+  const guard = new Guard({ cookies, keySessions, host: '127.0.0.1' });
   await expect(guard.enter(request, 'link_a', 0)).rejects.toThrow('switched off');
   const headers = { ...request.headers, cookie: toHeader(cookie) };
   await expect(guard.admit({ ...request, headers }, 'read', 1)).rejects.toEqual(withCode('no_key'));

@@ -1,6 +1,7 @@
 import { connect as connectSocket } from 'node:net';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditLog } from '@reeve/console/answers';
+import { parseGrant } from '@reeve/console/grants';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd } from '@reeve/testkit';
 import { type Asking, startConsole, type TestConsole } from '../console-stage.ts';
@@ -180,9 +181,9 @@ describe('a cross-origin page', () => {
   });
 });
 
-test('a proxy user can read, and their changes are audited under their name', async () => {
+test('a proxy user has the rights of their grant, and their changes are audited under their name', async () => {
   const proxy = { addresses: ['127.0.0.1'], header: 'X-Forwarded-Email' };
-  const behind = await startConsole(connect, { proxy });
+  const behind = await startConsole(connect, { proxy, grants: [parseGrant('email:ada@example.com=read,payloads')] });
   const ada = { 'x-forwarded-email': 'ada@example.com', 'sec-fetch-site': 'same-origin' };
   const session = await behind.send('/api/v1/session', { headers: ada });
   expect(JSON.parse(session.body)).toMatchObject({ name: 'ada@example.com', may: ['read', 'payloads'] });

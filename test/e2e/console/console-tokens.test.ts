@@ -262,7 +262,7 @@ describe('an API key', () => {
     const made = await answerTo(key, ['POST', '/tokens', { name: 'reader', may: ['read'], expiresInMs: 60_000 }]);
     expect(made).toMatchObject({ status: 201, json: { name: 'reader', createdBy: 'helper' } });
     expect((await answerTo(String(made.json.key), REQUESTS.read)).status).toBe(200);
-    expect(await answerTo(key, ['POST', '/tokens', { name: 'root', may: ['commands'] }])).toMatchObject({
+    expect(await answerTo(key, ['POST', '/tokens', { name: 'root', may: ['submit', 'commands'] }])).toMatchObject({
       status: 403,
     });
     expect(await answerTo(key, ['DELETE', '/tokens/reader'])).toMatchObject({ json: { done: 'revoked' } });

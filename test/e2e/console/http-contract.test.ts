@@ -305,6 +305,18 @@ test('statistics and the queue list cover finished tasks, within the queues of a
   expect((await send('GET /statistics?range=5')).status).toBe(400);
 });
 
+test('the routes for people follow a key from one owner to their removal', async () => {
+  await call('POST /tokens', { name: 'passed-on', may: ['read'] });
+  await call('PATCH /tokens/passed-on', { owner: ' email:ada@example.com' });
+  expect(await call('GET /people')).toEqual({ people: [{ name: 'ada@example.com', keys: 1, removed: false }] });
+  await call('POST /people/ADA%40example.com/sign-out', { handOverTo: 'bob' });
+  expect(await call('GET /people/bob')).toMatchObject({ keys: [{ name: 'passed-on', owner: 'bob' }] });
+  expect((await send('POST /people/bob/remove', { handOverTo: 'Bob' })).status).toBe(400);
+  expect(await call('POST /people/bob/remove', {})).toMatchObject({ removed: true, keys: [{ name: 'passed-on' }] });
+  expect(await call('POST /people/bob/readmit', {})).toMatchObject({ removed: false, keys: [] });
+  expect((await send('POST /people/bob/readmit', {})).status).toBe(404);
+});
+
 describe('views of tasks', () => {
   const withKey = async (name: string, token: object) => {
     const { key } = await call<{ readonly key: string }>('POST /tokens', { name, ...token });

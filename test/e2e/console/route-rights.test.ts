@@ -3,8 +3,10 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { connect } from '@reeve/client';
 import { parseGrant } from '@reeve/console/grants';
 import { RIGHTS, type Right } from '@reeve/console/rights';
+import { newKey, TokenStore } from '@reeve/console/tokens';
 import { startReeve } from '@reeve/library/testing';
 import { handler } from '@reeve/sdk';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
@@ -25,6 +27,7 @@ const GRANTS = RIGHTS.flatMap((right) => [
 ]);
 
 let it: TestConsole;
+let tokens: TokenStore;
 let [billing, mail] = [] as unknown as [Target, Target];
 /** The routes that the main port and the API port have registered. */
 const registered: string[][] = [];
@@ -62,6 +65,9 @@ beforeAll(async () => {
   };
   const cluster = await startReeve({ handlers, queues: ['billing', 'mail'], onError: () => {} });
   atTestEnd(cluster.stop);
+  const client = await connect({ servers: cluster.connect });
+  atTestEnd(() => client.close());
+  tokens = new TokenStore(client, '/reeve');
   subscribe('fastify.initialization', recordRoutes);
   const proxy = { addresses: ['127.0.0.1'], header: 'X-User', groupsHeader: 'X-Groups' };
   it = await startConsole(cluster.connect, { apiPort: 0, proxy, grants: GRANTS.map(parseGrant) });
@@ -73,8 +79,9 @@ beforeAll(async () => {
 async function withKey(may: readonly Right[], queues?: readonly string[]): Promise<Headers> {
   const name = [...may, ...(queues ?? [])].join('-');
   if (!keys.has(name)) {
-    const { key } = await it.ask<{ readonly key: string }>('/tokens', { name: `key-${keys.size}`, may, queues });
-    expect(key).toEqual(expect.any(String));
+    // The API refuses to create a key with a right that it cannot use, but such keys may be stored.
+    const key = newKey();
+    await tokens.create({ name: `key-${keys.size}`, key, may, ...(queues && { queues }) });
     keys.set(name, { authorization: `Bearer ${key}` });
   }
   return keys.get(name) as Headers;
@@ -157,13 +164,13 @@ function limitOne(limited: Right): readonly string[] {
 
 describe('a route requires exactly its rights', () => {
   test.each(guarded)('$call: $needs, $reach', async (row) => {
-    const { needs, reach, isForKeys, isForUsers, isOnApiPort } = row;
+    const { needs, reach, isForKeys, isOnApiPort } = row;
     const expected: Record<string, string> = {};
     const answers: Promise<readonly [string, string]>[] = [];
     const check = (who: string, outcome: string, ...sending: [Headers, Sending?]) => {
       const isKnownUser = 'x-user' in sending[0] && outcome !== 'unknown';
       expected[who] = outcome;
-      if (isKnownUser && (isForKeys || isForUsers)) expected[who] = isForKeys ? 'refused' : 'allowed';
+      if (isKnownUser && isForKeys) expected[who] = 'refused';
       answers.push(judge(row, ...sending).then((actual) => [who, actual]));
     };
     const inOwnQueue = reach === 'cluster' ? 'refused' : 'allowed';
@@ -202,6 +209,11 @@ describe('a route requires exactly its rights', () => {
 
 test.each(TABLE.filter(({ needs }) => needs === 'nothing'))('$call needs no credentials', async (row) => {
   expect(await judge(row, {})).toBe('allowed');
+});
+
+test.each(TABLE.filter(({ needs }) => needs === 'any caller'))('$call needs credentials, but no right', async (row) => {
+  const callers = [{}, await withKey(['work']), { ...asUser(['guests']), 'x-user': row.call }];
+  expect(await Promise.all(callers.map((caller) => judge(row, caller)))).toEqual(['unknown', 'allowed', 'allowed']);
 });
 
 test.each(TABLE.filter(({ needs }) => needs === 'task token'))('$call accepts only a task token', async (row) => {

@@ -32,17 +32,15 @@ export interface Row {
   /** `METHOD PATH`, then a remark if the route has several rows. A path without a slash is below `/api/v1/`. */
   readonly call: string;
   /** The rights that are all needed, or the credentials that stand in for rights. */
-  readonly needs: readonly Right[] | 'nothing' | 'task token';
+  readonly needs: readonly Right[] | 'nothing' | 'any caller' | 'task token';
   readonly reach: Reach;
   readonly isOnApiPort: boolean;
   /** Refuses a user, whatever their rights. */
   readonly isForKeys: boolean;
-  /** Answers a user, whatever their rights. */
-  readonly isForUsers: boolean;
   readonly build: (target: Target) => Request;
 }
 
-type Flag = 'api port' | 'keys only' | 'any user';
+type Flag = 'api port' | 'keys only';
 
 function row(call: string, [needs, reach, ...flags]: [Row['needs'], Reach, ...Flag[]], build?: Row['build']): Row {
   const [isOnApiPort, isForKeys] = [flags.includes('api port'), flags.includes('keys only')];
@@ -52,7 +50,6 @@ function row(call: string, [needs, reach, ...flags]: [Row['needs'], Reach, ...Fl
     reach,
     isOnApiPort,
     isForKeys,
-    isForUsers: flags.includes('any user'),
     build: build ?? (() => ({})),
   };
 }
@@ -71,12 +68,12 @@ export const TABLE: readonly Row[] = [
   row('GET /assets/:name', ['nothing', 'free']),
   row('GET /clients/:name', ['nothing', 'free']),
   row('OPTIONS *', ['nothing', 'free', API]),
-  row('POST session', ['nothing', 'free']),
+  row('POST session', ['nothing', 'free'], () => ({ body: { key: '' } })),
   row('GET oidc/start', ['nothing', 'free']),
   row('GET oidc/callback', ['nothing', 'free']),
   row('GET session/methods', ['nothing', 'free']),
-  row('GET session', [['read'], 'free', 'any user']),
-  row('DELETE session', [['read'], 'free', 'any user']),
+  row('GET session', ['any caller', 'free']),
+  row('DELETE session', ['any caller', 'free']),
   row('GET openapi.json', [['read'], 'free']),
   row('GET /metrics', [['read'], 'cluster']),
   row('GET events', [['read'], 'cluster']),
@@ -178,5 +175,11 @@ export const TABLE: readonly Row[] = [
   row('POST tokens that may operate', [['admin', 'operate'], 'cluster'], () => ({ body: { name: 'made', may: ['operate'] } })),
   row('POST tokens that may reveal', [['admin', 'payloads', 'reveal'], 'cluster'], () => ({ body: { name: 'made', may: ['payloads', 'reveal'] } })),
   row('DELETE tokens/:name', [['admin'], 'cluster']),
+  row('PATCH tokens/:name', [['admin'], 'cluster'], () => ({ body: { owner: 'grace' } })),
+  row('GET people', [['admin'], 'cluster']),
+  row('GET people/:name', [['admin'], 'cluster']),
+  row('POST people/:name/sign-out', [['admin'], 'cluster']),
+  row('POST people/:name/remove', [['admin'], 'cluster']),
+  row('POST people/:name/readmit', [['admin'], 'cluster']),
   row('GET audit', [['admin'], 'cluster']),
 ];

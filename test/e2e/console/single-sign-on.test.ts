@@ -141,14 +141,14 @@ test('signing out in the page ends copies of the cookie, and makes the provider 
 test('reeve console sign-out ends a session and its stream, and notices a misspelt name', async () => {
   const signOut = async (user: string) => {
     const child = new TestProcess(reeve('console', 'sign-out', user, '--connect', connect), {});
-    return { ...(await child.exited), stderr: child.stderr };
+    return { ...(await child.exited), stderr: child.stderr, stdout: child.stdout };
   };
   const { cookie } = await signIn();
   const stream = await fetch(`http://127.0.0.1:${consoles[1].port}/api/v1/events`, { headers: { cookie } });
   const closed = expect(stream.text()).rejects.toThrow();
   const [misspelt, right] = await Promise.all([signOut('aad@example.com'), signOut('Ada@example.com')]);
   expect(misspelt).toMatchObject({ code: 3, stderr: expect.stringContaining('Did you mean "ada@example.com"') });
-  expect(right).toMatchObject({ code: 0, stderr: expect.stringContaining('reeve token revoke of-ada') });
+  expect(right).toMatchObject({ code: 0, stdout: expect.stringContaining('API key of-ada: revoked') });
   await closed;
   expect((await call(cookie, 'GET /session')).status).toBe(401);
   expect((await call((await signIn()).cookie, 'GET /session')).status).toBe(200);

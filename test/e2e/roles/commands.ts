@@ -211,6 +211,9 @@ const OPERATING: readonly CommandRow[] = [
   ['token create', 'o', 'of-{role} --may read'],
   ['token audit', ALL],
   ['audit', ALL],
+  ['token hand-over', 'o', 'known grace'],
+  ['access remove', 'o', 'leaver --namespace default', { exitCode: 3 }],
+  ['access readmit', 'o', 'leaver --namespace default'],
   ['token revoke', 'o', 'known'],
 ];
 

@@ -26,8 +26,13 @@ export async function runAudited(invocation: Invocation, context: Context, work:
   const changes: ReportedChange[] = [];
   const record = async (ending: Ending) => {
     const own = invocation.audited.isClusterWide ? withoutNamespace(context) : context;
-    await store(own, own.settings.root, listEvents(invocation, changes, ending));
-    for (const { root } of changes) if (root !== undefined) await store(own, root, listEvents(invocation, [], {}));
+    const byRoot = Map.groupBy(changes, ({ root }) => root);
+    await store(own, own.settings.root, listEvents(invocation, byRoot.get(undefined) ?? [], ending));
+    for (const [root, parts] of byRoot) {
+      if (root === undefined) continue;
+      const effects = parts.flatMap(({ effect }) => (effect ? [{ ...describeCall(invocation), ...effect }] : []));
+      await store(own, root, [...(root === own.settings.root ? [] : listEvents(invocation, [], {})), ...effects]);
+    }
   };
   try {
     const exitCode = await work({ ...context, onChange: (change) => void changes.push(change) });
@@ -50,14 +55,19 @@ function toEnding(error: unknown): Ending {
   return { outcome: toOutcome(reason), reason };
 }
 
-function listEvents({ path, command, audited }: Invocation, changes: readonly ReportedChange[], ending: Ending) {
+function describeCall({ path }: Invocation) {
+  return { by: localIdentity(), unverified: true, call: `reeve ${path}` } as const;
+}
+
+function listEvents(invocation: Invocation, changes: readonly ReportedChange[], ending: Ending) {
+  const { command, audited } = invocation;
   const { action, kind, bulk, options = [], describe } = audited;
   const raw = command.opts();
   const pick = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, raw[name]]));
   const { names: described, about: extra } = describe?.(command.processedArgs) ?? {};
   const names = described ?? [command.processedArgs[0] ?? []].flat().map(String);
   const about = { ...pick(options), ...extra };
-  const event = { by: localIdentity(), unverified: true, action, call: `reeve ${path}`, about } as const;
+  const event = { ...describeCall(invocation), action, about };
   if (bulk !== undefined && names.length === 0) {
     // A bulk command that has reported no change found no tasks or was not confirmed, so there is nothing to record.
     if (changes.length === 0 && ending.outcome === undefined) return [];

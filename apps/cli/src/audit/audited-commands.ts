@@ -29,8 +29,11 @@ export const AUDITED_COMMANDS: ReadonlyMap<string, AuditedCommand> = new Map(
   Object.entries<AuditedCommand>({
     'token create': { action: 'key.create', kind: 'key', options: ['may', 'queue', 'expires'] },
     'token revoke': { action: 'key.revoke', kind: 'key' },
+    'token hand-over': { action: 'key.hand-over', kind: 'key', describe: ([, owner]) => ({ about: { owner } }) },
     'console link': { action: 'link.create', options: ['view'] },
-    'console sign-out': { action: 'session.sign-out', kind: 'user' },
+    'console sign-out': { action: 'session.sign-out', kind: 'user', options: ['handOverTo'] },
+    'access remove': { action: 'user.remove', kind: 'user', options: ['handOverTo'] },
+    'access readmit': { action: 'user.readmit', kind: 'user' },
     'access grant': { action: 'role.grant', kind: 'identity', describe: describeRole },
     'access revoke': { action: 'role.revoke', kind: 'identity', describe: describeRole },
     'access apply': { action: 'role.apply' },

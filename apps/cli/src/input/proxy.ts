@@ -2,9 +2,6 @@ import { quote, usageError } from '../cli-error.ts';
 import { isNetwork } from './notify-host.ts';
 import { optionValue } from './option-value.ts';
 
-/** The header in which oauth2-proxy sends the user name. */
-export const USER_HEADER = 'X-Forwarded-Email';
-
 const parseNetwork = optionValue((text) => {
   if (isNetwork(text)) return text;
   throw usageError(
@@ -21,5 +18,5 @@ export function proxyAddress(text: string, before: readonly string[] = []): read
 /** Parser for an HTTP header name. */
 export const headerName = optionValue((text) => {
   if (/^[a-z][\w-]{0,63}$/i.test(text)) return text;
-  throw usageError(`Invalid header name ${quote(text)}`, `Example: ${USER_HEADER}.`);
+  throw usageError(`Invalid header name ${quote(text)}`, 'Example: X-Forwarded-Email.');
 });

@@ -90,17 +90,18 @@ export function findSignInConflicts(
   const requires = (needed: Key, keys: readonly Key[]) =>
     keys.map((key): Rule => [key, !has(needed), `requires ${name(needed)}`]);
   const namesGroups = settings.grant?.some((grant) => /^[\s"']*group\s*:/i.test(grant)) === true;
-  const [isOidc, isProxied] = [has('oidcIssuer'), has('behindProxy')];
+  const [isOidc, isProxied] = [has('oidcIssuer'), has('userHeader')];
   const rules: readonly Rule[] = [
     ...requires('oidcIssuer', OIDC_KEYS),
     ...(['oidcClient', 'publicUrl', 'grant'] as const).flatMap((needed) => requires(needed, ['oidcIssuer'])),
     // A load balancer that does not authenticate passes on whatever a client sends in these headers.
     ['userHeader', isOidc, `cannot be used with ${name('oidcIssuer')}`],
     ['groupsHeader', isOidc, `cannot be used with ${name('oidcIssuer')}`],
-    ...requires('behindProxy', ['userHeader', 'groupsHeader']),
+    ...requires('behindProxy', ['userHeader']),
+    ...requires('userHeader', ['groupsHeader']),
     ...requires('groupsHeader', ['groupsSeparator']),
-    ...requires('grant', ['groupsHeader']),
-    ['grant', !isOidc && !isProxied, `requires ${name('oidcIssuer')} or ${name('behindProxy')}`],
+    ...requires('grant', ['userHeader']),
+    ['grant', !isOidc && !isProxied, `requires ${name('oidcIssuer')} or ${name('userHeader')}`],
     [
       'grant',
       namesGroups && !isOidc && isProxied && !has('groupsHeader'),

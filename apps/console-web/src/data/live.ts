@@ -60,15 +60,16 @@ export function togglePause(): void {
     liveState.set({ is: 'connecting' });
     open();
   } else {
-    close();
     liveState.set({ is: 'held' });
+    open();
   }
 }
 
 function open(): void {
   close();
-  if (liveState.value.is === 'held' || !may('read', 'any')) return;
-  if (may('read')) subscribe();
+  if (!may('read', 'any')) return;
+  if (liveState.value.is === 'held') void pollSession();
+  else if (may('read')) subscribe();
   else void pollQueues();
 }
 
@@ -123,6 +124,13 @@ async function pollQueues(): Promise<void> {
   if (generation !== started) return;
   if (now !== undefined) queueSummaries.set(now.queues);
   if (!document.hidden) timer = setTimeout(open, POLL_MS);
+}
+
+/** A paused page must not keep showing its data after a sign-out. */
+async function pollSession(): Promise<void> {
+  const started = generation;
+  await checkSession();
+  if (generation === started && !document.hidden) timer = setTimeout(open, POLL_MS);
 }
 
 async function poll<T>(path: string): Promise<T | undefined> {

@@ -1,5 +1,5 @@
 import type { Session } from '@reeve/console/answers';
-import { type Right, type Rights, toRights } from '@reeve/console/rights';
+import type { Right, Rights } from '@reeve/console/rights';
 import { post, RequestError, refusals, remove, request } from './api.ts';
 import { allows, findPageNeed, type Queues } from './page-access.ts';
 import { Store } from './store.ts';
@@ -25,7 +25,7 @@ export const authState = new Store<AuthState>({ is: 'checking' });
 
 const KEY = /^#key=(.+)$/;
 const RETRY_MS = 1_000;
-/** Notices the end of a session while live updates are paused. */
+/** Notices the end of a session, or other rights, on a page that requests nothing. */
 const CHECK_MS = 60_000;
 
 let checking: Promise<void> | undefined;
@@ -74,9 +74,10 @@ async function signInFromUrl(): Promise<void> {
   await (key === undefined ? checkSession() : signIn(decodeURIComponent(key)));
 }
 
-export async function signIn(key: string): Promise<void> {
+/** @param key absent for the user of a proxy */
+export async function signIn(key?: string): Promise<void> {
   try {
-    setSession(await post<Session>('/session', { key: key.replace(/^.*#key=/, '').trim() }));
+    setSession(await post<Session>('/session', { key: key?.replace(/^.*#key=/, '').trim() }));
   } catch (error) {
     // A link works only once, but this browser may still have the session from its first use.
     await request<Session>('/session').then(setSession, () =>
@@ -87,10 +88,16 @@ export async function signIn(key: string): Promise<void> {
 
 /** @throws RequestError */
 export async function signOut(): Promise<void> {
-  await remove('/session').catch((error: RequestError) => {
-    if (error.problem.status !== 401) throw error;
-  });
-  authState.set({ is: 'signed-out', notice: 'You have signed out.' });
+  const errorText = await remove('/session').then(
+    () => undefined,
+    (error: RequestError) => {
+      const { status, code, advice } = error.problem;
+      if (code === 'sign_out_unstored') return `${error.message} ${advice}`;
+      if (status !== 401) throw error;
+      return undefined;
+    },
+  );
+  authState.set({ is: 'signed-out', ...(errorText ? { errorText } : { notice: 'You have signed out.' }) });
 }
 
 /** Reads the session again, because it may have ended or have other rights. */
@@ -119,7 +126,6 @@ async function readSession(): Promise<void> {
 }
 
 function setSession(answer: Session): void {
-  // During a rolling upgrade, an older console may answer.
-  const next = { is: 'signed-in', session: { ...answer, rights: answer.rights ?? toRights(answer.may) } } as const;
+  const next = { is: 'signed-in', session: answer } as const;
   if (JSON.stringify(next) !== JSON.stringify(authState.value)) authState.set(next);
 }

@@ -1,96 +1,84 @@
-import type { TokenSummary } from '@reeve/console/answers';
+import type { PersonSummary, TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
-import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { NewToken } from '../components/dialogs/new-token.tsx';
-import { type Column, Rows } from '../components/tables/rows.tsx';
-import { StatusIcon } from '../components/text/status.tsx';
+import { Section } from '../components/layout/section.tsx';
+import { KeyTable } from '../components/tables/key-table.tsx';
+import { type Column, LongRows } from '../components/tables/rows.tsx';
+import { PersonLink } from '../components/text/name-links.tsx';
 import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
-import { remove } from '../data/api.ts';
-import { useQuery } from '../data/use-query.ts';
+import { navigate } from '../data/address.ts';
+import { type Answer, useQuery } from '../data/use-query.ts';
 
-/** API keys. */
+type PeopleAnswer = Answer<{ readonly people: readonly PersonSummary[] }>;
+
+/** API keys and people. */
 export function AccessPage() {
+  const people: PeopleAnswer = useQuery('/people', 'once');
   return (
     <>
       <h1>Access</h1>
-      <Tokens />
+      <Tokens onChanged={people.reload} />
+      <People {...people} />
     </>
   );
 }
 
-function Tokens() {
+function Tokens({ onChanged }: { readonly onChanged: () => void }) {
   const { data, loadError, reload } = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
   const [isCreating, setCreating] = useState(false);
-  const [revoking, setRevoking] = useState<TokenSummary>();
+  const reloadAll = () => {
+    reload();
+    onChanged();
+  };
   if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
+  const create = (
+    <GuardedButton needs="admin" look="primary" onClick={() => setCreating(true)}>
+      Create API key…
+    </GuardedButton>
+  );
   return (
-    <section aria-labelledby="tokens">
-      <h2 id="tokens">API keys</h2>
-      <div class="bar">
-        <GuardedButton needs="admin" look="primary" onClick={() => setCreating(true)}>
-          Create API key…
-        </GuardedButton>
-      </div>
+    <Section title="API keys" actions={create}>
       {data.tokens.length === 0 ? (
         <Empty title="No API keys yet">
           <Copyable text="reeve token create ci --may read,submit" />
         </Empty>
       ) : (
-        <Rows columns={tokenColumns(setRevoking)} rows={data.tokens} keyOf={({ name }) => name} />
+        <KeyTable keys={data.tokens} onChanged={reloadAll} />
       )}
-      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reload} />}
-      {revoking && <Revoke token={revoking} onClose={() => setRevoking(undefined)} onDone={reload} />}
-    </section>
+      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reloadAll} />}
+    </Section>
   );
 }
 
-function tokenColumns(onRevoke: (token: TokenSummary) => void): readonly Column<TokenSummary>[] {
-  return [
-    { head: 'Name', is: 'name', cell: ({ name }) => name },
-    { head: 'Rights', cell: ({ may }) => may.join(', ') },
-    { head: 'Queues', cell: ({ queues }) => queues?.join(', ') ?? 'all' },
-    { head: 'Expires', cell: renderExpiry },
-    { head: 'Last used', cell: ({ usedAt }) => (usedAt === undefined ? 'never' : <Time at={usedAt} />) },
-    { head: 'Created by', cell: ({ createdBy }) => createdBy },
-    {
-      head: 'Actions',
-      is: 'actions',
-      cell: (token) => (
-        <GuardedButton needs="admin" label={`Revoke ${token.name}`} onClick={() => onRevoke(token)}>
-          Revoke…
-        </GuardedButton>
-      ),
-    },
-  ];
-}
+const PEOPLE_COLUMNS: readonly Column<PersonSummary>[] = [
+  { head: 'Name', is: 'name', cell: ({ name }) => <PersonLink name={name} /> },
+  { head: 'Status', cell: ({ removed }) => (removed ? 'Removed' : 'Active') },
+  { head: 'Last seen', cell: ({ seenAt }) => (seenAt === undefined ? '–' : <Time at={seenAt} />) },
+  { head: 'API keys', is: 'number', cell: ({ keys }) => keys },
+];
 
-function renderExpiry({ expiresAt }: TokenSummary) {
-  if (expiresAt === undefined) return 'never';
-  if (expiresAt > Date.now()) return <Time at={expiresAt} />;
-  return (
-    <span class="danger">
-      <StatusIcon is="expired" /> expired <Time at={expiresAt} />
-    </span>
-  );
-}
-
-interface RevokeProps {
-  readonly token: TokenSummary;
-  readonly onClose: () => void;
-  readonly onDone: () => void;
-}
-
-function Revoke({ token: { name }, onClose, onDone }: RevokeProps) {
-  const revoke = async () => {
-    await remove(`/tokens/${encodeURIComponent(name)}`);
-    onDone();
-    onClose();
+function People({ data, loadError }: PeopleAnswer) {
+  const find = (event: SubmitEvent) => {
+    event.preventDefault();
+    const name = String(new FormData(event.currentTarget as HTMLFormElement).get('name')).trim();
+    if (name !== '') navigate(`/access/${encodeURIComponent(name)}`);
   };
-  const command = `reeve token revoke ${name}`;
+  const form = (
+    <form class="row-actions" onSubmit={find}>
+      <input name="name" required aria-label="Address or user name" placeholder="Address or user name" />
+      <button type="submit" class="secondary">
+        Find
+      </button>
+    </form>
+  );
   return (
-    <FormDialog title={`Revoke ${name}?`} verb="Revoke" command={command} onSubmit={revoke} onClose={onClose}>
-      <p>Requests that use this API key will be rejected. This cannot be undone.</p>
-    </FormDialog>
+    <Section title="People" actions={form}>
+      {loadError && <p class="error-text">{loadError.message}</p>}
+      {data?.people.length === 0 && <Empty title="No recent users, and no owners of API keys" />}
+      {data !== undefined && data.people.length > 0 && (
+        <LongRows columns={PEOPLE_COLUMNS} rows={data.people} keyOf={({ name }) => name} />
+      )}
+    </Section>
   );
 }

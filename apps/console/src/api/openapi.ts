@@ -20,6 +20,7 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/keys': 'Concurrency key such as customer:42, or family such as customer.',
   '/rates/{kind}': 'One of queue, handler and key.',
   '/rates': 'Queue name, handler name, key such as api:acme, or key family such as api.',
+  '/people': 'Address, user name or identity, such as ada@example.com or sasl:ada.',
   '/tokens': 'Name of the API key.',
 };
 
@@ -179,7 +180,9 @@ function buildUnlistedPaths(components: Components): object {
     ],
     responses: responses('text/event-stream', z.string()),
   };
-  const signIn = z.object({ key: z.string().describe('An API key, or the key of a sign-in link.') });
+  const signIn = z.object({
+    key: z.string().optional().describe('An API key, or the key of a sign-in link. The user of a proxy needs none.'),
+  });
   return {
     '/api/v1/events': { get: events },
     '/api/v1/session/methods': {
@@ -196,7 +199,6 @@ function buildUnlistedPaths(components: Components): object {
         operationId: 'getSession',
         summary: 'Get the name and rights of the caller',
         tags: ['session'],
-        'x-right': 'read',
         responses: responses(JSON_TYPE, session),
       },
       post: {
@@ -209,9 +211,8 @@ function buildUnlistedPaths(components: Components): object {
       },
       delete: {
         operationId: 'deleteSession',
-        summary: 'Sign a browser out, and end all sessions of its user',
+        summary: 'Sign a browser out, and end all sessions of its user or API key',
         tags: ['session'],
-        'x-right': 'read',
         responses: { 204: { description: 'Signed out' }, default: failure },
       },
     },

@@ -14,6 +14,7 @@ export type ApiErrorCode =
   | 'too_large'
   | 'too_many_requests'
   | 'method_not_allowed'
+  | 'sign_out_unstored'
   | 'token_exists'
   | 'token_unknown';
 
@@ -59,6 +60,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   aborted: 499,
   refused: 502,
   unreachable: 503,
+  sign_out_unstored: 503,
   coordinator_full: 503,
   queue_full: 503,
   history_unavailable: 503,

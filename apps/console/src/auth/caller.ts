@@ -3,10 +3,8 @@ import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { coversQueue, listRights, READ_ONLY_RIGHTS, type Right, type Rights } from './rights.ts';
+import { LINK_USER_NAME, type Person } from './users/person.ts';
 import type { User } from './users/user.ts';
-
-/** Name of a user who signed in with the full-access link. It is stored in the audit log. */
-export const LINK_USER_NAME = 'the console';
 
 /** The authenticated client of a request. */
 export interface Caller {
@@ -24,6 +22,10 @@ export interface Caller {
   readonly address?: string;
   /** Present for the kind `user`. */
   readonly user?: User;
+  /** The person behind the credentials. The links that a console prints at its start have none. */
+  readonly person?: Person;
+  /** Present for a session: the names under which Sign out ends it. */
+  readonly sessionNames?: readonly string[];
   /** When the credentials expire. */
   readonly expiresAt?: number;
 }

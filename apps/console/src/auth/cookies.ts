@@ -1,27 +1,5 @@
 import { createHmac } from 'node:crypto';
 import { isSameSecret } from '@reeve/base/http';
-import { type Caller, LINK_USER_NAME } from './caller.ts';
-import type { LinkKind } from './links/links.ts';
-import { READ_ONLY_RIGHTS, RIGHTS, toRights } from './rights.ts';
-
-/** Lifetime of a session cookie. */
-const COOKIE_MS = 30 * 24 * 3_600_000;
-/** The callers for link sessions, by cookie claim. The names are stored in the audit log. */
-const LINK_CALLERS: Readonly<Record<LinkKind, Caller>> = {
-  read: { kind: 'link', id: 'a visitor', name: 'a visitor', rights: toRights(READ_ONLY_RIGHTS) },
-  operate: { kind: 'link', id: LINK_USER_NAME, name: LINK_USER_NAME, rights: toRights(RIGHTS) },
-};
-
-/** An authenticated caller and its cookie claim. */
-export interface Principal {
-  readonly caller: Caller;
-  /** Identifies the caller in a cookie without revealing the key. Letters and digits only. */
-  readonly claim: string;
-}
-
-export function findLinkCaller(kind: string): Principal | undefined {
-  return Object.hasOwn(LINK_CALLERS, kind) ? { caller: LINK_CALLERS[kind as LinkKind], claim: kind } : undefined;
-}
 
 /**
  * Cookie name prefix and attributes. Browsers accept a `__Host-` cookie only from this exact host over TLS, so neither
@@ -31,9 +9,6 @@ const KINDS = {
   tls: { prefix: '__Host-', attributes: 'Path=/; Secure; HttpOnly' },
   plain: { prefix: '', attributes: 'Path=/api/v1; HttpOnly' },
 } as const;
-
-/** Starts the value of a user's session cookie. */
-const USER = 'user.';
 
 /** Issues and verifies signed cookies. A browser has one session cookie: that of a link, an API key or a user. */
 export class Cookies {
@@ -49,13 +24,6 @@ export class Cookies {
     this.#name = `${prefix}reeve-${this.sign('name').replaceAll(/\W/g, '').slice(0, 8)}`;
   }
 
-  /** Returns a `Set-Cookie` header that starts a session. */
-  issue({ claim, caller }: Principal, now: number): string {
-    const until = Math.min(now + COOKIE_MS, caller.expiresAt ?? Number.POSITIVE_INFINITY);
-    const text = `${claim}.${until}`;
-    return this.#header(`${text}.${this.sign(`cookie ${text}`)}`, Math.floor((until - now) / 1_000));
-  }
-
   /** Returns a `Set-Cookie` header that ends the session. */
   clear(): string {
     return this.#header('', 0);
@@ -65,18 +33,14 @@ export class Cookies {
     return `${this.#name}=${value}; ${this.#attributes}; SameSite=Strict; Max-Age=${maxAgeS}`;
   }
 
-  /** Returns a `Set-Cookie` header that starts a user's session. */
-  issueUser(
-    encoded: string,
-    { audience, lifetimeMs }: { readonly audience: string; readonly lifetimeMs: number },
-  ): string {
-    return this.#header(`${USER}${this.#seal(`user ${audience}`, encoded)}`, Math.ceil(lifetimeMs / 1_000));
+  /** Returns a `Set-Cookie` header that starts a session. It is valid only for the same `audience`. */
+  issue(encoded: string, { audience, lifetimeMs }: { readonly audience: string; readonly lifetimeMs: number }): string {
+    return this.#header(this.#seal(`session ${audience}`, encoded), Math.ceil(lifetimeMs / 1_000));
   }
 
-  /** Returns the content of a user's session cookie, if it is authentic. */
-  readUser(cookies: string, audience: string): string | undefined {
-    const value = readCookie(cookies, this.#name);
-    return value.startsWith(USER) ? this.#unseal(`user ${audience}`, value.slice(USER.length)) : undefined;
+  /** Returns the content of the session cookie, if it is authentic. */
+  read(cookies: string, audience: string): string | undefined {
+    return this.#unseal(`session ${audience}`, readCookie(cookies, this.#name));
   }
 
   /** Returns a `Set-Cookie` header for a cookie that a navigation from another site also carries. It grants no access. */
@@ -112,13 +76,6 @@ export class Cookies {
   #unseal(purpose: string, value: string): string | undefined {
     const text = value.slice(0, value.lastIndexOf('.'));
     return isSameSecret(value, this.#seal(purpose, text)) ? text : undefined;
-  }
-
-  /** Returns the claim of a valid, unexpired session cookie in a `Cookie` header. */
-  readClaim(cookies: string, now: number): { readonly claim: string; readonly until: number } | undefined {
-    const [claim = '', until = '', signature = ''] = readCookie(cookies, this.#name).split('.');
-    const isValid = isSameSecret(signature, this.sign(`cookie ${claim}.${until}`)) && Number(until) > now;
-    return isValid ? { claim, until: Number(until) } : undefined;
   }
 
   /** Signs `text`. Each caller starts it with its own word, so that a signature is valid for only one purpose. */

@@ -7,7 +7,8 @@ import { rememberCaller } from '../audit/request-caller.ts';
 import { Networks } from '../http/networks.ts';
 import { type Caller, narrowTo } from './caller.ts';
 import { findClientAddress } from './client-address.ts';
-import { type Cookies, findLinkCaller, type Principal } from './cookies.ts';
+import type { Cookies } from './cookies.ts';
+import { findLinkCaller, type KeySessions, type Principal } from './key-sessions.ts';
 import { isLinkKey, type Redemption } from './links/links.ts';
 import type { ProxyOptions } from './proxy-login.ts';
 import type { Right } from './rights.ts';
@@ -37,6 +38,7 @@ interface Tokens {
 
 export interface GuardOptions extends SignIn {
   readonly cookies: Cookies;
+  readonly keySessions: KeySessions;
   /** Single-use sign-in links. Without them, the sessions of earlier links are also invalid. */
   readonly links?: { open(key: string, now: number): Promise<Redemption> } | undefined;
   readonly tokens?: Tokens;
@@ -140,11 +142,22 @@ export class Guard {
     now: number,
   ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
     this.checkOrigin(request);
-    const holder = isLinkKey(key) ? await this.#openLink(key, now) : await this.#authenticateKey(key, now);
-    return {
-      caller: { ...holder.caller, address: this.findAddress(request) },
-      cookie: this.#options.cookies.issue(holder, now),
-    };
+    const check = () => (isLinkKey(key) ? this.#openLink(key, now) : this.#authenticateKey(key, now));
+    const { caller, cookie } = await this.#options.keySessions.start(check, now);
+    return { caller: { ...caller, address: this.findAddress(request) }, cookie };
+  }
+
+  /** Signs the user of a proxy in again after a sign-out. @throws ApiError as for `identify` */
+  async enterThroughProxy(
+    request: Request,
+    now: number,
+  ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
+    const { proxyLogin, users } = this.#options;
+    const user = proxyLogin?.readUser(request);
+    if (user === undefined || users === undefined) throw this.#unauthenticated('No key was sent.');
+    const cookie = await users.startProxied(user);
+    const { method, headers, ip = '' } = request;
+    return { caller: await this.identify({ method, headers: { ...headers, cookie }, ip }, now), cookie };
   }
 
   /** A `Set-Cookie` header that ends the session. */
@@ -155,7 +168,7 @@ export class Guard {
   async #openLink(key: string, now: number): Promise<Principal> {
     const opened = await this.#options.links?.open(key, now);
     if (opened === undefined) throw this.#unauthenticated('Sign-in links are switched off on this console.');
-    const holder = opened.is === 'open' ? findLinkCaller(opened.kind) : undefined;
+    const holder = opened.is === 'open' ? findLinkCaller(opened.kind, opened.owner) : undefined;
     if (holder !== undefined) return holder;
     if (opened.is === 'used')
       throw this.#unauthenticated('This link has already been used. Each link signs in one browser.');
@@ -205,23 +218,27 @@ export class Guard {
     const { users } = this.#options;
     const link = await this.#authenticateCookie(cookie, now);
     const known = user
-      ? await users?.authenticateProxied(user, { request, link, now })
+      ? await users?.authenticateProxied(user, { cookie, link, now })
       : (link ?? (await users?.authenticateSession(cookie, now)));
     if (known === 'signed_out') throw this.#unauthenticated('This user was signed out.');
-    if (known === undefined) throw this.#unauthenticated('No API key was sent, or the session has expired.');
+    if (known === 'removed') throw this.#unauthenticated('An administrator has removed this user.');
+    if (known === undefined) throw this.#unauthenticated('No API key was sent, or the session has ended.');
     this.#checkCsrf(request);
     return known;
   }
 
   /** Returns the caller of a session that began with a link or an API key. */
-  async #authenticateCookie(cookie: string, now: number): Promise<Caller | undefined> {
-    const { cookies, tokens } = this.#options;
-    const claimed = cookies.readClaim(cookie, now);
-    if (claimed === undefined) return undefined;
-    const link = findLinkCaller(claimed.claim);
-    if (link !== undefined && !this.acceptsLinks) return undefined;
-    const holder = link ?? (await tokens?.authenticateClaim(claimed.claim, now));
-    return holder && { ...holder.caller, expiresAt: claimed.until };
+  #authenticateCookie(cookie: string, now: number): Promise<Caller | undefined> {
+    const { keySessions, tokens } = this.#options;
+    return keySessions.authenticate(
+      cookie,
+      async (claim, person) => {
+        const link = findLinkCaller(claim, person);
+        if (link === undefined) return tokens?.authenticateClaim(claim, now);
+        return this.acceptsLinks ? link : undefined;
+      },
+      now,
+    );
   }
 
   #unauthenticated(message: string): ApiError {

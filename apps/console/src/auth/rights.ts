@@ -7,7 +7,7 @@ export const RIGHT_MEANINGS = {
   commands: 'submit commands, which gives full control of the workers',
   operate: 'retry, cancel, move and delete tasks; pause and limit queues; manage schedules',
   work: 'run tasks as an HTTP worker',
-  admin: 'create and revoke API keys; view the audit log',
+  admin: 'manage API keys; sign out and remove people; view the audit log',
 } as const;
 
 export type Right = keyof typeof RIGHT_MEANINGS;

@@ -1,5 +1,4 @@
 import { invariant, type Logger } from '@reeve/base';
-import type { Reeve } from '@reeve/sdk';
 import type { Cookies } from './cookies.ts';
 import { CALLBACK_PATH, OidcLogin } from './oidc/oidc-login.ts';
 import type { OidcOptions } from './oidc/oidc-options.ts';
@@ -8,7 +7,7 @@ import { GrantList } from './users/grant-list.ts';
 import type { Grant } from './users/grants.ts';
 import { SESSION_MS } from './users/session-lifetime.ts';
 import { UserAccess } from './users/user-access.ts';
-import { UserDirectory } from './users/user-directory.ts';
+import type { Directory } from './users/user-directory.ts';
 
 export interface SignInOptions {
   readonly namespace?: string | undefined;
@@ -18,7 +17,7 @@ export interface SignInOptions {
   readonly proxy?: ProxyOptions | undefined;
   /** Requires `publicUrl` and `grants`. */
   readonly oidc?: OidcOptions | undefined;
-  /** The rights of users. Without grants, the users of a proxy may read. */
+  /** The rights of users. A user without a matching grant has no access. */
   readonly grants?: readonly Grant[] | undefined;
   readonly logger: Logger;
 }
@@ -30,22 +29,19 @@ export interface SignIn {
   readonly oidc?: OidcLogin | undefined;
 }
 
-export async function setUpSignIn(reeve: Reeve, cookies: Cookies, options: SignInOptions): Promise<SignIn> {
+export async function setUpSignIn(directory: Directory, cookies: Cookies, options: SignInOptions): Promise<SignIn> {
   const { namespace = 'default', publicUrl, proxy, oidc, logger } = options;
   if (oidc === undefined && proxy?.header === undefined) return {};
-  const grants = options.grants && new GrantList(options.grants, namespace);
-  if (grants?.isEmpty)
+  const grants = new GrantList(options.grants ?? [], namespace);
+  if (grants.isEmpty)
     logger.warn({ event: 'console_no_grants', namespace }, 'no grant applies in this namespace, so no user has access');
-  const directory = new UserDirectory(reeve, logger);
-  // Read the sign-outs once now, so that sessions keep working if the coordinators fail before the first request.
-  await directory.getSignOuts();
   const sessions = oidc && {
     audience: JSON.stringify([oidc.issuer.href.replace(/\/$/, ''), oidc.clientId, namespace]),
     lifetimeMs: oidc.sessionMs ?? SESSION_MS,
   };
   const users = new UserAccess({ cookies, directory, grants, sessions });
-  if (oidc === undefined) return { users, proxyLogin: proxy && new ProxyLogin(proxy, grants?.groups ?? []) };
-  invariant(publicUrl !== undefined && grants !== undefined, 'OpenID Connect has a public URL and grants');
+  if (oidc === undefined) return { users, proxyLogin: proxy && new ProxyLogin(proxy, grants.groups) };
+  invariant(publicUrl !== undefined, 'OpenID Connect has a public URL');
   // Imported lazily, so that consoles without OpenID Connect do not load its library.
   const { Provider } = await import('./oidc/provider.ts');
   const redirectUri = `${publicUrl.origin}${CALLBACK_PATH}`;

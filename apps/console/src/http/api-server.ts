@@ -203,6 +203,7 @@ function addRoute(
         operationId: route.operationId,
         call: `${route.method} ${route.path}`,
         whileWaiting,
+        authenticate: () => guard.admit(request, route.may, Date.now()),
       };
       if (isLines && route.lines === undefined)
         throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');

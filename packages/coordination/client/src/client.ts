@@ -147,6 +147,13 @@ export class Client implements Coordination {
     return this.#validateAndRequest({ op: 'setACL', body, path, finish: pickStat }, options);
   }
 
+  /** Lists the identities that the server has authenticated for this session, without password hashes. */
+  whoAmI(options: RequestOptions = {}): Promise<readonly { readonly scheme: string; readonly user: string }[]> {
+    const finish = ({ clientInfo }: ReplyOf<'whoAmI'>) =>
+      (clientInfo ?? []).map(({ authScheme, user }) => ({ scheme: authScheme ?? '', user: user ?? '' }));
+    return this.#request({ op: 'whoAmI', body: NOTHING, finish }, options);
+  }
+
   sync(path: string, options: RequestOptions = {}): Promise<void> {
     return this.#validateAndRequest(
       { op: 'sync', body: { path: this.#chroot.toServer(path) }, path, finish: noop },

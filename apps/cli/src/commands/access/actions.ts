@@ -10,6 +10,7 @@ import { parseIdentity } from '../../input/role-holder.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { renderTable } from '../../output/table.ts';
+import type { NamespaceAccess } from './each-namespace.ts';
 
 /** Maximum number of znodes that `access check` inspects. */
 export const INSPECTED_ZNODES_MAX = 20_000;
@@ -27,16 +28,20 @@ export async function changeAccess(
   { role, identities }: { readonly role: Role; readonly identities: readonly string[] },
 ): Promise<ExitCode> {
   const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { endFormerOperators } = await import('./people-actions.ts');
   return withAccess(context, async (own, signal, client) => {
-    const change = async (store: Store) => {
+    const change = async ({ store, ...place }: NamespaceAccess) => {
       const record = await store[how](role, identities, { signal });
       if (record.state === 'in effect') warnAboutSkipped(context, await applyRoles(context, store, signal));
+      if (how === 'revoke' && role === 'operator' && record.state === 'in effect')
+        await endFormerOperators(context, { ...place, client }, { former: identities, roles: record.roles });
       return { identities: record.roles[role] ?? [], state: record.state };
     };
-    const first = { namespace: context.settings.place.namespace, ...(await change(own)) };
-    const others = await visitOtherNamespaces(context, client, async ({ store, root }) => {
-      const result = await change(store);
-      context.onChange?.({ root });
+    const { root, place } = context.settings;
+    const first = { namespace: place.namespace, ...(await change({ store: own, root, namespace: place.namespace })) };
+    const others = await visitOtherNamespaces(context, client, async (access) => {
+      const result = await change(access);
+      context.onChange?.({ root: access.root });
       return result;
     });
     const changed = [first, ...others.filter(isVisited)];
@@ -115,10 +120,22 @@ export interface RawApply {
 export async function applyAccess(context: Context, { roles }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { endFormerOperators } = await import('./people-actions.ts');
   if (wanted !== undefined) await createCluster(context, wanted);
   return withAccess(context, async (own, signal, client) => {
     const before = await own.read({ signal });
     const after = wanted === undefined ? before : await own.assign(wanted, { signal });
+    const { root, place } = context.settings;
+    const former = before.state === 'in effect' ? (before.roles.operator ?? []) : [];
+    const endKeys = async ({ store, ...where }: NamespaceAccess) =>
+      endFormerOperators(
+        context,
+        { ...where, client },
+        {
+          former: former.filter((one) => !after.roles.operator?.includes(one)),
+          roles: (await store.read({ signal })).roles,
+        },
+      );
     // The records come first, because a repeated run cannot tell any more whom the file has dropped.
     await visitOtherNamespaces(context, client, async ({ store }) => {
       const record = await store.read({ signal });
@@ -126,9 +143,11 @@ export async function applyAccess(context: Context, { roles }: RawApply): Promis
       return store.assign(followRoles(record.roles, { before: before.roles, after: after.roles }), { signal });
     });
     const first = { namespace: context.settings.place.namespace, ...(await applyRoles(context, own, signal)) };
-    const others = await visitOtherNamespaces(context, client, async ({ store, root }) => {
-      const closing = await applyRoles(context, store, signal);
-      context.onChange?.({ root });
+    await endKeys({ store: own, root, namespace: place.namespace });
+    const others = await visitOtherNamespaces(context, client, async (access) => {
+      const closing = await applyRoles(context, access.store, signal);
+      await endKeys(access);
+      context.onChange?.({ root: access.root });
       return closing;
     });
     const applied = [first, ...others.filter(isVisited)];

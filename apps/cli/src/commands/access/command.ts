@@ -6,6 +6,7 @@ import { withThousands } from '../../output/format.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { applyAccess, changeAccess, checkAccess, INSPECTED_ZNODES_MAX, listAccess, type RawApply } from './actions.ts';
+import { addRemoval } from './people-commands.ts';
 
 /** `reeve access`: role-based access control. */
 export function addAccess(program: Command, act: Act): void {
@@ -23,6 +24,7 @@ export function addAccess(program: Command, act: Act): void {
     summary: 'Revoke a role from identities',
     example: 'reeve access revoke submitter sasl:ada',
   });
+  addRemoval(access, act);
   withSettings(access.command('list').summary('List role assignments').description('List identities and their roles.'))
     .addHelpText('after', examples('reeve access list'))
     .action((_raw, self: Command) => act(self, listAccess));

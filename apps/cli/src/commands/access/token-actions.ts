@@ -1,10 +1,11 @@
 import type { Right, Token, TokenStore } from '@reeve/console/tokens';
 import type { AuditEntry } from '@reeve/tasks/audit';
-import { quote, usageError } from '../../cli-error.ts';
+import { usageError } from '../../cli-error.ts';
 import { type Context, withClient, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
+import { readPerson } from '../../input/read-person.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -16,23 +17,26 @@ export interface RawToken {
 }
 
 export async function createToken(context: Context, name: string, raw: RawToken): Promise<ExitCode> {
-  const { isTokenName, newKey, TOKEN_NAME_RULE } = await import('@reeve/console/tokens');
-  if (!isTokenName(name)) throw usageError(`Invalid API key name ${quote(name)}`, `Use ${TOKEN_NAME_RULE}.`);
-  if (raw.may.length === 0) throw usageError('--may requires at least one permission', 'Example: --may read,submit.');
+  const { findKeyFault, newKey, TokenStore, toSummary } = await import('@reeve/console/tokens');
   const { may, queue: queues, expires } = raw;
+  const fault = findKeyFault({ name, may, queues });
+  if (fault !== undefined) throw usageError(fault);
   const key = newKey();
   const expiresAt = expires === undefined ? {} : { expiresAt: Date.now() + expires };
   const wanted = { name, key, may, ...(queues && { queues }), ...expiresAt, createdBy: localIdentity() };
-  const { hash: _, ...token } = await withTokens(context, (store) => store.create(wanted));
-  await context.output.show({ ...token, key }, () => key);
+  const token = await withClient(context, async (client) =>
+    new TokenStore(client, context.settings.root).create({ ...wanted, owner: await readPerson(client) }),
+  );
+  await context.output.show({ ...toSummary(token), key }, () => key);
   context.output.note('Store this API key now. It cannot be shown again.');
   return EXIT_CODES.ok;
 }
 
 export async function listTokens(context: Context): Promise<ExitCode> {
   const { output } = context;
+  const { toSummary } = await import('@reeve/console/tokens');
   const tokens = await withTokens(context, (store) => store.list());
-  if (output.format === 'json') for (const { hash: _, ...token } of tokens) await output.json(token);
+  if (output.format === 'json') for (const token of tokens) await output.json(toSummary(token));
   else if (tokens.length > 0) await output.line(renderTable(COLUMNS, tokens, output));
   else output.note('No API keys. Links from "reeve up" and "reeve console" use their own keys, which are not listed.');
   return EXIT_CODES.ok;
@@ -41,6 +45,12 @@ export async function listTokens(context: Context): Promise<ExitCode> {
 export async function revokeToken(context: Context, name: string): Promise<ExitCode> {
   await withTokens(context, (store) => store.revoke(name));
   await context.output.show({ name, done: 'revoked' }, () => `${name}  revoked`);
+  return EXIT_CODES.ok;
+}
+
+export async function handOverToken(context: Context, name: string, owner: string): Promise<ExitCode> {
+  await withTokens(context, (store) => store.handOver(name, [owner]));
+  await context.output.show({ name, owner }, () => `${name}  handed over to ${owner}`);
   return EXIT_CODES.ok;
 }
 
@@ -77,6 +87,7 @@ const COLUMNS = [
     head: 'LAST USED',
     text: ({ usedAt }: Token) => (usedAt === undefined ? 'never' : `${ago(usedAt, Date.now())} ago`),
   },
+  { head: 'OWNER', text: ({ owner }: Token) => owner?.[0] ?? '' },
   { head: 'CREATED BY', text: ({ createdBy = '' }: Token) => createdBy },
 ];
 

@@ -4,6 +4,7 @@ import { quote, usageError } from '../../cli-error.ts';
 import { duration } from '../../input/duration.ts';
 import { addQueues } from '../../input/names.ts';
 import { optionValue } from '../../input/option-value.ts';
+import { parsePerson } from '../../input/person.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawToken } from './token-actions.ts';
@@ -45,6 +46,16 @@ export function addToken(program: Command, act: Act): void {
     .addHelpText('after', examples('reeve token revoke ci'))
     .action((name: string, _raw, self: Command) =>
       act(self, async (context) => (await import('./token-actions.ts')).revokeToken(context, name)),
+    );
+  const handOver = token
+    .command('hand-over')
+    .description('Give an API key to another person, so that it outlasts the access of its owner.')
+    .argument('<name>', 'Name of the key')
+    .argument('<person>', 'New owner, such as grace@example.com or sasl:grace', parsePerson);
+  withSettings(handOver)
+    .addHelpText('after', examples('reeve token hand-over ci grace@example.com'))
+    .action((name: string, owner: string, _raw, self: Command) =>
+      act(self, async (context) => (await import('./token-actions.ts')).handOverToken(context, name, owner)),
     );
 }
 

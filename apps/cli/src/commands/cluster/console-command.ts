@@ -20,10 +20,10 @@ import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
 import { withSettings } from '../../settings.ts';
+import { addSignOut } from '../access/people-commands.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
 import { parseSignIn, type RawSignIn, withSignIn } from './console-sign-in.ts';
-import { addConsoleSignOut } from './console-sign-out-command.ts';
 
 interface RawConsole extends RawStart, RawTaskLogs, RawSignIn {
   readonly port: number;
@@ -72,7 +72,7 @@ export function addConsole(program: Command, act: Act): void {
     .addHelpText('after', examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key'))
     .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
   addConsoleLink(command, act);
-  addConsoleSignOut(command, act);
+  addSignOut(command, act);
 }
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {

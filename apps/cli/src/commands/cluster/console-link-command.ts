@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { CliError, refusal } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { readPerson } from '../../input/read-person.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -38,7 +39,7 @@ async function printLink(context: Context, { view }: RawLink): Promise<ExitCode>
       );
     const found = consoles.find((one) => isReachable(one)) ?? consoles[0];
     if (found === undefined) throw noConsole(context);
-    await store.add([key], now);
+    await store.add([{ ...key, owner: await readPerson(client) }], now);
     return found;
   });
   const link = linkTo(place.url, key);

@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import type { ConsoleOptions } from '@reeve/console';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
-import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
+import { headerName, proxyAddress } from '../../input/proxy.ts';
 import {
   findSignInConflicts,
   groupsSeparator,
@@ -57,12 +57,12 @@ export function withSignIn(command: Command): Command {
     )
     .option(
       '--behind-proxy <addresses...>',
-      'Addresses of a trusted proxy. Without --oidc-issuer it authenticates users, who can read unless there are grants',
+      'Addresses of a trusted proxy, which reports the addresses of clients in X-Forwarded-For',
       proxyAddress,
     )
     .option(
       '--user-header <name>',
-      `Header in which the proxy sends the user name (default: ${USER_HEADER})`,
+      'Header in which the proxy sends the user that it has authenticated, such as X-Forwarded-Email',
       headerName,
     )
     .option('--groups-header <name>', 'Header in which the proxy sends groups, such as X-Forwarded-Groups', headerName)
@@ -76,13 +76,12 @@ export async function parseSignIn(
 ): Promise<Pick<ConsoleOptions, 'proxy' | 'oidc' | 'grants' | 'links'>> {
   const [conflict] = findSignInConflicts(raw, (key) => `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()}`);
   if (conflict !== undefined) throw usageError(conflict.message, 'Run "reeve console --help" for the options.');
-  const { behindProxy: addresses, userHeader = USER_HEADER, groupsHeader, groupsSeparator: separator } = raw;
+  const { behindProxy: addresses, userHeader: header, groupsHeader, groupsSeparator: separator } = raw;
   const oidc = parseOidc(raw);
-  const headers = oidc === undefined ? { header: userHeader, groupsHeader, groupsSeparator: separator } : {};
   const { parseGrant } = await import('@reeve/console/grants');
   try {
     return {
-      proxy: addresses && { addresses, ...headers },
+      proxy: addresses && { addresses, header, groupsHeader, groupsSeparator: separator },
       oidc,
       grants: raw.grant?.map(parseGrant),
       links: raw.links,

@@ -7,7 +7,7 @@ import { archiveSize } from '../../input/memory.ts';
 import { namespaceName, outboxName, plainName, queueName } from '../../input/names.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
-import { headerName, proxyAddress, USER_HEADER } from '../../input/proxy.ts';
+import { headerName, proxyAddress } from '../../input/proxy.ts';
 import { parseIdentity } from '../../input/role-holder.ts';
 import { groupsSeparator, issuerUrl, sessionLifetime } from '../../input/sign-in.ts';
 import { checkedRoot, LOG_LEVELS } from '../../settings.ts';
@@ -199,11 +199,11 @@ function webConsole(f: Fields) {
     apiHost: f.host.describe('Address of that port. Default: `127.0.0.1`.'),
     behindProxy: f
       .list(f.checked('text', proxyAddress))
-      .describe('Addresses of a trusted proxy. Without `oidcIssuer`, it authenticates users.'),
+      .describe('Addresses of a trusted proxy, which reports the addresses of clients'),
     watchCertificate: z
       .array(f.path)
       .describe('Further PEM certificates to report before they expire, such as that of a proxy'),
-    userHeader: f.checked('text', headerName).describe(`Header with the proxy's user. Default: \`${USER_HEADER}\`.`),
+    userHeader: f.checked('text', headerName).describe('Header with the user that the proxy has authenticated'),
     groupsHeader: f.checked('text', headerName).describe("Header with the groups of the proxy's user"),
     groupsSeparator: f.checked('text', groupsSeparator).describe('Separator of those groups. Default: a comma.'),
     grant: f

@@ -43,7 +43,7 @@ export function Account({ session }: Props) {
               Close
             </button>
             {user?.renew && <SsoLink>Sign in again</SsoLink>}
-            <SignOutButton session={session} />
+            <SignOutButton />
           </form>
         </Dialog>
       )}
@@ -75,10 +75,8 @@ export function SsoLink({ children }: { readonly children: string }) {
   );
 }
 
-/** Renders nothing behind a proxy, which owns the session. */
-export function SignOutButton({ session }: Props) {
+export function SignOutButton() {
   const [errorText, setErrorText] = useState('');
-  if (session.user?.via === 'proxy') return null;
   return (
     <>
       <button

@@ -19,9 +19,16 @@ export function SignIn({ notice, errorText }: SignedOut) {
       <h1>Reeve</h1>
       {notice && <p role="status">{notice}</p>}
       {methods === 'unreachable' && <p class="error-text">Cannot reach the console server. Reconnecting…</p>}
+      {typeof methods === 'object' && methods.proxy && (
+        <p>
+          <button type="button" class="primary" onClick={() => void signIn()}>
+            Sign in as {methods.proxy.user}
+          </button>
+        </p>
+      )}
       {typeof methods === 'object' &&
         (methods.oidc === undefined ? (
-          <KeyForm hasLinks={methods.links} isFocused />
+          <KeyForm hasLinks={methods.links} isFocused={methods.proxy === undefined} />
         ) : (
           <>
             <p>
@@ -111,7 +118,7 @@ export function NoAccess({ session }: { readonly session: Session }) {
       )}
       <div class="bar">
         {user?.via === 'oidc' && <SsoLink>Sign in again</SsoLink>}
-        <SignOutButton session={session} />
+        <SignOutButton />
       </div>
     </main>
   );

@@ -49,3 +49,9 @@ export function NameLinks({ names, link: Link, most = NAMES_SHOWN }: ListProps) 
     </ul>
   );
 }
+
+/** Only an administrator can open the page of a person. */
+export function PersonLink({ name }: { readonly name: string }) {
+  const href = `/access/${encodeURIComponent(name)}`;
+  return mayOpen(href) ? <a href={href}>{name}</a> : <span>{name}</span>;
+}

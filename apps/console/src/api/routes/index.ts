@@ -8,6 +8,7 @@ import { FLEET_ROUTES } from './fleets.ts';
 import { HANDLER_ROUTES } from './handlers.ts';
 import { HOST_ROUTES } from './hosts.ts';
 import { LOG_ROUTES } from './logs.ts';
+import { PEOPLE_ROUTES } from './people.ts';
 import { QUEUE_ROUTES } from './queues.ts';
 import { RATE_ROUTES } from './rates.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
@@ -42,6 +43,7 @@ export const ROUTES: readonly ApiRoute[] = [
   TASK_TOKEN_ROUTE,
   ...CHANGE_ROUTES,
   ...TOKEN_ROUTES,
+  ...PEOPLE_ROUTES,
   AUDIT_ROUTE,
   ...TURN_ROUTES,
 ];

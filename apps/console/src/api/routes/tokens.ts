@@ -1,33 +1,25 @@
-import { codeOf } from '@reeve/base';
-import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import * as z from 'zod';
 import { formatAuthor, requireRight } from '../../auth/caller.ts';
 import { RIGHTS } from '../../auth/rights.ts';
-import { hashKey, isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../../auth/tokens/token-store.ts';
+import { findKeyFault } from '../../auth/tokens/key-rules.ts';
+import { hashKey, newKey, toSummary } from '../../auth/tokens/token-store.ts';
+import { ApiError } from '../api-error.ts';
 import { deriveApiKey, KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { IDEMPOTENCY_MS } from '../idempotency/idempotency-store.ts';
-import { type ApiRoute, route } from '../route.ts';
+import { type ApiRoute, type RequestContext, route } from '../route.ts';
+import { personName } from '../schemas/person-name.ts';
 import * as responses from '../schemas/responses.ts';
 
 const YEARS_MAX_MS = 10 * 365 * 24 * 3_600_000;
-const QUEUES_MAX = 100;
 
 const newToken = z
   .strictObject({
-    name: z
-      .string()
-      .refine(isTokenName, `must be ${TOKEN_NAME_RULE}`)
-      .describe('Unique name, recorded in the audit log.'),
+    name: z.string().describe('Unique name, recorded in the audit log: letters, digits, ".", "_" and "-".'),
     may: z
       .array(z.enum(RIGHTS))
-      .min(1)
       .describe('Rights to grant. The caller must hold each of them, in all queues of the key.'),
-    queues: z
-      .array(z.string().refine(isQueueName, `must be ${QUEUE_NAME_RULE}`))
-      .min(1)
-      .max(QUEUES_MAX)
-      .optional()
-      .describe('Restrict the key to these queues.'),
+    queues: z.array(z.string()).optional().describe('Restrict the key to these queues.'),
     expiresInMs: z.int().min(1).max(YEARS_MAX_MS).optional().describe('Lifetime of the key. Default: unlimited.'),
   })
   .meta({ id: 'TokenRequest' });
@@ -40,7 +32,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     operationId: 'listTokens',
     summary: 'List API keys, without their secrets',
     response: responses.tokens,
-    run: async ({ state }) => ({ tokens: (await state.tokens.list()).map(withoutHash) }),
+    run: async ({ state }) => ({ tokens: (await state.tokens.list()).map(toSummary) }),
   }),
   route({
     method: 'POST',
@@ -57,22 +49,48 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller } = context;
       const { expiresInMs, queues, ...rest } = context.body;
+      const fault = findKeyFault(context.body);
+      if (fault !== undefined) throw new ApiError({ code: 'invalid_argument' }, fault);
       // Prevent privilege escalation.
       for (const right of rest.may) for (const queue of queues ?? [undefined]) requireRight(caller, right, queue);
       const createdAt = Date.now();
       const key = deriveApiKey(context, createdAt) ?? newKey();
       const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: createdAt + expiresInMs }) };
-      const wanted = { ...rest, ...limits, key, createdAt, createdBy: formatAuthor(caller) };
+      const wanted = {
+        ...rest,
+        ...limits,
+        key,
+        createdAt,
+        createdBy: formatAuthor(caller),
+        ...(caller.person && { owner: caller.person }),
+      };
       try {
-        return { ...withoutHash(await state.tokens.change((store) => store.create(wanted))), key };
+        const token = await state.tokens.change((store) => store.create(wanted));
+        await keepIfStillAdmitted(context, token.name);
+        return { ...toSummary(token), key };
       } catch (error) {
         if (codeOf(error) !== 'token_exists') throw error;
         const known = (await state.tokens.change((store) => store.list())).find(({ name }) => name === rest.name);
         const knownKey =
           known && createdAt - known.createdAt <= IDEMPOTENCY_MS ? deriveApiKey(context, known.createdAt) : undefined;
         if (knownKey === undefined || known?.hash !== hashKey(knownKey)) throw error;
-        return { ...withoutHash(known), key: knownKey };
+        return { ...toSummary(known), key: knownKey };
       }
+    },
+  }),
+  route({
+    method: 'PATCH',
+    path: '/tokens/{name}',
+    may: 'admin',
+    operationId: 'handOverToken',
+    summary: 'Hand an API key over to another person',
+    description: 'The key keeps its secret, and ends with the access of its new owner.',
+    body: z.strictObject({ owner: personName.describe('The new owner.') }),
+    response: responses.handedOver,
+    about: ({ params, body }) => ({ ...params, ...body }),
+    run: async ({ state, params: { name = '' }, body: { owner } }) => {
+      await state.tokens.change((store) => store.handOver(name, [owner]));
+      return { name, owner };
     },
   }),
   route({
@@ -90,6 +108,16 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function withoutHash({ hash: _, ...token }: Token): Omit<Token, 'hash'> {
-  return token;
+/** A console learns of a removal within a second. A key that the leaver creates in that time must not survive it. */
+async function keepIfStillAdmitted(
+  { state, authenticate }: RequestContext<unknown, unknown>,
+  name: string,
+): Promise<void> {
+  state.directory.expire();
+  try {
+    await authenticate();
+  } catch (error) {
+    await state.tokens.change((store) => store.revoke(name)).catch(ignoreCodes('token_unknown'));
+    throw error;
+  }
 }

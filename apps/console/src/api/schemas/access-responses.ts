@@ -39,6 +39,10 @@ export const signInMethods = z
       .object({ provider: z.string().describe('Host name of the issuer.') })
       .optional()
       .describe('Present if a browser can sign in at /api/v1/oidc/start.'),
+    proxy: z
+      .object({ user: z.string() })
+      .optional()
+      .describe('Present if a proxy names a user, who can sign in without a key.'),
     links: z.boolean().describe('Whether sign-in links work.'),
   })
   .meta({ id: 'SignInMethods' });
@@ -47,10 +51,11 @@ export type SignInMethods = z.infer<typeof signInMethods>;
 const token = z
   .object({
     name: z.string(),
-    may: z.array(right),
-    queues: allowedQueues,
+    may: z.array(right).readonly(),
+    queues: z.array(z.string()).readonly().optional().describe('Present when access is restricted to these queues.'),
     createdAt: time,
     createdBy: z.string().optional(),
+    owner: z.string().optional().describe('The person behind the key. It ends with their access.'),
     expiresAt: time.optional(),
     usedAt: time.optional().describe('Time of last use, accurate to 15 minutes.'),
   })
@@ -62,6 +67,40 @@ export const newToken = token
   .meta({ id: 'CreatedToken' });
 export type CreatedToken = z.infer<typeof newToken>;
 export const revoked = z.object({ name: z.string(), done: z.literal('revoked') }).meta({ id: 'RevokedToken' });
+export const handedOver = z.object({ name: z.string(), owner: z.string() }).meta({ id: 'HandedOverToken' });
+
+const removed = z.boolean().describe('Whether their sign-ins are refused.');
+const personSummary = z
+  .object({
+    name: z.string(),
+    keys: count.describe('Number of API keys that they own.'),
+    removed,
+    seenAt: time.optional().describe('Last use of a console through single sign-on, accurate to an hour.'),
+  })
+  .meta({ id: 'PersonSummary' });
+export type PersonSummary = z.infer<typeof personSummary>;
+export const people = z.object({ people: z.array(personSummary) }).meta({ id: 'PersonList' });
+
+const host = z.string().describe('The host of the webhook. The rest of its URL may be secret.');
+const schedules = z.array(z.object({ name: z.string(), webhook: host.optional() }));
+
+export const person = z
+  .object({
+    name: z.string(),
+    known: z.boolean().describe('Whether anything has this name. If not, it may be misspelt.'),
+    removed,
+    users: z.array(z.string()).describe('The recent users of single sign-on who have this name.'),
+    keys: z
+      .array(token)
+      .describe('The API keys that they own. After a sign-out or removal: those that it has changed.'),
+    otherKeys: z.array(token).describe('The API keys that they created but do not own. These keep working.'),
+    schedules: schedules.describe('The schedules that they changed last.'),
+    unattributed: schedules.describe('The schedules that have a webhook, but no recorded author.'),
+    webhooks: z.array(z.object({ name: z.string(), webhook: host })).describe('Their webhooks for problems.'),
+    fleets: z.array(z.string()).describe('The fleets whose latest revision they applied.'),
+  })
+  .meta({ id: 'Person' });
+export type PersonReport = z.infer<typeof person>;
 
 const category = z.enum(AUDIT_CATEGORIES);
 

@@ -2,6 +2,7 @@ import { codeOf, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
+import { hasName } from '../users/person.ts';
 import {
   type Link,
   type LinkKey,
@@ -44,6 +45,14 @@ export class LinkStore {
 
   async links(): Promise<readonly Link[]> {
     return (await this.#read()).links;
+  }
+
+  /** Ends the unused links that a person with one of these names has created. */
+  async expire(names: readonly string[]): Promise<void> {
+    const isDoomed = ({ owner, usedBy }: Link) => usedBy === undefined && hasName(owner, names);
+    await this.#change((links) =>
+      links.some(isDoomed) ? links.map((link) => (isDoomed(link) ? { ...link, expiresAt: 0 } : link)) : links,
+    );
   }
 
   /** Redeems a link atomically across all consoles. */

@@ -7,6 +7,7 @@ export const SIGN_IN_STATUS = {
   provider_refused: 403,
   invalid_token: 403,
   too_many_groups: 403,
+  user_removed: 403,
   not_configured: 404,
   too_many_requests: 429,
   provider_error: 502,

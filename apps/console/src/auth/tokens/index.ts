@@ -1,12 +1,5 @@
 /** API keys (called tokens in commands and routes). */
 
 export type { Right } from '../rights.ts';
-export {
-  isTokenName,
-  newKey,
-  TOKEN_NAME_RULE,
-  type Token,
-  TokenError,
-  type TokenGrant,
-  TokenStore,
-} from './token-store.ts';
+export { findKeyFault } from './key-rules.ts';
+export { newKey, type Token, TokenError, type TokenGrant, TokenStore, toSummary } from './token-store.ts';

@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { CachedValue } from '../../cache/cached-value.ts';
-import type { Principal } from '../cookies.ts';
+import type { Principal } from '../key-sessions.ts';
 import { toRights } from '../rights.ts';
 import { hashKey, type Token, TokenStore } from './token-store.ts';
 
@@ -63,9 +63,14 @@ export class TokenAuthenticator {
     try {
       return await this.#withStore(work);
     } finally {
-      this.#tokens.expire();
-      this.refresh();
+      this.expire();
     }
+  }
+
+  /** Reads the keys again after a change. */
+  expire(): void {
+    this.#tokens.expire();
+    this.refresh();
   }
 
   /** Authenticates an API key. */
@@ -78,8 +83,12 @@ export class TokenAuthenticator {
     const token = await this.#find(hash);
     if (token === undefined || (token.expiresAt ?? Number.POSITIVE_INFINITY) <= now) return undefined;
     this.#recordUse(token, now);
-    const { name, may, queues, expiresAt } = token;
-    const limits = { ...(queues && { queues }), ...(expiresAt !== undefined && { expiresAt }) };
+    const { name, may, queues, expiresAt, owner } = token;
+    const limits = {
+      ...(owner && { person: owner }),
+      ...(queues && { queues }),
+      ...(expiresAt !== undefined && { expiresAt }),
+    };
     return { caller: { kind: 'key', id: name, name, rights: toRights(may, queues), ...limits }, claim: hash };
   }
 

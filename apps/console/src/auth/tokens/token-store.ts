@@ -5,6 +5,8 @@ import { createUnder } from '@reeve/recipes';
 import { readAll } from '@reeve/task-store';
 import * as z from 'zod';
 import { RIGHTS, type Right } from '../rights.ts';
+import type { Person } from '../users/person.ts';
+import { withOwners } from './key-owners.ts';
 
 export interface TokenGrant {
   readonly may: readonly Right[];
@@ -20,12 +22,14 @@ export interface Token extends TokenGrant {
   readonly hash: string;
   readonly createdAt: number;
   readonly createdBy?: string;
+  /** The person behind the key, also through other keys. The key ends with that person's access. */
+  readonly owner?: Person;
   /** Time of last use, accurate to 15 minutes. */
   readonly usedAt?: number;
 }
 
 /** A token to create, with a secret from `newKey`. */
-export interface NewToken extends TokenGrant, Pick<Token, 'name' | 'createdBy'> {
+export interface NewToken extends TokenGrant, Pick<Token, 'name' | 'createdBy' | 'owner'> {
   readonly key: string;
   /** Default: now. */
   readonly createdAt?: number;
@@ -36,9 +40,8 @@ export class TokenError extends CodedError<{
   readonly name: string;
 }> {}
 
-export const TOKEN_NAME_RULE = '1 to 64 letters, digits, ".", "_" and "-"';
-const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 const KEY_BYTES = 32;
+const ATTEMPTS_MAX = 20;
 
 const time = z.int().min(0);
 const record = z.object({
@@ -48,17 +51,19 @@ const record = z.object({
   queues: z.array(z.string()).exactOptional(),
   createdAt: time,
   createdBy: z.string().exactOptional(),
+  owner: z.array(z.string()).exactOptional(),
   expiresAt: time.exactOptional(),
   usedAt: time.exactOptional(),
 });
 
-export function isTokenName(text: string): boolean {
-  return NAME.test(text);
-}
-
 /** Generates the secret of an API key. */
 export function newKey(): string {
   return `reeve_${randomBytes(KEY_BYTES).toString('base64url')}`;
+}
+
+/** What a list shows of a key. */
+export function toSummary({ hash: _, owner, ...token }: Token) {
+  return { ...token, ...(owner && { owner: owner[0] }) };
 }
 
 export function hashKey(key: string): string {
@@ -108,7 +113,23 @@ export class TokenStore {
       this.#client,
       names.map((name) => this.#path(name)),
     );
-    return found.flatMap((one, at) => ('data' in one ? decode(names[at] as string, one.data) : []));
+    return withOwners(found.flatMap((one, at) => ('data' in one ? decode(names[at] as string, one.data) : [])));
+  }
+
+  /** Gives a key to another person. @throws TokenError `token_unknown` */
+  async handOver(name: string, owner: Person): Promise<void> {
+    for (let tries = 1; ; tries += 1) {
+      try {
+        const { data, stat } = await this.#client.getData(this.#path(name));
+        const [token] = decode(name, data);
+        if (token === undefined) throw unknownError(name);
+        await this.#client.setData(this.#path(name), encode({ ...token, owner }), { version: stat.version });
+        return;
+      } catch (error) {
+        if (codeOf(error) === 'no_node') throw unknownError(name);
+        if (codeOf(error) !== 'bad_version' || tries === ATTEMPTS_MAX) throw error;
+      }
+    }
   }
 
   /** @throws TokenError `token_unknown` */
@@ -116,11 +137,7 @@ export class TokenStore {
     try {
       await this.#client.delete(this.#path(name));
     } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      throw new TokenError(
-        { code: 'token_unknown', name },
-        `No API key is named "${name.slice(0, 200)}". Run "reeve token list" to see the names.`,
-      );
+      throw codeOf(error) === 'no_node' ? unknownError(name) : error;
     }
   }
 
@@ -158,6 +175,11 @@ export class TokenStore {
   #path(name: string): string {
     return `${this.#folder}/${name}`;
   }
+}
+
+function unknownError(name: string): TokenError {
+  const message = `No API key is named "${name.slice(0, 200)}". Run "reeve token list" to see the names.`;
+  return new TokenError({ code: 'token_unknown', name }, message);
 }
 
 function isConflict(error: unknown): boolean {

@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { SESSION_MS_MAX } from './session-lifetime.ts';
+import { foldName, type Person } from './person.ts';
+import { KEY_SESSION_MS } from './session-lifetime.ts';
 
 /** A sign-out outlasts every session that it ends, whatever the clocks of the consoles say. */
-export const KEEP_MS = 2 * SESSION_MS_MAX;
+export const KEEP_MS = 2 * KEY_SESSION_MS;
 const ENTRIES_MAX = 5_000;
+export const REMOVED_MAX = 2_000;
 
 /**
  * Each sign-out has a stamp above all earlier ones, and a session carries the latest stamp that its console knew at
@@ -16,6 +18,8 @@ export const signOutsSchema = z.object({
   latest: z.int(),
   /** Sessions below this stamp have ended, because the list was full. */
   floor: z.int(),
+  /** The people who may not sign in: the name under which each was removed, by the hashes of their names. */
+  removed: z.record(z.string(), z.string()).exactOptional(),
 });
 
 export type SignOuts = z.infer<typeof signOutsSchema>;
@@ -35,7 +39,7 @@ export function addSignOut(known: SignOuts, name: string, { now, writtenAt }: Si
     .filter(([, stamp]) => stamp > writtenAt - KEEP_MS)
     .toSorted(([, a], [, b]) => b - a);
   const floor = entries[ENTRIES_MAX]?.[1] ?? known.floor;
-  return { stamps: Object.fromEntries(entries.slice(0, ENTRIES_MAX)), latest, floor };
+  return { ...known, stamps: Object.fromEntries(entries.slice(0, ENTRIES_MAX)), latest, floor };
 }
 
 /** Whether one of the names was signed out after `stamp`. */
@@ -43,9 +47,26 @@ export function isSignedOut({ stamps, latest, floor }: SignOuts, names: readonly
   return stamp < latest && (stamp < floor || names.some((name) => (stamps[hashName(name)] ?? 0) > stamp));
 }
 
-/** Ignores case, because ending one session too many is harmless. */
-export function foldName(name: string): string {
-  return name.trim().normalize().toLowerCase();
+export function addRemoval(known: SignOuts, person: Person): SignOuts {
+  const added = person.map((name) => [hashName(name), person[0] ?? name]);
+  return { ...known, removed: { ...known.removed, ...Object.fromEntries(added) } };
+}
+
+/** Lifts the removal that covers the name, under all names of that person. */
+export function liftRemoval(known: SignOuts, name: string): SignOuts {
+  const lifted = known.removed?.[hashName(name)];
+  return {
+    ...known,
+    removed: Object.fromEntries(Object.entries(known.removed ?? {}).filter(([, one]) => one !== lifted)),
+  };
+}
+
+export function isRemoved({ removed }: SignOuts, person: Person): boolean {
+  return removed !== undefined && person.some((name) => removed[hashName(name)] !== undefined);
+}
+
+export function listRemoved({ removed = {} }: SignOuts): readonly string[] {
+  return [...new Set(Object.values(removed))];
 }
 
 function hashName(name: string): string {

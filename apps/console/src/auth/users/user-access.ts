@@ -1,21 +1,28 @@
+import { createHash } from 'node:crypto';
 import { invariant } from '@reeve/base';
 import type { Session } from '../../api/schemas/responses.ts';
 import type { Caller } from '../caller.ts';
 import type { Cookies } from '../cookies.ts';
-import { listRights, mergeRights, READ_ONLY_RIGHTS, type Rights, toRights } from '../rights.ts';
+import { SignInError } from '../oidc/sign-in-error.ts';
+import { listRights, mergeRights, type Rights } from '../rights.ts';
 import type { GrantList } from './grant-list.ts';
-import { isSignedOut } from './sign-outs.ts';
+import { KEY_SESSION_MS } from './session-lifetime.ts';
+import { isRemoved, isSignedOut, type SignOuts } from './sign-outs.ts';
 import { listAliases, toUserId, toUserName, type User } from './user.ts';
-import type { UserDirectory } from './user-directory.ts';
+import type { Directory } from './user-directory.ts';
 import { decodeSession, encodeSession } from './user-session.ts';
 
 const GROUPS_SHOWN_MAX = 50;
+/** The cookie with the stamp of a proxy's user. */
+const PROXY_STAMP = 'in';
+
+/** Why an authenticated user has no session. */
+export type Ending = 'signed_out' | 'removed';
 
 export interface UserAccessOptions {
   readonly cookies: Cookies;
-  readonly directory: Pick<UserDirectory, 'getSignOuts' | 'readStamp' | 'signOut' | 'noteSeen'>;
-  /** Without grants, every user may read. */
-  readonly grants: GrantList | undefined;
+  readonly directory: Directory;
+  readonly grants: GrantList;
   /** Present with OpenID Connect. A session is valid only on consoles with the same `audience`. */
   readonly sessions?: { readonly audience: string; readonly lifetimeMs: number } | undefined;
 }
@@ -23,8 +30,6 @@ export interface UserAccessOptions {
 /** Gives users the rights of the current grants, until their session expires or they are signed out. */
 export class UserAccess {
   readonly #options: UserAccessOptions;
-  /** The latest sign-out when each request through a proxy began. */
-  readonly #stamps = new WeakMap<object, number>();
 
   constructor(options: UserAccessOptions) {
     this.#options = options;
@@ -33,47 +38,50 @@ export class UserAccess {
   /** Starts a session, also without a grant, so that the pages can say what to ask for. @throws SignInError */
   async startSession(user: User, now: number): Promise<{ readonly caller: Caller; readonly cookie: string }> {
     const { cookies, directory, grants, sessions } = this.#options;
-    invariant(grants !== undefined && sessions !== undefined, 'OpenID Connect has grants and sessions');
+    invariant(sessions !== undefined, 'OpenID Connect has sessions');
     const session = { user, signedInAt: now, expiresAt: now + sessions.lifetimeMs, stamp: await directory.readStamp() };
-    const cookie = cookies.issueUser(encodeSession(session, grants), sessions);
+    if (isRemoved(await directory.getSignOuts(), listAliases(user)))
+      throw new SignInError({ code: 'user_removed' }, 'An administrator has removed this user.');
+    const cookie = cookies.issue(encodeSession(session, grants), sessions);
     return { caller: this.#toCaller(user, {}, now), cookie };
   }
 
   /** Returns the user of a valid session cookie. */
-  async authenticateSession(header: string, now: number): Promise<Caller | 'signed_out' | undefined> {
+  async authenticateSession(header: string, now: number): Promise<Caller | Ending | undefined> {
     const { cookies, directory, sessions } = this.#options;
-    const encoded = sessions && cookies.readUser(header, sessions.audience);
+    const encoded = sessions && cookies.read(header, sessions.audience);
     if (sessions === undefined || encoded === undefined) return undefined;
     const { user, signedInAt, stamp, ...session } = decodeSession(encoded);
     // A shortened lifetime also applies to open sessions.
     const expiresAt = Math.min(session.expiresAt, signedInAt + sessions.lifetimeMs);
     if (expiresAt <= now) return undefined;
-    if (isSignedOut(await directory.getSignOuts(), listAliases(user), stamp)) return 'signed_out';
-    return { ...this.#toCaller(user, {}, now), expiresAt };
+    return findEnding(await directory.getSignOuts(), user, stamp) ?? { ...this.#toCaller(user, {}, now), expiresAt };
   }
 
   /**
-   * The proxy owns its sessions, so a sign-out ends only the requests that are open.
+   * A proxy names its user in every request, so there is no sign-in to date the session. After a sign-out, the user
+   * is refused until `startProxied` has given the browser a later stamp.
    *
    * @param options.link the caller of a session cookie, whose rights the user also gets
    */
   async authenticateProxied(
     user: User,
-    { request, link, now }: { readonly request: object; readonly link: Caller | undefined; readonly now: number },
-  ): Promise<Caller | 'signed_out'> {
-    const signOuts = await this.#options.directory.getSignOuts();
-    const stamp = this.#stamps.get(request) ?? signOuts.latest;
-    this.#stamps.set(request, stamp);
-    if (isSignedOut(signOuts, listAliases(user), stamp)) return 'signed_out';
+    { cookie, link, now }: { readonly cookie: string; readonly link: Caller | undefined; readonly now: number },
+  ): Promise<Caller | Ending> {
+    const { cookies, directory } = this.#options;
+    const [stamp, holder] = cookies.readLax(cookie, PROXY_STAMP)?.split('-', 2) ?? [];
+    const own = holder === hashUser(user) ? Number(stamp) : 0;
+    const ending = findEnding(await directory.getSignOuts(), user, own);
+    if (ending !== undefined) return ending;
     const caller = this.#toCaller(user, link?.rights ?? {}, now);
-    return link?.expiresAt === undefined ? caller : { ...caller, expiresAt: link.expiresAt };
+    if (link?.expiresAt === undefined) return caller;
+    return { ...caller, expiresAt: link.expiresAt, sessionNames: [toUserId(user), ...(link.sessionNames ?? [])] };
   }
 
-  /** Ends all sessions of the caller. Returns whether that reached the other consoles. */
-  async endSessions({ user, rights }: Caller, now: number): Promise<boolean> {
-    // Store no sign-out for a user without rights, or anyone with an account at the provider could fill the list.
-    if (user?.via !== 'oidc' || listRights(rights).length === 0) return true;
-    return this.#options.directory.signOut(user, now);
+  /** Returns the `Set-Cookie` header with which a proxy's user signs in again after a sign-out. */
+  async startProxied(user: User): Promise<string> {
+    const { cookies, directory } = this.#options;
+    return cookies.issueLax(PROXY_STAMP, `${await directory.readStamp()}-${hashUser(user)}`, KEY_SESSION_MS);
   }
 
   /** What a user needs to ask for a grant. */
@@ -85,15 +93,33 @@ export class UserAccess {
       ...(email !== undefined && { email }),
       groups: groups.slice(0, GROUPS_SHOWN_MAX),
       grantee: email === undefined ? `user:${subject}` : `email:${email}`,
-      notes: [...(grants?.explain(user) ?? [])],
-      ...(keptFor !== undefined && keptFor !== grants?.groupsDigest && { renew: true }),
+      notes: [...grants.explain(user)],
+      ...(keptFor !== undefined && keptFor !== grants.groupsDigest && { renew: true }),
     };
   }
 
   #toCaller(user: User, added: Rights, now: number): Caller {
     const { grants, directory } = this.#options;
-    const rights = mergeRights([grants?.findRights(user) ?? toRights(READ_ONLY_RIGHTS), added]);
+    const rights = mergeRights([grants.findRights(user), added]);
     if (listRights(rights).length > 0) directory.noteSeen(user, now);
-    return { kind: 'user', id: toUserId(user), name: toUserName(user), rights, user };
+    return {
+      kind: 'user',
+      id: toUserId(user),
+      name: toUserName(user),
+      rights,
+      user,
+      person: listAliases(user),
+      sessionNames: [toUserId(user)],
+    };
   }
+}
+
+function findEnding(signOuts: SignOuts, user: User, stamp: number): Ending | undefined {
+  const person = listAliases(user);
+  if (isRemoved(signOuts, person)) return 'removed';
+  return isSignedOut(signOuts, person, stamp) ? 'signed_out' : undefined;
+}
+
+function hashUser(user: User): string {
+  return createHash('sha256').update(toUserId(user)).digest('hex');
 }

@@ -45,20 +45,25 @@ export class UserDirectory {
     return this.#stored?.signOuts.latest ?? 0;
   }
 
-  /** Ends all sessions of a user. Returns whether that was stored. */
-  async signOut(user: User, now: number): Promise<boolean> {
+  /** Ends the sessions with one of these names. Returns whether that was stored. */
+  async signOut(names: readonly string[], now: number): Promise<boolean> {
     try {
-      await this.#withStore((store) => store.signOut(toUserId(user), now));
+      await this.#withStore((store) => store.signOut(names, now));
       return true;
     } catch (error) {
       this.#logger.warn(
-        { event: 'console_sign_out_unstored', user: toUserName(user), reason: messageOf(error) },
+        { event: 'console_sign_out_unstored', user: names[0], reason: messageOf(error) },
         "cannot store a sign-out; it ends only this browser's session",
       );
       return false;
     } finally {
-      this.#signOuts.expire();
+      this.expire();
     }
+  }
+
+  /** Makes the next request read the sign-outs again. */
+  expire(): void {
+    this.#signOuts.expire();
   }
 
   /** Records in the background that a user is active. */
@@ -90,3 +95,6 @@ export class UserDirectory {
     return connection.run((client) => work(new UserStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }
+
+/** What the authentication of requests needs. */
+export type Directory = Pick<UserDirectory, 'getSignOuts' | 'readStamp' | 'signOut' | 'noteSeen'>;

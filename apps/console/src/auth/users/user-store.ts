@@ -1,8 +1,19 @@
 import { codeOf, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
+import { ReeveError } from '@reeve/sdk';
 import * as z from 'zod';
-import { addSignOut, KEEP_MS, NO_SIGN_OUTS, type SignOuts, signOutsSchema } from './sign-outs.ts';
+import type { Person } from './person.ts';
+import {
+  addRemoval,
+  addSignOut,
+  KEEP_MS,
+  liftRemoval,
+  NO_SIGN_OUTS,
+  REMOVED_MAX,
+  type SignOuts,
+  signOutsSchema,
+} from './sign-outs.ts';
 
 /** Maximum write attempts when concurrent changes conflict. */
 const ATTEMPTS_MAX = 20;
@@ -17,7 +28,7 @@ const seenUser = z.object({
 });
 const seenRecord = z.object({ users: z.array(seenUser) });
 
-/** A user who has recently used a console. The list only helps to notice a misspelt name. */
+/** A user who has recently used a console. The list grants nothing. */
 export type SeenUser = z.infer<typeof seenUser>;
 
 export interface StoredSignOuts {
@@ -48,11 +59,25 @@ export class UserStore {
     return { signOuts: decodeSignOuts(data), mzxid: stat.mzxid };
   }
 
-  /** Ends the sessions of the users with this name. Repeating it ends only sessions that began in between. */
-  signOut(name: string, now: number): Promise<void> {
+  /** Ends the sessions with one of these names. Repeating it ends only sessions that began in between. */
+  signOut(names: readonly string[], now: number): Promise<void> {
     return this.#change(this.#signOuts, (data, writtenAt) =>
-      addSignOut(decodeSignOuts(data), name, { now, writtenAt }),
+      names.reduce((known, name) => addSignOut(known, name, { now, writtenAt }), decodeSignOuts(data)),
     );
+  }
+
+  /** Refuses the person's sign-ins until `readmit`. @throws ReeveError `refused` if the list is full */
+  remove(person: Person): Promise<void> {
+    return this.#change(this.#signOuts, (data) => {
+      const changed = addRemoval(decodeSignOuts(data), person);
+      if (Object.keys(changed.removed ?? {}).length <= REMOVED_MAX) return changed;
+      const advice = 'Make room with "reeve access readmit" for people whom the identity provider refuses anyway.';
+      throw new ReeveError({ code: 'refused', advice }, `The list of removed people has ${REMOVED_MAX} names.`);
+    });
+  }
+
+  readmit(name: string): Promise<void> {
+    return this.#change(this.#signOuts, (data) => liftRemoval(decodeSignOuts(data), name));
   }
 
   /** Newest first. */

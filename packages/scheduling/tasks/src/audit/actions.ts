@@ -28,6 +28,7 @@ export const ANONYMOUS = 'anonymous';
 const ACTIONS = {
   access: [
     ...(['key.create', 'key.revoke', 'link.create', 'role.grant', 'role.revoke', 'role.apply'] as const),
+    ...(['key.hand-over', 'user.remove', 'user.readmit'] as const),
     ...(['webhook.add', 'webhook.remove', 'webhook.secret', 'namespace.create', 'namespace.delete'] as const),
   ],
   changes: [

@@ -1,0 +1,191 @@
+import { AccessStore, inNamespace, type RoleHolders } from '@reeve/access';
+import { ROLES, type Role } from '@reeve/access/roles';
+import { messageOf, nearest } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
+import type { Client } from '@reeve/client';
+import { hasName, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
+import { toPersonName } from '@reeve/console/person-name';
+import { NamespaceStore } from '@reeve/task-store';
+import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { CliError, quote, usageError } from '../../cli-error.ts';
+import { type Context, withClient, withoutNamespace } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+
+const IDENTITY = /^(sasl|digest|x509|ip):/;
+
+/** Parsed options of `reeve console sign-out` and `reeve access remove`. */
+export interface RawEnding {
+  readonly handOverTo?: string;
+  readonly dryRun?: true;
+}
+
+interface Scope {
+  readonly scope: 'cluster' | 'namespace';
+}
+
+interface Ending extends RawEnding {
+  readonly how: 'sign-out' | 'remove';
+}
+
+interface Place {
+  readonly client: Client;
+  readonly namespace: string;
+  readonly root: string;
+}
+
+/** What one name has in one namespace. */
+interface Finding extends PersonReport {
+  readonly namespace: string;
+  readonly roles: readonly Role[];
+}
+
+/** `reeve console sign-out` and `reeve access remove`. */
+export async function endAccess(context: Context, names: readonly string[], ending: Ending & Scope): Promise<ExitCode> {
+  const { how, handOverTo, dryRun } = ending;
+  if (how === 'remove' && hasName(names, [handOverTo ?? '']))
+    throw usageError('API keys cannot be handed over to the person who leaves');
+  const everybody: string[] = [];
+  const { results, failure } = await visitNamespaces(context, ending, async (place) => {
+    everybody.push(...(await new People(place.client, place.root).list()).map(({ name }) => name));
+    const findings: Finding[] = [];
+    for (const name of names) findings.push(await endIn(context, place, { ...ending, name }));
+    return findings;
+  });
+  // Once this command returns, every console refuses the next request.
+  if (!dryRun) await sleep(SIGN_OUT_MS);
+  const found = results.flat().filter(({ known }) => known);
+  const done = dryRun ? 'nothing' : how === 'remove' ? 'removed' : 'signed out';
+  const namespaces = [...new Set(results.flat().map(({ namespace }) => namespace))];
+  if (found.length > 0)
+    await context.output.show({ names, done, namespaces, found }, () =>
+      found.flatMap((finding) => formatFinding(finding, ending)).join('\n'),
+    );
+  if (failure !== undefined) throw failure;
+  const unknown = names.find((name) => !found.some((finding) => finding.name === name));
+  if (unknown !== undefined) throw toUnknownError(unknown, everybody, ending);
+  if (done === 'signed out') context.output.note('To prevent a new sign-in, run "reeve access remove".');
+  return EXIT_CODES.ok;
+}
+
+/** `reeve access readmit`. */
+export async function readmit(context: Context, name: string, scope: Scope): Promise<ExitCode> {
+  const { results, failure } = await visitNamespaces(context, scope, async ({ client, root, namespace }) => {
+    if (!(await new People(client, root).readmit(name))) return [];
+    context.onChange?.({ root });
+    return [namespace];
+  });
+  if (failure !== undefined) throw failure;
+  const namespaces = results.flat();
+  if (namespaces.length === 0)
+    throw new CliError(
+      { code: 'not_found', exitCode: EXIT_CODES.notFound },
+      `No removed person is named ${quote(name)}`,
+    );
+  await context.output.show(
+    { name, done: 'readmitted', namespaces },
+    () => `${name}  readmitted in: ${namespaces.join(', ')}`,
+  );
+  return EXIT_CODES.ok;
+}
+
+/** Only an operator can create links and API keys, so they end with that role. A changed password ends nothing. */
+export async function endFormerOperators(
+  context: Context,
+  { client, namespace, root }: Place,
+  { former, roles }: { readonly former: readonly string[]; readonly roles: RoleHolders },
+): Promise<void> {
+  const names = new Set(former.map(toPersonName)).difference(new Set(roles.operator?.map(toPersonName)));
+  for (const name of names) {
+    const people = new People(await inNamespace(client, root, { signal: context.signal }), root);
+    const report = await people.endAccess(name, { how: 'sign-out' });
+    auditKeys(context, root, report);
+    const lines = formatFinding({ ...report, namespace, roles: [] }, { how: 'sign-out' });
+    if (report.known) context.output.note(lines.join('\n'));
+  }
+}
+
+async function endIn(context: Context, place: Place, ending: Ending & { readonly name: string }): Promise<Finding> {
+  const { client, namespace, root } = place;
+  const { name, how, handOverTo, dryRun } = ending;
+  const { signal } = context;
+  const store = new AccessStore(client, root);
+  const { roles: holders, state } = await store.read({ signal });
+  const findIdentities = (role: Role) => (holders[role] ?? []).filter((one) => toPersonName(one) === name);
+  const roles = ROLES.filter((role) => findIdentities(role).length > 0);
+  const people = new People(client, root);
+  const add = (report: PersonReport) => ({ ...report, namespace, roles, known: report.known || roles.length > 0 });
+  if (dryRun) return add(await people.describe(name));
+  // The roles go first, because an operator could create another key.
+  if (how === 'remove') for (const role of roles) await store.revoke(role, findIdentities(role), { signal });
+  // Also without a role, because an interrupted run may have left the identity in some ACLs.
+  if (how === 'remove' && state === 'in effect' && IDENTITY.test(name)) await store.apply({ signal });
+  const fresh = new People(await inNamespace(client, root, { signal }), root);
+  const report = await fresh.endAccess(name, { how, handOverTo });
+  context.onChange?.({ root });
+  auditKeys(context, root, { ...report, handOverTo });
+  return add(report);
+}
+
+function auditKeys(
+  { onChange }: Context,
+  root: string,
+  { keys, handOverTo: owner }: PersonReport & { readonly handOverTo?: string | undefined },
+): void {
+  const action = owner === undefined ? 'key.revoke' : 'key.hand-over';
+  for (const { name } of keys) onChange?.({ root, effect: { action, object: `key:${name}`, about: { owner } } });
+}
+
+/** Continues after a failure, so that one namespace cannot keep access open in the others. */
+async function visitNamespaces<T>(context: Context, { scope }: Scope, work: (place: Place) => Promise<T>) {
+  const { place: selected } = context.settings;
+  const namespaces =
+    scope === 'namespace'
+      ? [selected.namespace]
+      : await withClient(withoutNamespace(context), (client) => new NamespaceStore(client, selected.root).names());
+  const results: T[] = [];
+  const failures = new Map<string, unknown>();
+  for (const namespace of namespaces) {
+    const place = { root: selected.root, namespace };
+    const root = namespaceRoot(place);
+    const own = { ...context, settings: { ...context.settings, root, place } };
+    try {
+      results.push(await withClient(own, (client) => work({ client, namespace, root })));
+    } catch (error) {
+      failures.set(namespace, error);
+    }
+  }
+  if (results.length === 0) throw [...failures.values()][0];
+  const reasons = [...failures].map(([namespace, error]) => `${namespace} (${messageOf(error)})`);
+  const advice = 'Repeat the command with --namespace and the credentials of an operator of that namespace.';
+  const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
+  return { results, failure: failures.size > 0 ? new CliError(facts, `Failed in ${reasons.join(', ')}`) : undefined };
+}
+
+function formatFinding(finding: Finding, { how, handOverTo, dryRun }: Ending): readonly string[] {
+  const { name, namespace, users, roles, keys, otherKeys, schedules, unattributed, webhooks, fleets } = finding;
+  const fate = handOverTo === undefined ? 'revoked' : `handed over to ${handOverTo}`;
+  const [will, done] = [dryRun ? 'would be ' : '', how === 'remove' ? 'removed' : 'signed out'];
+  const posts = (webhook: string | undefined) => (webhook === undefined ? '' : `, posts to ${webhook}`);
+  const lines = [
+    ...users.filter((user) => user !== name).map((user) => `user ${user}`),
+    ...roles.map((role) => `role ${role}: ${how === 'remove' ? `${will}revoked` : 'kept'}`),
+    ...keys.map((key) => `API key ${key.name}: ${will}${fate}`),
+    ...otherKeys.map((key) => `API key ${key.name}: kept${key.owner ? `, belongs to ${key.owner}` : ''}`),
+    ...schedules.map((one) => `schedule ${one.name}: kept${posts(one.webhook)}`),
+    ...unattributed.map((one) => `schedule ${one.name} of an unknown author: kept${posts(one.webhook)}`),
+    ...webhooks.map((one) => `problem webhook ${one.name}: kept${posts(one.webhook)}`),
+    ...fleets.map((fleet) => `fleet ${fleet}: kept`),
+  ];
+  return [`${name}  ${will}${done} in namespace ${namespace}`, ...lines.map((line) => `  ${line}`)];
+}
+
+function toUnknownError(name: string, everybody: readonly string[], { how, dryRun }: Ending): CliError {
+  const similar = nearest(name, everybody);
+  const hint = similar === undefined ? 'Check the spelling.' : `Did you mean ${quote(similar)}?`;
+  const effect =
+    how === 'remove'
+      ? ' Exactly this name is refused anyway.'
+      : ' Any session with exactly this name has ended anyway.';
+  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice: `${hint}${dryRun ? '' : effect}` } as const;
+  return new CliError(facts, `Nothing belongs to ${quote(name)}, and no console has recently seen that user`);
+}

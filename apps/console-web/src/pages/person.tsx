@@ -1,0 +1,150 @@
+import type { PersonReport } from '@reeve/console/answers';
+import { useState } from 'preact/hooks';
+import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { FormDialog } from '../components/dialogs/form-dialog.tsx';
+import { PageHeader } from '../components/layout/page-header.tsx';
+import { Pending } from '../components/layout/pending.tsx';
+import { Section } from '../components/layout/section.tsx';
+import { KeyTable } from '../components/tables/key-table.tsx';
+import { type Column, Rows } from '../components/tables/rows.tsx';
+import { countText } from '../components/text/format.ts';
+import { ScheduleLink } from '../components/text/name-links.tsx';
+import { Empty } from '../components/text/text.tsx';
+import { post } from '../data/api.ts';
+import { useQuery } from '../data/use-query.ts';
+
+const PARENTS = [['/access', 'Access']] as const;
+const ACTIONS = {
+  'sign-out': {
+    verb: 'Sign out',
+    done: 'Signed out.',
+    text: 'Their sessions and unused links end. They can sign in again.',
+  },
+  remove: {
+    verb: 'Remove',
+    done: 'Removed.',
+    text: 'Their sessions and unused links end, and they cannot sign in again.',
+  },
+  readmit: { verb: 'Readmit', done: 'Readmitted.', text: 'They can sign in again. Their API keys do not return.' },
+} as const;
+
+type Action = keyof typeof ACTIONS;
+
+/** What one person has created, and the end of their access. */
+export function PersonPage({ name }: { readonly name: string }) {
+  const { data: person, loadError, reload } = useQuery<PersonReport>(`/people/${encodeURIComponent(name)}`, 'once');
+  const [action, setAction] = useState<Action>();
+  const [notice, setNotice] = useState('');
+  if (person === undefined) return <Pending error={loadError} />;
+  const finish = (text: string) => {
+    setAction(undefined);
+    setNotice(text);
+    reload();
+  };
+  const offered: readonly Action[] = person.removed ? ['readmit'] : ['sign-out', 'remove'];
+  const others = person.users.filter((user) => user !== person.name);
+  return (
+    <>
+      <PageHeader title={person.name} parents={PARENTS} status={person.removed && <span class="danger">Removed</span>}>
+        <a class="button quiet" href={`/audit?${new URLSearchParams({ by: person.users[0] ?? person.name })}`}>
+          Audit log
+        </a>
+        {offered.map((one) => (
+          <GuardedButton key={one} needs="admin" onClick={() => setAction(one)}>
+            {ACTIONS[one].verb}…
+          </GuardedButton>
+        ))}
+      </PageHeader>
+      <div role="status">{notice && <p class="message notice">{notice}</p>}</div>
+      {!person.known && <p class="note">Nothing belongs to this name, and no console has seen it recently.</p>}
+      {others.length > 0 && <p>This name covers: {others.join(', ')}</p>}
+      <Section title="API keys" note="end with this person's access">
+        {person.keys.length === 0 ? <Empty title="No API keys" /> : <KeyTable keys={person.keys} onChanged={reload} />}
+      </Section>
+      {person.otherKeys.length > 0 && (
+        <Section title="Other API keys that they created" note="keep working">
+          <KeyTable keys={person.otherKeys} onChanged={reload} />
+        </Section>
+      )}
+      <Creations person={person} />
+      {action && <Confirm person={person} action={action} onDone={finish} onClose={() => setAction(undefined)} />}
+    </>
+  );
+}
+
+interface Creation {
+  readonly kind: 'Schedule' | 'Schedule of an unknown author' | 'Problem webhook' | 'Fleet';
+  readonly name: string;
+  readonly webhook?: string | undefined;
+}
+
+const COLUMNS: readonly Column<Creation>[] = [
+  {
+    head: 'Name',
+    is: 'name',
+    cell: ({ kind, name }) => {
+      if (kind === 'Fleet') return <a href={`/fleets/${encodeURIComponent(name)}`}>{name}</a>;
+      return kind === 'Problem webhook' ? name : <ScheduleLink name={name} />;
+    },
+  },
+  { head: 'Kind', cell: ({ kind }) => kind },
+  { head: 'Posts to', cell: ({ webhook }) => webhook ?? '–' },
+];
+
+function Creations({ person }: { readonly person: PersonReport }) {
+  const rows: readonly Creation[] = [
+    ...person.schedules.map((one) => ({ ...one, kind: 'Schedule' as const })),
+    ...person.webhooks.map((one) => ({ ...one, kind: 'Problem webhook' as const })),
+    ...person.fleets.map((name) => ({ name, kind: 'Fleet' as const })),
+    ...person.unattributed.map((one) => ({ ...one, kind: 'Schedule of an unknown author' as const })),
+  ];
+  return (
+    <Section title="Schedules, webhooks and fleets" note="keep running">
+      {rows.length === 0 ? (
+        <Empty title="None" />
+      ) : (
+        <Rows columns={COLUMNS} rows={rows} keyOf={({ kind, name }) => `${kind} ${name}`} />
+      )}
+    </Section>
+  );
+}
+
+interface ConfirmProps {
+  readonly person: PersonReport;
+  readonly action: Action;
+  readonly onDone: (notice: string) => void;
+  readonly onClose: () => void;
+}
+
+function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmProps) {
+  const { verb, text, done } = ACTIONS[action];
+  const submit = async (form: FormData) => {
+    const handOverTo = String(form.get('owner') ?? '').trim() || undefined;
+    const report = await post<PersonReport>(`/people/${encodeURIComponent(name)}/${action}`, { handOverTo });
+    const changed = action === 'readmit' ? [] : report.keys.map((key) => key.name);
+    const fate = handOverTo === undefined ? 'Revoked' : `Handed over to ${handOverTo}`;
+    onDone(changed.length === 0 ? done : `${done} ${fate}: ${changed.join(', ')}.`);
+  };
+  return (
+    <FormDialog title={`${verb} ${name}?`} verb={verb} onSubmit={submit} onClose={onClose}>
+      <p>{text}</p>
+      {action !== 'readmit' && keys.length > 0 && (
+        <>
+          <p>
+            This revokes {countText(keys.length, 'API key')}, unless you name a new owner:{' '}
+            {keys.map((key) => key.name).join(', ')}.
+          </p>
+          <label class="field">
+            New owner (optional)
+            <input name="owner" autocomplete="off" placeholder="grace@example.com" />
+          </label>
+        </>
+      )}
+      {action === 'remove' && (
+        <p class="detail">
+          This covers one namespace. For all namespaces and for roles, run <code>reeve access remove</code>.
+        </p>
+      )}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,170 @@
+import { randomBytes } from 'node:crypto';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { parseGrant } from '@reeve/console/grants';
+import { startReeve } from '@reeve/library/testing';
+import { atTestEnd, eventuallyPasses, TestProcess } from '@reeve/testkit';
+import type { Browser, Page } from 'playwright-core';
+import { browserPath, startBrowser } from '../browser.ts';
+import { type Asking, enter, startConsole, type TestConsole } from '../console-stage.ts';
+import { reeve } from '../fleet.ts';
+import { CLIENT, IdentityProvider } from './identity-provider.ts';
+
+jest.setTimeout(120_000);
+
+type Headers = NonNullable<Asking['headers']>;
+
+const provider = new IdentityProvider();
+const secret = randomBytes(32);
+const grants = [parseGrant('email:*@example.com=read,payloads,submit,operate,admin')];
+let connect = '';
+let sso: TestConsole;
+let proxied: TestConsole;
+
+function startSso(more = grants): Promise<TestConsole> {
+  const oidc = { issuer: new URL(provider.issuer), ...CLIENT };
+  return startConsole(connect, { secret, publicUrl: new URL('http://reeve.test'), grants: more, oidc });
+}
+
+const startProxied = () =>
+  startConsole(connect, { secret, grants, proxy: { addresses: ['127.0.0.1'], header: 'X-User' } });
+
+beforeAll(async () => {
+  const started = await startReeve();
+  atTestEnd(started.stop);
+  connect = started.connect;
+  await provider.start();
+  atTestEnd(async () => provider.stop());
+  [sso, proxied] = await Promise.all([startSso(), startProxied()]);
+}, 90_000);
+
+async function signIn(email: string): Promise<Headers> {
+  provider.claims = { sub: `id-${email}`, email, email_verified: true };
+  const navigate = async (path: string, cookie = '') => {
+    const { headers } = await sso.send(path, { headers: { host: 'reeve.test', cookie } });
+    return { location: headers.location ?? '', cookies: (headers['set-cookie'] ?? []).map((one) => one.split(';')[0]) };
+  };
+  const started = await navigate('/api/v1/oidc/start');
+  const { cookies } = await navigate(provider.approve(started.location), started.cookies.join('; '));
+  return { cookie: cookies.filter((cookie) => !cookie?.endsWith('=')).join('; ') };
+}
+
+async function call(it: TestConsole, given: Headers, [method, path, body]: readonly [string, string, object?]) {
+  const headers = { ...given, 'sec-fetch-site': 'same-origin', ...(body && { 'content-type': 'application/json' }) };
+  const answer = await it.send(`/api/v1${path}`, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+  return { status: answer.status, json: JSON.parse(answer.body || '{}') };
+}
+
+const statusOf = async (it: TestConsole, headers: Headers) => (await call(it, headers, ['GET', '/session'])).status;
+const bearer = (key: string) => ({ authorization: `Bearer ${key}` });
+
+async function createKey(it: TestConsole, headers: Headers, name: string, may = ['read', 'admin']): Promise<string> {
+  const { status, json } = await call(it, headers, ['POST', '/tokens', { name, may }]);
+  expect(status).toBe(201);
+  return json.key;
+}
+
+async function run(...words: string[]) {
+  const child = new TestProcess(reeve(...words, '--connect', connect), {});
+  return { ...(await child.exited), stdout: child.stdout };
+}
+
+(browserPath === undefined ? describe.skip : describe)('in a browser', () => {
+  let browser: Browser;
+
+  beforeAll(async () => {
+    browser = await startBrowser();
+  });
+
+  async function open(it: TestConsole, { cookie, ...extraHTTPHeaders }: Headers, path: string): Promise<Page> {
+    const context = await browser.newContext({ viewport: { width: 1_280, height: 800 }, extraHTTPHeaders });
+    const [name = '', value = ''] = cookie?.split('=') ?? [];
+    if (name !== '') await context.addCookies([{ name, value, domain: '127.0.0.1', path: '/api/v1' }]);
+    const page = await context.newPage();
+    await page.goto(`http://127.0.0.1:${it.port}${path}`);
+    await page.waitForSelector('main h1');
+    return page;
+  }
+
+  const withKey = async (key: string) => ({ cookie: await enter(sso.send, `#key=${key}`) });
+  let later: Promise<readonly [TestConsole, TestConsole]> | undefined;
+
+  test.each<[string, () => Promise<Headers>]>([
+    ['a link', async () => ({ cookie: await enter(sso.send, sso.onceLinks[1]) })],
+    ['an API key', () => withKey(sso.readOnlyKey)],
+    ['an API key without "read"', async () => withKey(await createKey(sso, bearer(sso.key), 'blind', ['submit']))],
+    ['single sign-on', () => signIn('sam@example.com')],
+    ['a user without a grant', () => signIn('guest@example.org')],
+    ['a proxy', async () => ({ 'x-user': 'pat@example.com' })],
+  ])('Sign out ends the session of %s for a copy of its cookie, on every console', async (kind, start) => {
+    const headers = await start();
+    const it = kind === 'a proxy' ? proxied : sso;
+    later ??= Promise.all([startSso([...grants, parseGrant('email:guest@example.org=read')]), startProxied()]);
+    const other = (await later)[kind === 'a proxy' ? 1 : 0];
+    expect(await statusOf(other, headers)).toBe(200);
+    const page = await open(it, headers, '/tasks');
+    if (!kind.includes('without')) await page.getByRole('button', { name: /^Account/ }).click();
+    await page.getByRole('button', { name: 'Sign out' }).click();
+    await page.getByText('You have signed out.').waitFor();
+    expect(await statusOf(it, headers)).toBe(401);
+    await eventuallyPasses(async () => expect(await statusOf(other, headers)).toBe(401));
+    if (kind === 'a proxy') {
+      await page.getByRole('button', { name: 'Sign in as pat@example.com' }).click();
+      await page.getByRole('heading', { name: 'Tasks' }).waitFor();
+      expect(await statusOf(it, headers)).toBe(401);
+    }
+    await page.context().close();
+  });
+
+  test('an administrator removes a leaver, whose paused tab, keys and sign-ins end', async () => {
+    const ada = await signIn('ada@example.com');
+    const laptop = await createKey(sso, ada, 'laptop');
+    const [child, service] = [await createKey(sso, bearer(laptop), 'child'), await createKey(sso, ada, 'billing')];
+    const task = { handler: 'report', notify: 'https://hooks.example.com/secret-path' };
+    expect((await call(sso, ada, ['PUT', '/schedules/nightly', { cron: '0 0 1 1 *', task }])).status).toBe(200);
+    const tab = await open(sso, ada, '/tasks');
+    await tab.locator('.live-status.live').click();
+
+    const page = await open(sso, await signIn('grace@example.com'), '/access');
+    await page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'ada@example.com' }).click();
+    await page.getByRole('row', { name: /nightly.*hooks\.example\.com$/ }).waitFor();
+    await page.getByRole('button', { name: 'Hand over billing' }).click();
+    await page.getByLabel('New owner').fill('grace@example.com');
+    await page.getByRole('button', { name: 'Hand over', exact: true }).click();
+    await page.getByRole('region', { name: /^Other API keys/ }).waitFor();
+    await page.getByRole('button', { name: 'Remove…' }).click();
+    await page.getByRole('button', { name: 'Remove', exact: true }).click();
+    await page.getByText('Removed. Revoked: child, laptop.').waitFor();
+
+    await tab.getByText('Your session has ended.').waitFor();
+    const callers = [ada, await signIn('ada@example.com'), ...[laptop, child, service].map(bearer)];
+    expect(await Promise.all(callers.map((caller) => statusOf(sso, caller)))).toEqual([401, 401, 401, 401, 200]);
+    await page.getByRole('button', { name: 'Readmit…' }).click();
+    await page.getByRole('button', { name: 'Readmit', exact: true }).click();
+    await page.getByText('Readmitted.').waitFor();
+    expect([await statusOf(sso, ada), await statusOf(sso, await signIn('ada@example.com'))]).toEqual([401, 200]);
+  });
+});
+
+test("reeve access remove ends a proxy's user, and hands their keys over", async () => {
+  const bob = { 'x-user': 'bob@example.com' };
+  const key = await createKey(proxied, bob, 'of-bob');
+  expect((await run('access', 'remove', 'Bob@example.com', '--dry-run')).stdout).toContain('of-bob: would be revoked');
+  expect(await statusOf(proxied, bob)).toBe(200);
+  const removed = await run('access', 'remove', 'bob@example.com', '--hand-over-to', 'team-billing');
+  expect(removed).toMatchObject({ code: 0, stdout: expect.stringContaining('of-bob: handed over to team-billing') });
+  expect([await statusOf(proxied, bob), (await call(proxied, bob, ['POST', '/session', {}])).status]).toEqual([
+    401, 401,
+  ]);
+  expect(await statusOf(proxied, bearer(key))).toBe(200);
+  const { json } = await call(proxied, bearer(key), ['GET', '/audit?object=key:of-bob']);
+  expect(json.entries.map(({ action }: { action: string }) => action)).toEqual(['key.hand-over', 'key.create']);
+});
+
+test('reeve console sign-out ends the links of an identity, their sessions and the keys made in them', async () => {
+  const link = async () => (await run('console', 'link', '--auth', 'digest:eve:a-password')).stdout.trim();
+  const [session, unused] = [{ cookie: await enter(sso.send, await link()) }, await link()];
+  const key = await createKey(sso, session, 'by-link');
+  expect((await run('console', 'sign-out', 'digest:eve')).code).toBe(0);
+  expect([await statusOf(sso, session), await enter(sso.send, unused)]).toEqual([401, '']);
+  await eventuallyPasses(async () => expect(await statusOf(sso, bearer(key))).toBe(401));
+});

@@ -116,6 +116,7 @@ export class Engine {
       `dataDir=${data}`,
       `clientPort=${this.port}`,
       'clientPortAddress=127.0.0.1',
+      'allowAnonymous=true',
       'admin.enableServer=false',
       'maxClientCnxns=0',
       '4lw.commands.whitelist=*',

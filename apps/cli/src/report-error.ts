@@ -57,6 +57,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
 
 /** Error codes of the client, server, storage, coordinator, master and worker. */
 const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
+  access_open: EXIT_CODES.usage,
   config_invalid: EXIT_CODES.usage,
   config_unreadable: EXIT_CODES.usage,
   platform_unsupported: EXIT_CODES.usage,

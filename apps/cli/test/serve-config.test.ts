@@ -38,6 +38,9 @@ test.each([
   [`plain: true\nhistory: false\nid: 4\n${MEMBERS}`, ':3: Set "id" to this server\'s id: one of 1, 2, 3.'],
   [`plain: true\nid: 1\n${MEMBERS}`, ':3: Members cannot each keep their own history.'],
   ['http:\n  host: "*"', ':2: Refusing to serve HTTP on * without TLS'],
+  ['plain: true\nhost: "*"', ':2: Refusing to accept clients on * without authentication.'],
+  [`plain: true\nhistory: false\nid: 1\n${MEMBERS}`, ':4: Refusing to accept members without authentication.'],
+  ['plain: true\nhost: "*"\ncoordinator: { settings: { snapCount: 5 } }', '"allowAnonymous: true"'],
   ['http:\n  port: 2181', ':2: coordinator.port and http.port are both 2181.'],
   ['coordinator:\n  jaas: secret', ':2: The cluster would reject master, history, console.'],
   [
@@ -97,12 +100,19 @@ agent: { user: other, auth: sasl:w:two }`;
 
 test('generateZooCfg() describes a member with TLS, and leaves memory for the other components', async () => {
   const { config } = await load(
-    `id: 3\n${MEMBERS}\nhistory: false\ntls: { cert: secret, key: reeve.yaml, ca: secret }`,
+    `id: 3\n${MEMBERS}\nhistory: false\ntls: { cert: secret, key: reeve.yaml, ca: secret }\nallowAnonymous: true`,
   );
   expect(findConnect(config)).toBe('a:2181,b:2181,c:9');
   const keyStore = { keyLocation: config.tls?.key };
   expect(parseConfigText(generateZooCfg(config, 1024 * 2 ** 20)).config).toMatchObject({
-    ...{ port: 'none', securePort: 9, secureHost: 'c', memoryLimitBytes: 768 * 2 ** 20, admin: undefined },
+    ...{
+      port: 'none',
+      securePort: 9,
+      secureHost: 'c',
+      allowAnonymous: true,
+      memoryLimitBytes: 768 * 2 ** 20,
+      admin: undefined,
+    },
     tls: { keyStore, clientAuth: 'none' },
     ensemble: { id: 3, security: { tls: { keyStore } } },
   });

@@ -14,7 +14,7 @@ export interface ClientEndpoint {
   readonly port?: number | undefined;
   /** Accepts only TLS connections. */
   readonly tls?: TlsFiles | undefined;
-  /** The JAAS file with the SASL users. Default: SASL is disabled. */
+  /** The JAAS file with the SASL users. */
   readonly jaasFile?: string | undefined;
 }
 

@@ -26,8 +26,8 @@ export async function serveOperators(
 ): Promise<OperatorServices> {
   const report = () => coordinator.report();
   const metrics = config.metrics === undefined ? undefined : await serveMetrics(config.metrics, report, logger);
-  const admin =
-    config.admin === undefined ? undefined : await warnIfUnavailable(serveAdmin(config.admin, report, logger), logger);
+  const adminOptions = config.admin && { ...config.admin, allowAnonymous: config.allowAnonymous };
+  const admin = adminOptions && (await warnIfUnavailable(serveAdmin(adminOptions, report, logger), logger));
   let loading: ReturnType<typeof loadMetrics> | undefined;
   return {
     findProblem: () => findHealthProblem(report()),

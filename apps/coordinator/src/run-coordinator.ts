@@ -26,6 +26,8 @@ export interface FileOptions {
   readonly configFile: string;
   /** The JAAS file with the SASL users. Overrides the one in zoo.cfg. */
   readonly jaasFile?: string | undefined;
+  /** Admits clients and members without a credential. */
+  readonly allowAnonymous?: true | undefined;
 }
 
 /** Runs a standalone coordinator without a configuration file. */
@@ -46,13 +48,15 @@ export interface StandaloneOptions {
   readonly memoryLimitMb?: number | undefined;
   /** Accepts only TLS connections on the client port. */
   readonly tls?: TlsFiles | undefined;
-  /** The JAAS file with the SASL users. Default: SASL is disabled. */
+  /** The JAAS file with the SASL users. Default: a generated credential for the owner of `dataDir`. */
   readonly jaasFile?: string | undefined;
+  /** Admits clients without a credential. */
+  readonly allowAnonymous?: true | undefined;
 }
 
 export type RunOptions = (FileOptions | TextOptions | StandaloneOptions) & { readonly logger: Logger };
 
-export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop'> &
+export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'credentialFile' | 'stop'> &
   Pick<OperatorServices, 'adminPort' | 'metricsPort' | 'findProblem' | 'readMetrics'> & {
     readonly config: CoordinatorConfig;
     /** Aborted with a `CoordinatorError` on a fatal failure. The caller must then call `stop`. */
@@ -62,7 +66,7 @@ export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop
 /**
  * Starts a coordinator. It installs no signal handlers, so call `stop` on SIGTERM.
  *
- * @throws CoordinatorError, ConfigError, StorageError, SecurityError, ServerError or HttpError
+ * @throws CoordinatorError, ConfigError, AccessError, StorageError, SecurityError, ServerError or HttpError
  *
  * @example
  * const coordinator = await runCoordinator({ dataDir: './data', port: 0, logger: pino() });
@@ -98,16 +102,17 @@ async function serve(
   const onFailed = (error: unknown) => failure.abort(restartFailed(config, error));
   const options = { logger, onFailed, classifyWrite, ...(audit === undefined ? {} : { audit: audit.write }) };
   const coordinator = await createServer(config, options);
-  const { port, securePort, recovered } = coordinator;
+  const { port, securePort, credentialFile, recovered } = coordinator;
   const services = await startServices(config, coordinator, logger);
   const { adminPort, metricsPort } = services;
   const { dataDirectory, host } = config;
-  const endpoints = { host, port, securePort, adminPort, metricsPort, dataDirectory };
+  const endpoints = { host, port, securePort, adminPort, metricsPort, dataDirectory, credentialFile };
   logger.info({ event: 'coordinator_started', ...endpoints, ...recovered }, 'coordinator started');
   return {
     config,
     port,
     securePort,
+    credentialFile,
     adminPort,
     metricsPort,
     findProblem: services.findProblem,
@@ -149,7 +154,7 @@ async function startServices(
 export async function configOfFile(
   file: string,
   logger: Logger,
-  overrides: Pick<FileOptions, 'jaasFile'> = {},
+  overrides: Pick<FileOptions, 'jaasFile' | 'allowAnonymous'> = {},
 ): Promise<CoordinatorConfig> {
   return logWarnings(parseZooCfg(await readConfigText(file), file, overrides), file, logger);
 }
@@ -173,10 +178,11 @@ async function readConfigText(file: string): Promise<string> {
   }
 }
 
-/** Enables all four-letter words, because this mode listens on loopback by default. */
 function standaloneConfig({ dataDir, host = '127.0.0.1', tickMs, ...options }: StandaloneOptions): CoordinatorConfig {
-  const { adminPort, metricsPort, memoryLimitMb } = options;
+  const { adminPort, metricsPort, memoryLimitMb, allowAnonymous } = options;
+  const adminHost = allowAnonymous ? host : '127.0.0.1';
   return coordinatorConfig({
+    allowAnonymous,
     dataDirectory: dataDir,
     ...endpointConfig({ host, ...options }),
     tickMs,
@@ -184,7 +190,7 @@ function standaloneConfig({ dataDir, host = '127.0.0.1', tickMs, ...options }: S
     fourLetterWords: 'all',
     extendedTypes: 'enabled',
     connectionsPerAddressMax: 0,
-    admin: adminPort === undefined ? undefined : { ...ADMIN_DEFAULTS, host, port: adminPort },
+    admin: adminPort === undefined ? undefined : { ...ADMIN_DEFAULTS, host: adminHost, port: adminPort },
     metrics: metricsPort === undefined ? undefined : { host, port: metricsPort, ofProcess: 'exported' },
   });
 }

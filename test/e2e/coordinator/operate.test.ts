@@ -26,7 +26,8 @@ async function serving(...words: readonly string[]): Promise<Serving> {
 function zooCfg(...lines: readonly string[]): { readonly file: string; readonly dataDir: string } {
   const dataDir = temporaryDirectory();
   const file = join(dataDir, 'zoo.cfg');
-  writeFileSync(file, [`dataDir=${dataDir}`, 'clientPort=0', 'clientPortAddress=127.0.0.1', ...lines, ''].join('\n'));
+  const listener = ['clientPort=0', 'clientPortAddress=127.0.0.1', 'allowAnonymous=true'];
+  writeFileSync(file, [`dataDir=${dataDir}`, ...listener, ...lines, ''].join('\n'));
   return { file, dataDir };
 }
 

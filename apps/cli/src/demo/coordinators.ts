@@ -1,4 +1,4 @@
-import { randomInt } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -49,7 +49,12 @@ export class Coordinators {
     return this.#coordinators.map(({ port }) => `${HOST}:${port}`).join(',');
   }
 
+  get #secretFile(): string {
+    return join(this.#options.directory, 'ensemble.secret');
+  }
+
   async start(): Promise<void> {
+    await writeFile(this.#secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
     const ports = await freePorts(HOST, this.#options.count * PORTS_EACH);
     const members = Array.from({ length: this.#options.count }, (_, at) => ports.slice(at * PORTS_EACH));
     this.#coordinators = await Promise.all(members.map((own, at) => this.#prepare(at + 1, own, members)));
@@ -95,8 +100,9 @@ export class Coordinators {
     const servers = members.map(([, peer, election], at) => `server.${at + 1}=${HOST}:${peer}:${election}`);
     const lines = [`dataDir=${dataDir}`, `clientPort=${port}`, `clientPortAddress=${HOST}`, `tickTime=${tickMs}`];
     const limits = ['initLimit=100', 'syncLimit=50', 'admin.enableServer=false'];
+    const secret = `reeve.ensembleSecretFile=${this.#secretFile}`;
     const config = join(directory, `${name}.cfg`);
-    await writeFile(config, `${[...lines, ...limits, ...servers].join('\n')}\n`);
+    await writeFile(config, `${[...lines, ...limits, secret, ...servers].join('\n')}\n`);
     return { name, port, args: ['--config', config], child: undefined };
   }
 }

@@ -1,7 +1,7 @@
-/** Whether only this machine can reach a listen address. */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127\.\d+\.\d+\.\d+|::1)$/.test(host);
-}
+export { isLoopback } from '@reeve/base';
+
+/** The help text of the one option that turns authentication off. */
+export const ALLOW_ANONYMOUS = 'Give full access to everyone who can reach the coordinator, without a credential';
 
 /** Whether a listen address means all interfaces. */
 export function isWildcard(host: string): boolean {

@@ -14,6 +14,9 @@ export interface LocalClusterOptions {
   readonly dataDir: string;
   readonly port: number;
   readonly host: string;
+  /** The coordinator's JAAS file. */
+  readonly jaas?: string;
+  readonly allowAnonymous?: true;
   readonly masters: number;
   readonly workers: number;
   readonly slots: number;
@@ -199,11 +202,11 @@ export class LocalCluster {
   }
 
   #coordinatorArgs(): readonly string[] {
-    const { dataDir, host, tls } = this.#options;
+    const { dataDir, host, tls, jaas, allowAnonymous } = this.#options;
     const place = ['--data-dir', dataDir, '--port', String(this.#port), '--host', host];
-    const files = { '--tls-ca': tls?.ca, '--tls-cert': tls?.cert, '--tls-key': tls?.key };
+    const files = { '--jaas': jaas, '--tls-ca': tls?.ca, '--tls-cert': tls?.cert, '--tls-key': tls?.key };
     const given = Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [name, file]));
-    return ['coordinator', ...place, ...given];
+    return ['coordinator', ...place, ...given, ...(allowAnonymous ? ['--allow-anonymous'] : [])];
   }
 
   #historyArgs(): readonly string[] {

@@ -9,6 +9,7 @@ const OWN_FILES = [
   'log.*',
   'snapshot.*',
   'owner.*.sock',
+  'owner.auth',
   'session.secret',
   'console-key',
   'history/',

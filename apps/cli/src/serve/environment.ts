@@ -14,14 +14,22 @@ interface EnvironmentOptions extends Pick<LoadedConfig, 'config' | 'variables'> 
   readonly connect: string | undefined;
   readonly user: RunnerUser | undefined;
   readonly inherited: NodeJS.ProcessEnv;
+  /** The coordinator's generated credential, if it has one. */
+  readonly ownerAuth?: string | undefined;
+}
+
+/** Whether a component runs as another user than the coordinator, and so cannot read its data directory. */
+export function hasOwnUser(plan: ComponentPlan, config: LoadedConfig['config']): boolean {
+  return plan.user !== undefined && plan.user !== config.user;
 }
 
 /** The changes to the inherited environment for a component. It gets no secret of another. */
 export function buildEnvironment(
   plan: ComponentPlan,
-  { config, variables, connect, user, inherited }: EnvironmentOptions,
+  { config, variables, connect, user, inherited, ownerAuth }: EnvironmentOptions,
 ): Readonly<Record<string, string | undefined>> {
-  const isIsolated = plan.user !== undefined && plan.user !== config.user;
+  const isIsolated = hasOwnUser(plan, config);
+  const logins = [isIsolated ? ownerAuth : undefined, plan.auth ?? config.auth].filter((one) => one !== undefined);
   const hidden = Object.keys(inherited).filter((name) =>
     isIsolated ? !HARMLESS.test(name) : OWN.test(name) || variables.has(name),
   );
@@ -29,7 +37,7 @@ export function buildEnvironment(
     ...Object.fromEntries(hidden.map((name) => [name, undefined])),
     ...(user && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
     ...identityEnvironment({ auth: [], tls: findClientTls(config) }),
-    REEVE_AUTH: plan.stage === 'coordinator' ? undefined : (plan.auth ?? config.auth),
+    REEVE_AUTH: plan.stage === 'coordinator' || logins.length === 0 ? undefined : logins.join('\n'),
     REEVE_CONNECT: connect,
     REEVE_ROOT: config.root,
     REEVE_NAMESPACE: plan.namespace,

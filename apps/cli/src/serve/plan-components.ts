@@ -64,7 +64,7 @@ export function planCoordinator(config: ServeConfig): ComponentPlan {
   const { config: file, logDir } = config.coordinator || {};
   return {
     name: 'coordinator',
-    args: ['coordinator', ...toFlags({ config: file })],
+    args: ['coordinator', ...toFlags({ config: file, allowAnonymous: file !== undefined && config.allowAnonymous })],
     instructions: file === undefined ? { zooCfg: generateZooCfg(config, memoryLimitBytes()) } : {},
     directories: logDir === undefined ? [] : [logDir],
     stage: 'coordinator',

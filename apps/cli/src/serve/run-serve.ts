@@ -15,7 +15,7 @@ import { shrinkWhenIdle } from '../processes/shrink-when-idle.ts';
 import { type LoadedConfig, loadConfig, type RawServe } from './config/load-config.ts';
 import type { ServeConfig } from './config/schema.ts';
 import { locateData } from './data-layout.ts';
-import { formatAddress, locateCoordinator, locateHttp } from './endpoints.ts';
+import { formatAddress, locateHttp } from './endpoints.ts';
 import { type HttpServer, startHttpServer } from './http-server.ts';
 import { ServiceLog } from './service-log.ts';
 import { StateDirectory } from './state-directory.ts';
@@ -133,16 +133,7 @@ function claimMemberId(config: ServeConfig, owner: RunnerUser | undefined): void
 }
 
 function warnAboutRisks(config: ServeConfig, logger: Logger): void {
-  const { coordinator = {}, tls, roles, agent } = config;
-  const { host } = locateCoordinator(config);
-  const isGuarded =
-    coordinator === false || (coordinator.config ?? coordinator.jaas ?? roles ?? tls?.clientCertificates);
-  if (!isGuarded && !isLoopback(host)) {
-    logger.warn(
-      { event: 'coordinator_open', host },
-      'the coordinator accepts clients of other machines without a login',
-    );
-  }
+  const { agent } = config;
   const { dataDir, agentDir } = locateData(config);
   const destination = (config.backup || undefined)?.to;
   if (`${destination}${sep}`.startsWith(`${dataDir}${sep}`)) {

@@ -1,9 +1,10 @@
-import { AccessStore, openAt, ROLES } from '@reeve/access';
+import { AccessStore, inheritRoles, openAt, ROLES } from '@reeve/access';
 import { type Backoff, ignoreCodes, type Logger, MEBIBYTE, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type Client, connect as connectClient } from '@reeve/client';
 import { Mutex } from '@reeve/recipes';
 import { connect as connectReeve } from '@reeve/sdk/reeve';
+import { NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { createRootWithRoles } from '../ensure-root.ts';
 import { parseMemory } from '../input/memory.ts';
@@ -36,7 +37,10 @@ export function setUpCluster(
   const { root, signal } = options;
   const setUp = async () => {
     // Grant the roles first, because a new namespace copies the operators and masters of the default one.
-    if (roles !== undefined) await grantRoles(roles, options);
+    if (roles !== undefined) {
+      await grantRoles(roles, options);
+      await closeOpenNamespaces(options);
+    }
     await createNamespaces(namespaces, options);
     for (const [namespace, settings] of Object.entries(namespaces)) {
       if (settings?.roles) await grantRoles(settings.roles, { ...options, root: namespaceRoot({ root, namespace }) });
@@ -89,6 +93,18 @@ function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<voi
     if (isApplied && (await store.openness(SAMPLED_ZNODES, { signal })).open === 0) return;
     await store.apply({ signal });
     logger.info({ event: 'roles_applied', root }, 'applied the configured roles');
+  });
+}
+
+/** A namespace that is older than the roles gets them too. */
+function closeOpenNamespaces(options: SetupOptions): Promise<void> {
+  const { root, signal } = options;
+  return withClient(options, async (client) => {
+    for (const namespace of await new NamespaceStore(client, root, { signal }).candidates()) {
+      const to = namespaceRoot({ root, namespace });
+      const record = await new AccessStore(client, to).read({ signal }).catch(ignoreCodes('no_auth'));
+      if (record?.state === 'planned') await inheritRoles(client, { from: root, to, others: 'keep' }, { signal });
+    }
   });
 }
 

@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { mergeMetrics } from '@reeve/base';
 import type { Gateway } from '@reeve/console';
+import { formatOwnerFile, parseOwnerFile } from '@reeve/wire/owner-login';
 import type { RunnerUser } from '@reeve/worker';
 import { parseIdentities } from '../input/identities.ts';
 import { endDeadSession } from '../processes/end-dead-session.ts';
@@ -8,7 +10,7 @@ import { Component } from './component.ts';
 import type { LoadedConfig } from './config/load-config.ts';
 import type { ServeConfig } from './config/schema.ts';
 import { findClientTls, findConnect, formatAddress, locateCoordinator } from './endpoints.ts';
-import { buildEnvironment } from './environment.ts';
+import { buildEnvironment, hasOwnUser } from './environment.ts';
 import { CHECKS, type Check, type ComponentHealth, formatComponentMetrics, type ServiceHealth } from './health.ts';
 import { type ComponentPlan, planClients, planCoordinator, STAGES } from './plan-components.ts';
 import type { ServiceLog } from './service-log.ts';
@@ -32,6 +34,7 @@ export class Supervisor {
   /** Gets the port that the coordinator has picked, which it must keep when it restarts. */
   #config: ServeConfig;
   #connect: string | undefined;
+  #ownerAuth: string | undefined;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -62,7 +65,7 @@ export class Supervisor {
     const clients = planClients(this.#config, gateway);
     for (const { name } of clients) this.#pending.add(name);
     const coordinator = this.#config.coordinator === false ? Promise.resolve() : this.#startCoordinator();
-    if (this.#connect === undefined) await coordinator;
+    if (this.#connect === undefined || clients.some((plan) => hasOwnUser(plan, this.#config))) await coordinator;
     const creation = coordinator.then(() => this.#createCluster());
     const setup = creation.then(() => this.#setUp());
     // If the coordinator or the setup fails, the clients never get their turn, and wait until they are stopped.
@@ -110,6 +113,8 @@ export class Supervisor {
 
   async #startCoordinator(): Promise<void> {
     const facts = await this.#spawn(() => planCoordinator(this.#config)).process.ready();
+    const password = facts.credentialFile && parseOwnerFile(readFileSync(String(facts.credentialFile), 'latin1'));
+    if (typeof password === 'string') this.#ownerAuth = formatOwnerFile(password).trim();
     if (this.#connect !== undefined) return;
     const port = Number((this.#config.tls && facts.securePort) ?? facts.port);
     const host = this.#config.host ?? String(facts.host ?? locateCoordinator(this.#config).host);
@@ -151,7 +156,13 @@ export class Supervisor {
       plan,
       child: () => ({
         ...{ name, args: plan.args, user, turn, stop },
-        env: buildEnvironment(getPlan(), { ...this.#options, connect: this.#connect, user, inherited: process.env }),
+        env: buildEnvironment(getPlan(), {
+          ...this.#options,
+          connect: this.#connect,
+          ownerAuth: this.#ownerAuth,
+          user,
+          inherited: process.env,
+        }),
         log: (stream) => log.relay(name, stream),
       }),
       onSpawn: () => this.#recordChildren(),

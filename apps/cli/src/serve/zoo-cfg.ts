@@ -39,6 +39,7 @@ export function deriveSettings(config: ServeConfig): Settings {
     dataLogDir: logDir,
     memoryLimitInMb: memoryLimit && parseMebibytes(memoryLimit),
     tickTime: tick && parseDuration(tick),
+    allowAnonymous: config.allowAnonymous ?? false,
     ...deriveListener(config),
     ...Object.fromEntries(members.map((member) => [`server.${member.id}`, formatMember(member)])),
     'reeve.ensembleSecretFile': ensembleSecretFile,

@@ -183,14 +183,14 @@ class Master implements RunningMaster {
     return session;
   }
 
-  /** Warns once if the cluster is reachable from other machines without access control. */
+  /** Warns once if the cluster is reachable from other machines and has no roles. */
   #warnIfOpen(access: AccessRules): void {
     const { connect, root, logger } = this.#settings;
     if (this.#hasWarned || access.areInEffect(root) || reachedBy(connect) === 'this machine') return;
     this.#hasWarned = true;
     logger.warn(
       { event: 'open_to_everybody', connect },
-      'access control is off: anyone who can reach the coordinators can read all results and run commands on workers; enable it with "reeve access apply"',
+      'the cluster has no roles: every client that the coordinators admit can read all results and run commands on workers; apply roles with "reeve access apply"',
     );
   }
 

@@ -1,10 +1,12 @@
 import type { Logger } from '@reeve/base';
-import type { AdminConfig, CoordinatorReport } from '@reeve/server';
-import { commands, runCommand } from './commands.ts';
+import { type AdminConfig, type CoordinatorConfig, type CoordinatorReport, STATISTICS_ONLY } from '@reeve/server';
+import { commands, isPrivate, runCommand } from './commands.ts';
 import { answerHealth, HEALTH_PATH } from './health.ts';
 import type { HttpAddress } from './http-error.ts';
 import { type HttpAnswer, type HttpRequest, type HttpService, plain, serveHttp } from './http-service.ts';
 import { jsonText } from './json-text.ts';
+
+type AdminOptions = AdminConfig & Pick<CoordinatorConfig, 'allowAnonymous'>;
 
 /**
  * Serves ZooKeeper's admin commands. `GET /commands` lists them, and `GET /commands/<name>` returns JSON.
@@ -12,20 +14,31 @@ import { jsonText } from './json-text.ts';
  * @param report returns the coordinator's current state
  * @throws HttpError if the server cannot listen
  */
-export function serveAdmin(config: AdminConfig, report: () => CoordinatorReport, logger: Logger): Promise<HttpService> {
-  const { host, port, idleMs, commandUrl } = config;
+export function serveAdmin(
+  config: AdminOptions,
+  report: () => CoordinatorReport,
+  logger: Logger,
+): Promise<HttpService> {
+  const { host, port, idleMs } = config;
   const settings = { host: 'admin.serverAddress, --host', port: 'admin.serverPort, --admin-port' };
   const address: HttpAddress = { host, port, idleMs, settings };
-  return serveHttp(address, (request) => answer(request, commandUrl, report), logger);
+  return serveHttp(address, (request) => answer(request, config, report), logger);
 }
 
-async function answer(request: HttpRequest, root: string, report: () => CoordinatorReport): Promise<HttpAnswer> {
+async function answer(
+  request: HttpRequest,
+  config: AdminOptions,
+  report: () => CoordinatorReport,
+): Promise<HttpAnswer> {
+  const { commandUrl: root, allowAnonymous } = config;
   const { path, parameters } = request;
   if (path === HEALTH_PATH) return answerHealth(report());
   if (path === root || path === `${root}/`)
     return { status: 200, contentType: 'text/html; charset=utf-8', body: list(root) };
   if (!path.startsWith(`${root}/`)) return plain(404, `Not found. Admin commands are at ${root}\n`);
-  const fields = await runCommand(path.slice(root.length + 1), report(), parameters);
+  const name = path.slice(root.length + 1);
+  if (!allowAnonymous && isPrivate(name)) return plain(403, `${name} is not executed: ${STATISTICS_ONLY}.\n`);
+  const fields = await runCommand(name, report(), parameters);
   return { status: 200, contentType: 'application/json', body: jsonText(fields) };
 }
 

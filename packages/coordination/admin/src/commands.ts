@@ -1,4 +1,10 @@
-import { type ConnectionReport, type CoordinatorReport, monitorLines, type SizeReport } from '@reeve/server';
+import {
+  type ConnectionReport,
+  type CoordinatorReport,
+  monitorLines,
+  type SizeReport,
+  STATISTICS_WORDS,
+} from '@reeve/server';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { CommandFields } from './command-fields.ts';
 import { leader, observers, votingView, zabState } from './ensemble-commands.ts';
@@ -82,6 +88,14 @@ const AVAILABLE_WITHOUT_QUORUM: ReadonlySet<string> = new Set([
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
 const byName = new Map(commands.flatMap((one) => [one.name, ...one.aliases].map((name) => [name, one] as const)));
+
+const STATISTICS = STATISTICS_WORDS.union(new Set(['last_snapshot', 'leader', 'observers', 'voting_view', 'zabstate']));
+
+/** Whether a command shows or changes more than statistics. */
+export function isPrivate(name: string): boolean {
+  const known = byName.get(name);
+  return known !== undefined && ![known.name, ...known.aliases].some((one) => STATISTICS.has(one));
+}
 
 /** Runs a command by name or alias. As in ZooKeeper, failures are reported in the `error` field. */
 export async function runCommand(

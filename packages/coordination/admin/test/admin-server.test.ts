@@ -116,10 +116,19 @@ describe('the admin server', () => {
     expect((await running.ask('/commands/%')).status).toBe(400);
   });
 
+  test('serves only statistics without allowAnonymous', async () => {
+    const closed = await served({ allowAnonymous: false });
+    const statusOf = async (name: string) => (await closed.ask(`/commands/${name}`)).status;
+    for (const name of ['dump', 'cons', 'connections', 'watches_by_path', 'icfg', 'sysp', 'stat', 'srst'])
+      expect([name, await statusOf(name)]).toEqual([name, 403]);
+    for (const name of ['ruok', 'monitor', 'srvr', 'leader']) expect([name, await statusOf(name)]).toEqual([name, 200]);
+    await closed.stop();
+  });
+
   test('names the setting to change when its port is in use', async () => {
     const { adminPort: port } = running;
     const serving = serveAdmin(
-      { host: '127.0.0.1', port, commandUrl: '/commands', idleMs: 1 },
+      { host: '127.0.0.1', port, commandUrl: '/commands', idleMs: 1, allowAnonymous: true },
       () => running.coordinator.report(),
       silent,
     );

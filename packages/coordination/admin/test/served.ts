@@ -19,10 +19,11 @@ export interface Served {
 
 export async function served(changes: Partial<GivenConfig> = {}, admin: Partial<AdminConfig> = {}): Promise<Served> {
   const given = { dataDirectory: temporaryDirectory(), port: 0, fourLetterWords: 'all', ...changes } as const;
-  const coordinator = await createServer(coordinatorConfig(given));
+  const config = coordinatorConfig({ allowAnonymous: true, ...given });
+  const coordinator = await createServer(config);
   const report = () => coordinator.report();
   const place = { host: '127.0.0.1', port: 0, commandUrl: '/commands', idleMs: 30_000, ...admin };
-  const adminService = await serveAdmin(place, report, silent);
+  const adminService = await serveAdmin({ ...place, allowAnonymous: config.allowAnonymous }, report, silent);
   const metricsService = await serveMetrics({ host: '127.0.0.1', port: 0, ofProcess: 'left_out' }, report, silent);
   const stop = async () => {
     forget();

@@ -14,6 +14,10 @@ export class Authentication {
   /** Credentials sent on the current connection and not yet acknowledged. */
   #unanswered: Identity[] = [];
 
+  get isEmpty(): boolean {
+    return this.#identities.length === 0;
+  }
+
   /** Adds credentials to send on this and all later connections. */
   add(body: RequestOf<'auth'>, request?: Request): void {
     this.#identities.push({ body, request });

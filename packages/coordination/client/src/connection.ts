@@ -38,6 +38,14 @@ interface FrameHeader {
   readonly trailer?: readonly number[] | undefined;
 }
 
+/** The IP addresses and ports of a connection. */
+export interface SocketEnds {
+  readonly localAddress: string;
+  readonly localPort: number;
+  readonly remoteAddress: string;
+  readonly remotePort: number;
+}
+
 /** Callbacks from a connection to its session. */
 export interface ConnectionHandler {
   /** The server responded to the connect request. */
@@ -117,6 +125,11 @@ export class Connection {
     socket.on('error', (error) => this.#end(tls === undefined ? messageOf(error) : tlsReason(error)));
     socket.on('end', () => this.#end('the server closed the connection', 'server'));
     socket.on('close', () => this.#end('the connection was closed'));
+  }
+
+  get ends(): SocketEnds {
+    const { localAddress = '', localPort = 0, remoteAddress = '', remotePort = 0 } = this.#socket;
+    return { localAddress, localPort, remoteAddress, remotePort };
   }
 
   /** Whether requests can be written. After backpressure, `drained` signals that writing can resume. */

@@ -6,22 +6,31 @@ export interface SaslCredentials {
   readonly password: string;
 }
 
+/** Why the client has no credentials for a server. */
+export interface NoCredentials {
+  readonly reason: string;
+}
+
+/** Credentials, or a function that chooses them from the directives of the challenge. */
+type CredentialSource =
+  SaslCredentials | ((directives: ReadonlyMap<string, string>) => SaslCredentials | NoCredentials);
+
 /** The client's next action after a server message. */
 export type LoginStep =
   | { readonly kind: 'answer'; readonly token: Buffer }
   | { readonly kind: 'done' }
-  | { readonly kind: 'failed'; readonly reason: string };
+  | { readonly kind: 'failed' | 'no_credentials'; readonly reason: string };
 
 const CNONCE_BYTES = 24;
 const md5: Md5 = (bytes) => createHash('md5').update(bytes).digest();
 
 /** The client side of a DIGEST-MD5 exchange. The server sends its challenge in response to an empty token. */
 export class SaslLogin {
-  readonly #credentials: SaslCredentials;
+  readonly #credentials: CredentialSource;
   readonly #cnonce: string;
   #proof: SaslProof | undefined;
 
-  constructor(credentials: SaslCredentials, cnonce = randomBytes(CNONCE_BYTES).toString('base64')) {
+  constructor(credentials: CredentialSource, cnonce = randomBytes(CNONCE_BYTES).toString('base64')) {
     this.#credentials = credentials;
     this.#cnonce = cnonce;
   }
@@ -39,7 +48,9 @@ export class SaslLogin {
     const algorithm = directives.get('algorithm');
     if (!nonce || algorithm !== 'md5-sess') return failed('the server sent an unsupported DIGEST-MD5 challenge');
     const realm = directives.get('realm') ?? '';
-    const proof = { ...this.#credentials, realm, nonce, cnonce: this.#cnonce, uri: SASL_URI, authzid: undefined };
+    const credentials = typeof this.#credentials === 'function' ? this.#credentials(directives) : this.#credentials;
+    if ('reason' in credentials) return { kind: 'no_credentials', ...credentials };
+    const proof = { ...credentials, realm, nonce, cnonce: this.#cnonce, uri: SASL_URI, authzid: undefined };
     this.#proof = proof;
     return { kind: 'answer', token: saslAnswer(proof, md5) };
   }

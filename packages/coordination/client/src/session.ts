@@ -9,7 +9,10 @@ import {
   NO_SESSION,
   NOTHING,
   type OpName,
+  OWNER_LOGIN_TOKEN,
+  OWNER_LOGIN_VERSION,
   ops,
+  parseOwnerOffer,
   type Reader,
   type RequestOf,
   type SessionId,
@@ -25,6 +28,7 @@ import type { SessionChange, WatchedEvent } from './coordination.ts';
 import { DeliveryOrder } from './delivery-order.ts';
 import { type ConnectionActivity, heartbeat, idleTickMs, tickMs } from './heartbeat.ts';
 import { HostRing, type Server } from './hosts.ts';
+import { findOwnerCredentials } from './owner-login.ts';
 import { Pipeline } from './pipeline.ts';
 import type { Request } from './request.ts';
 import { SaslLogin } from './sasl-login.ts';
@@ -203,8 +207,10 @@ export class Session implements ConnectionHandler {
     this.#touchedAt = sentAt;
     this.#failures = 0;
     this.#tickEvery(reply.timeoutMs);
-    if (this.#settings.sasl === undefined) this.#begin();
-    else this.#logIn(new SaslLogin(this.#settings.sasl));
+    if (this.#settings.sasl !== undefined) return this.#logIn(new SaslLogin(this.#settings.sasl), '');
+    if (reply.protocolVersion !== OWNER_LOGIN_VERSION) return this.#begin();
+    const login = new SaslLogin((challenge) => findOwnerCredentials(parseOwnerOffer(challenge), connection.ends));
+    this.#logIn(login, OWNER_LOGIN_TOKEN);
   }
 
   chunk(): void {
@@ -302,11 +308,11 @@ export class Session implements ConnectionHandler {
     this.#sendQueued();
   }
 
-  #logIn(login: SaslLogin): void {
+  #logIn(login: SaslLogin, firstToken: string): void {
     this.#login = login;
     const onTimeout = () => this.#connection?.cut('SASL authentication timed out');
     this.#cancelTimeout = waitPatiently(this.#connectTimeoutMs, onTimeout);
-    this.#send('sasl', SASL_XID, { token: Buffer.alloc(0) });
+    this.#send('sasl', SASL_XID, { token: Buffer.from(firstToken) });
   }
 
   #onSaslResponse(login: SaslLogin, err: number, reader: Reader): void {
@@ -316,6 +322,11 @@ export class Session implements ConnectionHandler {
       case 'answer':
         return this.#send('sasl', SASL_XID, { token: step.token });
       case 'done':
+        this.#endLogin();
+        return this.#begin();
+      case 'no_credentials':
+        if (this.#authentication.isEmpty) return this.#failAuthentication(step.reason);
+        // The server may know the client's digest password.
         this.#endLogin();
         return this.#begin();
       case 'failed':

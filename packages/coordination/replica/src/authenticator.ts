@@ -1,6 +1,7 @@
+import type { Tree } from '@reeve/tree';
 import type { RequestOf } from '@reeve/wire';
 import { authenticate } from './authenticate.ts';
-import type { Connection } from './connection.ts';
+import { type Connection, KNOWN_PASSWORD } from './connection.ts';
 import type { Connections } from './connections.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { Denial, ReplyWriter } from './reply-writer.ts';
@@ -10,6 +11,7 @@ export interface AuthenticatorOptions {
   readonly replyWriter: ReplyWriter;
   readonly connections: Connections;
   readonly options: ReplicaOptions;
+  readonly tree: Tree;
 }
 
 /** Authenticates clients, and disconnects those that fail or skip required authentication. */
@@ -17,11 +19,13 @@ export class Authenticator {
   readonly #replyWriter: ReplyWriter;
   readonly #connections: Connections;
   readonly #options: ReplicaOptions;
+  readonly #tree: Tree;
 
-  constructor({ replyWriter, connections, options }: AuthenticatorOptions) {
+  constructor({ replyWriter, connections, options, tree }: AuthenticatorOptions) {
     this.#replyWriter = replyWriter;
     this.#connections = connections;
     this.#options = options;
+    this.#tree = tree;
   }
 
   /** Adds the identity from a connection's TLS certificate. */
@@ -34,6 +38,7 @@ export class Authenticator {
     if (authenticate(connection, request, this.#options) === 'failed') {
       return this.#deny(connection, { xid, op: 'other', error: 'auth_failed' });
     }
+    if (connection.phase === 'proving' && this.#isNamedInAcl(connection)) connection.pass(KNOWN_PASSWORD);
     this.#replyWriter.proved(connection, xid);
     this.#admit(connection);
   }
@@ -61,7 +66,17 @@ export class Authenticator {
     this.#deny(connection, { xid, op: 'other', error: 'session_closed_require_sasl_auth' });
   }
 
+  /** Only an admitted client can write an ACL, so granting a role to a digest identity also admits it. */
+  #isNamedInAcl({ identities }: Connection): boolean {
+    const latest = identities.at(-1);
+    if (latest?.scheme !== 'digest') return false;
+    return Iterator.from(this.#tree.accessLists()).some(({ entries }) =>
+      entries.some(({ id }) => id.scheme === 'digest' && id.id === latest.id),
+    );
+  }
+
   #addSaslIdentity(connection: Connection, user: string): void {
+    connection.pass(KNOWN_PASSWORD);
     // Unless the scheme is enabled for ACLs the name grants nothing, as in ZooKeeper without the SASL provider.
     if (this.#options.sasl === 'accepted') connection.prove({ scheme: 'sasl', id: user });
     if (this.#options.saslServer?.superUsers.has(user)) connection.prove({ scheme: 'super', id: '' });

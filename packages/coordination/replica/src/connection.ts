@@ -64,6 +64,9 @@ export interface Refusal {
 /** An entry in a connection's reply queue, which is in request order. */
 export type Waiting = Proposal | Forwarded | Barrier | Question | Refusal;
 
+/** The scheme of a client that has proved a SASL password, or a digest password that an ACL names. It is in no ACL. */
+export const KNOWN_PASSWORD = 'password';
+
 /** Extra queue capacity for frames that were already read when the connection became congested. */
 const OVERRUN_MAX = 65_536;
 
@@ -124,7 +127,12 @@ export class Connection {
   /** Adds an identity that the server has verified. */
   prove(identity: Identity): void {
     this.claim(identity);
-    if (!this.provedSchemes.includes(identity.scheme)) this.provedSchemes = [...this.provedSchemes, identity.scheme];
+    this.pass(identity.scheme);
+  }
+
+  /** Records that the client has authenticated with a scheme. */
+  pass(scheme: string): void {
+    if (!this.provedSchemes.includes(scheme)) this.provedSchemes = [...this.provedSchemes, scheme];
   }
 
   /** Adds an identity unless present. It counts for ACLs, but may be unverified. */

@@ -9,6 +9,7 @@ export {
 export { counterOf, type Entry, epochOf, nextZxid } from '@reeve/zab';
 export type { AuditedOperation, AuditNote } from './audit.ts';
 export { isDisputed } from './comparison/comparisons.ts';
+export { KNOWN_PASSWORD } from './connection.ts';
 export * from './event.ts';
 export { membershipText } from './membership-text.ts';
 export { type ReplicaOptions, replicaDefaults } from './options.ts';

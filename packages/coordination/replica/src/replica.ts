@@ -96,6 +96,7 @@ export class Replica {
     const quotas = this.#quotaGuard();
     const proposer = new Proposer({ tree, rules: options, proposals, quotas, pressure, ensembleState });
     const replyWriter = new ReplyWriter({
+      hasOwner: options.saslServer?.ownerOffer !== undefined,
       tree,
       watches: this.#watches,
       pressure,
@@ -144,7 +145,7 @@ export class Replica {
     this.#order = order;
     this.#closer = closer;
     this.#syncs = syncs;
-    const authenticator = new Authenticator({ replyWriter, connections, options });
+    const authenticator = new Authenticator({ replyWriter, connections, options, tree });
     this.#authenticator = authenticator;
     this.#frames = new ClientFrames({ options, tree, sessions, connections, order, authenticator });
     const holds = isStandalone(options) ? 'nothing' : 'back';

@@ -66,6 +66,7 @@ export function writeNotification(writer: Writer, { type, path, zxid, content }:
 }
 
 export interface ConnectResponse {
+  readonly protocolVersion: number;
   readonly timeoutMs: number;
   readonly sessionId: SessionId;
   readonly password: Buffer;
@@ -74,6 +75,7 @@ export interface ConnectResponse {
 
 /** The connect response for an unknown or expired session, or a wrong password. */
 export const rejectedConnect: ConnectResponse = {
+  protocolVersion: 0,
   timeoutMs: 0,
   sessionId: NO_SESSION,
   password: NO_PASSWORD,
@@ -88,7 +90,7 @@ export function writeConnectResponse(
 ): void {
   const frame = writer.beginFrame();
   const readOnly = client === 'current' ? response.readOnly : undefined;
-  connectReply.encode(writer, { protocolVersion: 0, ...response, readOnly });
+  connectReply.encode(writer, { ...response, readOnly });
   writer.endFrame(frame);
 }
 

@@ -16,6 +16,7 @@ import {
   ERRORS,
   type ErrorName,
   type OpName,
+  OWNER_LOGIN_VERSION,
   ops,
   PERMISSIONS,
   type RequestOf,
@@ -41,6 +42,8 @@ import { routes } from './routes.ts';
 import { addWatch, lookUpWatch, setWatches, type WatchContext, type WatchOp } from './watch-requests.ts';
 
 export interface ReplyWriterOptions {
+  /** Whether clients can log in as the owner of the data directory. */
+  readonly hasOwner: boolean;
   readonly tree: Tree;
   readonly pressure: Pressure;
   readonly watches: Watches;
@@ -159,7 +162,9 @@ export class ReplyWriter {
     const { id, timeoutMs } = session;
     this.#parts.outbox.notes.push({ kind, session: id, connection: connection.id });
     const password = this.#parts.sessionPassword(id);
-    this.#writeConnectResponse(connection, { timeoutMs, sessionId: id, password, readOnly: may === 'read' });
+    const protocolVersion = this.#parts.hasOwner && connection.phase === 'proving' ? OWNER_LOGIN_VERSION : 0;
+    const readOnly = may === 'read';
+    this.#writeConnectResponse(connection, { protocolVersion, timeoutMs, sessionId: id, password, readOnly });
   }
 
   /** Rejects a handshake for an unknown or expired session, or a wrong password. */

@@ -1,6 +1,9 @@
 import {
+  formatOwnerOffer,
   isSupportedExchange,
   type Md5,
+  OWNER_LOGIN_TOKEN,
+  type OwnerOffer,
   SASL_REALM,
   type SaslProof,
   saslChallenge,
@@ -17,6 +20,8 @@ export interface SaslOptions {
   readonly passwordOf: (user: string) => string | undefined;
   /** Returns a second password that is valid during a rotation, if the user has one. */
   readonly previousPasswordOf?: (user: string) => string | undefined;
+  /** Set if the only user is the owner of the data directory. */
+  readonly ownerOffer?: OwnerOffer;
   /** The superusers (`superUser`). */
   readonly superUsers: ReadonlySet<string>;
   /** What happens to a connection that fails authentication (ZooKeeper's `allowSaslFailedClients`). */
@@ -54,13 +59,18 @@ export class SaslExchange {
       case 'new':
         this.#phase = 'challenged';
         this.#nonce = this.#options.nonce();
-        return { kind: 'challenge', token: saslChallenge(this.#nonce) };
+        return { kind: 'challenge', token: saslChallenge(this.#nonce, this.#formatOffer(message)) };
       case 'challenged':
         this.#phase = 'over';
         return this.#verify(message);
       case 'over':
         return FAILED;
     }
+  }
+
+  #formatOffer(message: Buffer): string {
+    const { ownerOffer } = this.#options;
+    return ownerOffer !== undefined && message.toString() === OWNER_LOGIN_TOKEN ? formatOwnerOffer(ownerOffer) : '';
   }
 
   #verify(message: Buffer): SaslStep {

@@ -2,7 +2,7 @@ import type { Logger } from '@reeve/base';
 import { Admission } from './admission.ts';
 import { ClientConnection } from './client-connection.ts';
 import type { CoordinatorConfig } from './config.ts';
-import { type Accepted, Listener } from './listener.ts';
+import { type Accepted, Listener, type ListenerOptions } from './listener.ts';
 import type { Member } from './member.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
 import { openTlsAcceptor, type ReloadingAcceptor } from './security/reloading-acceptor.ts';
@@ -13,7 +13,7 @@ export interface ClientListeners {
   close(): void;
 }
 
-export interface ClientListenerOptions {
+export interface ClientListenerOptions extends Pick<ListenerOptions, 'onBound'> {
   readonly config: CoordinatorConfig;
   readonly logger: Logger;
   readonly member: Member;
@@ -24,7 +24,8 @@ export interface ClientListenerOptions {
  *
  * @throws SecurityError or ServerError
  */
-export async function openClientListeners({ config, logger, member }: ClientListenerOptions): Promise<ClientListeners> {
+export async function openClientListeners(options: ClientListenerOptions): Promise<ClientListeners> {
+  const { config, logger, member, onBound } = options;
   let lastId = 0;
   const accept = (client: Accepted) => {
     lastId += 1;
@@ -36,7 +37,7 @@ export async function openClientListeners({ config, logger, member }: ClientList
   try {
     const tls = config.tls && { config: config.tls, logger, throttledLog };
     secure = tls && (await openTlsAcceptor(tls, (socket, x509) => accept({ socket, x509 })));
-    const listener = new Listener({ config, throttledLog, admission, acceptor: secure?.acceptor, accept });
+    const listener = new Listener({ config, throttledLog, admission, acceptor: secure?.acceptor, accept, onBound });
     member.acceptor = secure?.acceptor;
     member.ports = await listener.listen();
     return {

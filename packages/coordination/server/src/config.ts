@@ -46,6 +46,8 @@ export interface CoordinatorConfig {
   readonly portUnification: 'plain' | 'plain_and_tls';
   /** Required if any client port accepts TLS. */
   readonly tls: TlsConfig | undefined;
+  /** Whether clients and members need no credential, unless other settings require one. */
+  readonly allowAnonymous: boolean;
   /** Client authentication settings. */
   readonly identity: IdentityConfig;
   /** Undefined for a standalone server. */
@@ -136,6 +138,7 @@ export function coordinatorConfig(given: GivenConfig): CoordinatorConfig {
     securePort: undefined,
     portUnification: 'plain',
     tls: undefined,
+    allowAnonymous: false,
     identity: identityDefaults,
     ensemble: undefined,
     tickMs,

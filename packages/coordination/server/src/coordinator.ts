@@ -9,6 +9,8 @@ import { type Machine, thisMachine } from './pressure/machine.ts';
 import { userName } from './process-facts.ts';
 import type { CoordinatorReport } from './report.ts';
 import { type MemberEnvironment, type RunningMember, runMember } from './running-member.ts';
+import { hasOwnerCredential, requireClosed } from './security/access-policy.ts';
+import { loadOwnerCredential, type OwnerCredential, withEnsembleSecret } from './security/generated-secrets.ts';
 
 /** A running coordinator, standalone or in an ensemble. */
 export interface Coordinator {
@@ -16,6 +18,8 @@ export interface Coordinator {
   readonly port: number;
   /** The TLS client port, or 0 if there is none. */
   readonly securePort: number;
+  /** The file with the owner's credential, if the coordinator has generated one. */
+  readonly credentialFile: string | undefined;
   /** A summary of the state recovered at startup. */
   readonly recovered: Recovered;
   /** Returns the current state and statistics. */
@@ -41,6 +45,7 @@ export interface CoordinatorOptions {
 /**
  * Starts a coordinator: locks the data directory, recovers its state and starts listening.
  *
+ * @throws AccessError if a port would be open without `allowAnonymous`
  * @throws StorageError if the directory is locked, unusable or corrupt
  * @throws SecurityError if keys, certificates or the JAAS file cannot be read
  * @throws ServerError if it cannot listen
@@ -51,9 +56,10 @@ export interface CoordinatorOptions {
  * await coordinator.stop();
  */
 export async function createServer(config: CoordinatorConfig, options: CoordinatorOptions = {}): Promise<Coordinator> {
+  requireClosed(config);
   const locks = await lockDirectories(config);
   try {
-    return await start(config, options, locks);
+    return await start(await withEnsembleSecret(config), options, locks);
   } catch (error) {
     options.audit?.({ user: userName(), operation: 'serverStart', result: 'failure' });
     await release(locks);
@@ -68,12 +74,14 @@ async function start(
 ): Promise<Coordinator> {
   const { audit } = options;
   const user = userName();
-  const supervisor = new MemberSupervisor(config, options);
+  const owner = hasOwnerCredential(config) ? await loadOwnerCredential(config) : undefined;
+  const supervisor = new MemberSupervisor(config, options, owner);
   const { ports, recovered } = await supervisor.begin();
   audit?.({ user, operation: 'serverStart', result: 'success' });
   return {
     port: ports.port ?? 0,
     securePort: ports.securePort ?? 0,
+    credentialFile: owner?.file,
     recovered,
     report: () => supervisor.report(),
     async stop() {
@@ -98,7 +106,7 @@ class MemberSupervisor {
   #waitMs = 0;
   readonly #ended = new AbortController();
 
-  constructor(config: CoordinatorConfig, options: CoordinatorOptions) {
+  constructor(config: CoordinatorConfig, options: CoordinatorOptions, owner: OwnerCredential | undefined) {
     const { logger = silent, disk, machine = thisMachine, classifyWrite, audit, onFailed } = options;
     this.#config = config;
     this.#onFailed = onFailed;
@@ -108,6 +116,7 @@ class MemberSupervisor {
       machine,
       classifyWrite,
       audit,
+      owner,
       disputes: { count: 0 },
       restart: () => {
         this.#restarting = this.#restarting.then(() => this.#restart());

@@ -5,6 +5,7 @@ import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { CoordinatorConfig } from './config.ts';
 import { monitorLines } from './monitor-value.ts';
 import type { ConnectionReport, CoordinatorReport, EnsembleReport, SizeReport } from './report.ts';
+import { STATISTICS_ONLY, STATISTICS_WORDS } from './security/access-policy.ts';
 
 const WORDS = [
   'cmpr',
@@ -67,7 +68,7 @@ function isAllowed(word: FourLetterWord, { fourLetterWords, ensemble }: AnswerRu
   return word === 'isro' && ensemble?.readOnlyMode === 'enabled';
 }
 
-type AnswerRules = Pick<CoordinatorConfig, 'fourLetterWords' | 'ensemble'>;
+type AnswerRules = Pick<CoordinatorConfig, 'fourLetterWords' | 'ensemble' | 'allowAnonymous'>;
 
 /** Returns the response to a word. The texts match ZooKeeper's, because tools parse them. */
 export async function answer(
@@ -76,6 +77,7 @@ export async function answer(
   rules: AnswerRules,
 ): Promise<string> {
   if (!isAllowed(word, rules)) return `${word} is not executed because it is not in the whitelist.\n`;
+  if (!rules.allowAnonymous && !STATISTICS_WORDS.has(word)) return `${word} is not executed: ${STATISTICS_ONLY}.\n`;
   const { obstacle } = report;
   const blocked = word === 'srvr' && obstacle !== undefined ? `Blocked: ${obstacle.code}: ${obstacle.message}\n` : '';
   if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(word)) {

@@ -25,6 +25,7 @@ export {
   type ServerReport,
   type SizeReport,
 } from './report.ts';
+export { requireClosed, STATISTICS_ONLY, STATISTICS_WORDS } from './security/access-policy.ts';
 export {
   HANDSHAKE_DEFAULTS,
   type IdentityConfig,

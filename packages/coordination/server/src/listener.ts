@@ -1,4 +1,4 @@
-import { createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { Admission } from './admission.ts';
 import type { CoordinatorConfig } from './config.ts';
@@ -23,6 +23,8 @@ export interface ListenerOptions {
   /** Undefined if TLS is disabled. */
   readonly acceptor: TlsAcceptor | undefined;
   readonly accept: (client: Accepted) => void;
+  /** Receives each bound address, as `IP:PORT`. */
+  readonly onBound: (address: string) => void;
 }
 
 /** The bound client ports. A disabled port is `undefined`. */
@@ -100,7 +102,8 @@ export class Listener {
     return new Promise((resolve, reject) => {
       server.once('error', (error) => reject(ServerError.ofListen(error, place)));
       server.listen({ port, backlog, ...(host === '*' ? {} : { host }) }, () => {
-        const address = server.address();
+        const bound = server.address() as AddressInfo;
+        this.#options.onBound(`${bound.address}:${bound.port}`);
         server.removeAllListeners('error');
         server.on('error', ({ message: reason }) => {
           throttledLog.warn(
@@ -108,7 +111,7 @@ export class Listener {
             'cannot accept a connection; others are not affected',
           );
         });
-        resolve(typeof address === 'object' && address !== null ? address.port : port);
+        resolve(bound.port);
       });
     });
   }

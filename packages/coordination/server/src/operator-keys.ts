@@ -46,7 +46,7 @@ export const operatorKeys = {
 
 type OperatorValues = {
   readonly [K in keyof typeof operatorKeys]?: KeyValue<(typeof operatorKeys)[K]>;
-} & { readonly dataDir?: string; readonly dataLogDir?: string };
+} & { readonly dataDir?: string; readonly dataLogDir?: string; readonly allowAnonymous?: 'yes' | 'no' };
 
 /** Valid operations keys that have no effect in Reeve. */
 export const OPERATOR_KEYS_WITHOUT_EFFECT: readonly string[] = [
@@ -65,7 +65,7 @@ type OperatorConfig = Pick<
 
 const DEFAULTS = { adminPort: 8080, metricsPort: 7000 } as const;
 
-/** Builds the operations settings. The defaults match ZooKeeper's, except that purging is enabled. */
+/** Builds the operations settings. The defaults match ZooKeeper's, except for purging and the admin server's address. */
 export function operatorConfig(values: OperatorValues, file: string): OperatorConfig {
   return {
     admin: adminConfig(values),
@@ -80,7 +80,7 @@ export function operatorConfig(values: OperatorValues, file: string): OperatorCo
 function adminConfig(values: OperatorValues): OperatorConfig['admin'] {
   if (values['admin.enableServer'] === 'no') return undefined;
   return {
-    host: anyAddress(values['admin.serverAddress']),
+    host: anyAddress(values['admin.serverAddress'] ?? (values.allowAnonymous === 'yes' ? '*' : '127.0.0.1')),
     port: values['admin.serverPort'] ?? DEFAULTS.adminPort,
     commandUrl: values['admin.commandURL'] ?? ADMIN_DEFAULTS.commandUrl,
     idleMs: values['admin.idleTimeout'] ?? ADMIN_DEFAULTS.idleMs,

@@ -24,7 +24,9 @@ import { formatMemberAddress, parseMemberAddress } from './peers/member-address.
 import type { Machine } from './pressure/machine.ts';
 import { userName } from './process-facts.ts';
 import type { CoordinatorReport } from './report.ts';
-import { saslServer } from './security/sasl-users.ts';
+import { findRequiredSchemes } from './security/access-policy.ts';
+import type { OwnerCredential } from './security/generated-secrets.ts';
+import { ownerSaslServer, saslServer } from './security/sasl-users.ts';
 import { firstSessionId, sessionPassword, sessionSecret } from './session-secret.ts';
 import { StorageStatistics } from './storage-statistics.ts';
 
@@ -43,6 +45,7 @@ export interface MemberEnvironment {
   /** Restarts the member from disk. */
   readonly restart: () => void;
   readonly disputes: DisputeCounter;
+  readonly owner: OwnerCredential | undefined;
 }
 
 export interface RunningMember {
@@ -60,10 +63,12 @@ export interface RunningMember {
  */
 export async function runMember(
   config: CoordinatorConfig,
-  { logger, disk, machine, classifyWrite, audit, restart, disputes }: MemberEnvironment,
+  { logger, disk, machine, classifyWrite, audit, restart, disputes, owner }: MemberEnvironment,
 ): Promise<RunningMember> {
+  const addresses: string[] = [];
   const replica = new Replica({
     ...(await replicaOptions(config, logger)),
+    ...(owner && { saslServer: ownerSaslServer(owner, addresses) }),
     classifyWrite,
     audit: audit === undefined ? 'off' : 'on',
   });
@@ -91,7 +96,7 @@ export async function runMember(
   storageStatistics.loaded(recovered.entries, performance.now() - startedMs);
   if (!electsLeader(config)) replica.skipTo(readZxidFloor(config.dataDirectory) ?? 0);
   await member.start(storage);
-  const listeners = await openClientListeners({ config, logger, member });
+  const listeners = await openClientListeners({ config, logger, member, onBound: (one) => addresses.push(one) });
   return {
     ports: member.ports,
     recovered,
@@ -104,14 +109,14 @@ export async function runMember(
 }
 
 async function replicaOptions(config: CoordinatorConfig, logger: Logger): Promise<ReplicaOptions> {
-  const { x509, x509SuperUser, sasl, requiredSchemes } = config.identity;
+  const { x509, x509SuperUser, sasl } = config.identity;
   return {
     ...replicaDefaults,
     x509,
     x509SuperUser,
     sasl,
     saslServer: await saslServer(config.identity, logger),
-    requiredSchemes,
+    requiredSchemes: findRequiredSchemes(config),
     tickMs: config.tickMs,
     sessionTimeoutMinMs: config.sessionTimeoutMsMin,
     sessionTimeoutMaxMs: config.sessionTimeoutMsMax,

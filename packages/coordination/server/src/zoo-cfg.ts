@@ -33,6 +33,8 @@ export interface ZooCfg {
 export interface ZooCfgOptions {
   /** Overrides `java.security.auth.login.config`. */
   readonly jaasFile?: string | undefined;
+  /** Overrides `allowAnonymous`. */
+  readonly allowAnonymous?: true | undefined;
   /** Reads `myid` and the dynamic configuration file. Default: the file system. */
   readonly read?: ReadText;
 }
@@ -45,13 +47,15 @@ type Values = { -readonly [K in SupportedKey]?: KeyValue<(typeof supportedKeys)[
  * @param file the file's name, for error messages
  * @throws ConfigError that lists all problems
  */
-export function parseZooCfg(text: string, file: string, { jaasFile, read = readText }: ZooCfgOptions = {}): ZooCfg {
+export function parseZooCfg(text: string, file: string, options: ZooCfgOptions = {}): ZooCfg {
+  const { jaasFile, allowAnonymous, read = readText } = options;
   const parser = new ZooCfgParser();
   for (const line of lastOfEach(propertyLines(text), parser.warnings)) parser.take(line);
   parser.takeDynamic(read);
   // As in ZooKeeper, 0 disables the secure port, so no key store is required.
   if (parser.values.secureClientPort === 0) delete parser.values.secureClientPort;
   if (jaasFile !== undefined) parser.values['java.security.auth.login.config'] = jaasFile;
+  if (allowAnonymous) parser.values.allowAnonymous = 'yes';
   const { problems, warnings, values } = parser;
   const settings = ensembleSettings(parser, read);
   if (problems.length === 0 && values.dataDir !== undefined) problems.push(...settings.problems);

@@ -9,7 +9,9 @@ const running: Coordinator[] = [];
 const clients: RawClient[] = [];
 
 async function started(dataDirectory: string, changes: Partial<GivenConfig> = {}): Promise<Coordinator> {
-  const coordinator = await createServer(coordinatorConfig({ dataDirectory, port: 0, ...changes }));
+  const coordinator = await createServer(
+    coordinatorConfig({ allowAnonymous: true, dataDirectory, port: 0, ...changes }),
+  );
   running.push(coordinator);
   return coordinator;
 }

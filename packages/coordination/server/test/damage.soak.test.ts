@@ -120,7 +120,9 @@ async function restarted(
   { session }: Past,
 ): Promise<{ zxid: number; world: string } | StorageError> {
   try {
-    const coordinator = await createServer(coordinatorConfig({ dataDirectory, port: 0, ...settings }));
+    const coordinator = await createServer(
+      coordinatorConfig({ allowAnonymous: true, dataDirectory, port: 0, ...settings }),
+    );
     const client = await RawClient.open(coordinator.port);
     const world = String(await look(client, BASE, session));
     await client.destroy();

@@ -9,7 +9,7 @@ const running: Coordinator[] = [];
 
 async function started(dataDirectory: string, disk: HeldDisk): Promise<{ port: number; client: RawClient }> {
   const small = { snapshotEntries: 50, segmentBytesMax: 64 * 1024 };
-  const config = coordinatorConfig({ dataDirectory, port: 0, fourLetterWords: 'all', ...small });
+  const config = coordinatorConfig({ allowAnonymous: true, dataDirectory, port: 0, fourLetterWords: 'all', ...small });
   const coordinator = await createServer(config, { disk });
   running.push(coordinator);
   return { port: coordinator.port, client: await RawClient.open(coordinator.port) };

@@ -36,6 +36,7 @@ class TestMember {
     const logger: Logger = { debug() {}, info() {}, warn: complain, error: complain };
     const ensemble = { ...wholeConfig(this.id, membership), ...more };
     const config = coordinatorConfig({
+      allowAnonymous: true,
       dataDirectory: this.dataDirectory,
       port: 0,
       tickMs: 200,

@@ -134,7 +134,7 @@ describe('a member without a quorum', () => {
     const ensemble = wholeConfig(1, await membershipOf([1, 2, 3]));
     const dataDirectory = temporaryDirectory();
     const coordinator = await createServer(
-      coordinatorConfig({ dataDirectory, port: 0, fourLetterWords: 'all', ensemble }),
+      coordinatorConfig({ allowAnonymous: true, dataDirectory, port: 0, fourLetterWords: 'all', ensemble }),
     );
     running.push(coordinator);
     const ask = (word: string) => fourLetterWord(coordinator.port, word);
@@ -146,7 +146,7 @@ describe('a member without a quorum', () => {
   test('reports read-only mode regardless of the whitelist', async () => {
     const ensemble = { ...wholeConfig(1, await membershipOf([1, 2, 3])), readOnlyMode: 'enabled' } as const;
     const config = { dataDirectory: temporaryDirectory(), port: 0, tickMs: 100, fourLetterWords: new Set(['conf']) };
-    const coordinator = await createServer(coordinatorConfig({ ...config, ensemble }));
+    const coordinator = await createServer(coordinatorConfig({ allowAnonymous: true, ...config, ensemble }));
     running.push(coordinator);
     const ask = (word: string) => fourLetterWord(coordinator.port, word);
     await eventually(async () => (await ask('isro')) === 'ro', { what: 'the member can be read' });

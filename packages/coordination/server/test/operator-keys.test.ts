@@ -8,7 +8,7 @@ const provider = (name: string) => `metricsProvider.className=org.apache.zookeep
 describe('the operations keys of zoo.cfg', () => {
   test('default to an admin server on port 8080, no metrics and no audit log', () => {
     expect(configOf('')).toMatchObject({
-      admin: { host: '*', port: 8080, commandUrl: '/commands', idleMs: 30_000 },
+      admin: { host: '127.0.0.1', port: 8080, commandUrl: '/commands', idleMs: 30_000 },
       syncWarnMs: 1000,
     });
     expect(configOf('')).toHaveProperty('metrics', undefined);

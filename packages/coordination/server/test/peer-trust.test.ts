@@ -213,16 +213,6 @@ describe('an ensemble without authentication', () => {
     first.peers.reconfigured({ version: 1, members: [{ id: 2, role: 'participant', place: second.place }] });
     await eventually(() => first.links.length > 0, { what: 'the link opens' });
   });
-
-  test('logs a warning unless all members are on loopback', async () => {
-    const membership = await membershipOf([1, 2]);
-    const [one] = membership.members;
-    const away = { id: 2, role: 'participant', place: '192.0.2.1:2888:3888' } as const;
-    const members = one === undefined ? [] : [one, away];
-    const { warnings } = await TestPeer.start(1, { version: 0, members });
-    expect(warnings[0]).toMatch(/^member_ports_open.*reeve.ensembleSecretFile/);
-    expect((await TestPeer.start(2, membership)).warnings).toEqual([]);
-  });
 });
 
 describe('member ids', () => {

@@ -32,7 +32,14 @@ async function start(
   options: CoordinatorOptions = {},
 ): Promise<Coordinator> {
   const ensemble = wholeConfig(id, membership);
-  const config = coordinatorConfig({ dataDirectory, port: 0, tickMs: 200, snapshotEntries: 5, ensemble });
+  const config = coordinatorConfig({
+    allowAnonymous: true,
+    dataDirectory,
+    port: 0,
+    tickMs: 200,
+    snapshotEntries: 5,
+    ensemble,
+  });
   const coordinator = await createServer(config, { ...options, logger: checkedLogger(options.logger ?? silent) });
   atTestEnd(() => coordinator.stop());
   return coordinator;

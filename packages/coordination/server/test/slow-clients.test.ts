@@ -60,7 +60,13 @@ async function idle(ms: number): Promise<void> {
 
 /** Returns a client, and the states that its session has entered since it connected. */
 async function start(given: Partial<GivenConfig> = {}, disk = new HeldDisk()) {
-  const config = coordinatorConfig({ dataDirectory: temporaryDirectory(), port: 0, tickMs: 400, ...given });
+  const config = coordinatorConfig({
+    allowAnonymous: true,
+    dataDirectory: temporaryDirectory(),
+    port: 0,
+    tickMs: 400,
+    ...given,
+  });
   const coordinator = await createServer(config, { disk });
   const clock = { now: () => Date.now() };
   const client = await connect({ servers: '127.0.0.1:1', sessionTimeoutMs: SESSION_MS, clock, random });

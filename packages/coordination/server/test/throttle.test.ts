@@ -8,7 +8,7 @@ const running: Coordinator[] = [];
 
 async function started(given: Partial<GivenConfig>, disk = new HeldDisk()): Promise<number> {
   const dataDirectory = temporaryDirectory();
-  const config = coordinatorConfig({ dataDirectory, port: 0, fourLetterWords: 'all', ...given });
+  const config = coordinatorConfig({ allowAnonymous: true, dataDirectory, port: 0, fourLetterWords: 'all', ...given });
   const coordinator = await createServer(config, { disk });
   running.push(coordinator);
   return coordinator.port;

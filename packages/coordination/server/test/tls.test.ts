@@ -55,7 +55,10 @@ function tls(changes: Partial<TlsConfig> = {}): TlsConfig {
 
 async function started(changes: Partial<GivenConfig> = {}, logger?: Logger): Promise<Coordinator> {
   const config = { dataDirectory: temporaryDirectory(), port: 0, securePort: 0, tls: tls(), ...changes };
-  const coordinator = await createServer(coordinatorConfig(config), logger === undefined ? {} : { logger });
+  const coordinator = await createServer(
+    coordinatorConfig({ allowAnonymous: true, ...config }),
+    logger === undefined ? {} : { logger },
+  );
   running.push(coordinator);
   return coordinator;
 }

@@ -39,8 +39,8 @@ export function saslProof(side: 'client' | 'server', proof: SaslProof, md5: Md5)
   return md5(Buffer.from(`${ha1}:${nonce}:${FIRST_USE}:${cnonce}:auth:${ha2}`)).toString('hex');
 }
 
-export function saslChallenge(nonce: string): Buffer {
-  return Buffer.from(`realm="${SASL_REALM}",nonce="${nonce}",charset=utf-8,algorithm=md5-sess`);
+export function saslChallenge(nonce: string, furtherDirectives = ''): Buffer {
+  return Buffer.from(`realm="${SASL_REALM}",nonce="${nonce}",charset=utf-8,algorithm=md5-sess${furtherDirectives}`);
 }
 
 /** Builds the client's response. */

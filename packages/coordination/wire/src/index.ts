@@ -17,6 +17,7 @@ export * from './jute.ts';
 export { type ReplyHeader, replyHeader, requestHeader, SPECIAL_XIDS } from './messages.ts';
 export type { MultiPart, MultiReadPart, MultiResult } from './multi.ts';
 export * from './ops.ts';
+export * from './owner-login.ts';
 export * from './path.ts';
 export * from './reader.ts';
 export * from './records.ts';

@@ -96,3 +96,8 @@ export function bracketIpv6(host: string): string {
 export function formatZxid(zxid: number): string {
   return `0x${zxid.toString(16)}`;
 }
+
+/** Whether only this machine can reach an address. */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i.test(host);
+}

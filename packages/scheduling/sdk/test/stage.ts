@@ -23,7 +23,14 @@ export class Stage {
     const place = { dataDirectory: temporaryDirectory(), port: 0 };
     // The short tick alone would limit every session to two seconds, which a loaded machine can miss.
     const timing = { tickMs: 100, sessionTimeoutMsMax: 40_000 };
-    const config = coordinatorConfig({ ...place, ...timing, sync: 'never', fourLetterWords: 'all', ...settings });
+    const config = coordinatorConfig({
+      allowAnonymous: true,
+      ...place,
+      ...timing,
+      sync: 'never',
+      fourLetterWords: 'all',
+      ...settings,
+    });
     const coordinator = await createServer(config);
     const client = await openClient({ servers: `127.0.0.1:${coordinator.port}` });
     const layout = new Layout();

@@ -108,6 +108,8 @@ export class EngineProcess implements Engine {
       `dataDir=${data}`,
       `clientPort=${this.port}`,
       'clientPortAddress=127.0.0.1',
+      // Like ZooKeeper, for the raw and third-party clients of the tests.
+      'allowAnonymous=true',
       'maxClientCnxns=0',
       'admin.enableServer=false',
       '4lw.commands.whitelist=*',

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { withEnvFile } from '../../input/env-file.ts';
+import { ALLOW_ANONYMOUS } from '../../input/listen-host.ts';
 import { port } from '../../input/numbers.ts';
 import { publicUrl } from '../../input/origin.ts';
 import type { RawServe } from '../../serve/config/load-config.ts';
@@ -25,6 +26,7 @@ export function addServe(program: Command, act: Act): void {
     .option('--http-port <port>', 'Port of the console, the HTTP API, /healthz and /metrics (default: 7338)', port)
     .option('--public-url <url>', 'External URL of the HTTP port, such as https://reeve.example.com', publicUrl)
     .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted')
+    .option('--allow-anonymous', ALLOW_ANONYMOUS)
     .option('--handlers <files...>', 'Also run the handlers of these JavaScript or TypeScript modules')
     .option('--commands', 'Also run command tasks; anyone who can submit tasks can then run any program here')
     .option('--agent', 'Also run an agent, for the workers of fleets');

@@ -8,6 +8,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { withEnvFile } from '../../input/env-file.ts';
 import { readableFiles } from '../../input/files.ts';
+import { ALLOW_ANONYMOUS } from '../../input/listen-host.ts';
 import { addQueues } from '../../input/names.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { port, wholeNumber } from '../../input/numbers.ts';
@@ -25,6 +26,8 @@ interface RawUp {
   readonly dataDir: string;
   readonly port: number;
   readonly host: string;
+  readonly jaas?: string;
+  readonly allowAnonymous?: true;
   readonly masters: number;
   readonly workers: number;
   readonly slots: number;
@@ -70,14 +73,13 @@ export function addUp(program: Command, act: Act): void {
       'Queues that the workers take tasks from (default: "default" and the default queues of the handlers)',
       addQueues,
     )
-    .option(
-      '--no-commands',
-      'Run handlers only; otherwise any client that reaches the port can run commands on this machine',
-    )
+    .option('--no-commands', 'Run handlers only; otherwise every client can run commands on this machine')
     .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
     .option('--data-dir <directory>', 'Directory for the transaction log, snapshots and task history', DATA_DIR)
     .option('--port <port>', 'Coordinator port; 0 picks a free one', port, 2181)
     .option('--host <address>', 'Address to listen on', '127.0.0.1')
+    .option('--jaas <file>', 'JAAS file with the SASL users; requires --auth (default: a generated credential)')
+    .option('--allow-anonymous', ALLOW_ANONYMOUS)
     .option('--console-port <port>', 'Web console port (default: 7338, or a free one)', port)
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
@@ -128,6 +130,9 @@ function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): Loca
   }
   if (!raw.console && (raw.consolePort ?? raw.notifyTo ?? raw.allowOrigin) !== undefined) {
     output.note('Warning: --console-port, --notify-to and --allow-origin have no effect with --no-console.');
+  }
+  if (raw.jaas !== undefined && settings.auth.length === 0) {
+    throw usageError('With --jaas, the masters and workers must log in too', 'Set REEVE_AUTH=sasl:USER:PASSWORD.');
   }
   const { tls } = settings;
   if (tls !== undefined && tls.cert === undefined) {

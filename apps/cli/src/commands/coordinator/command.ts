@@ -4,6 +4,7 @@ import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration } from '../../input/duration.ts';
+import { ALLOW_ANONYMOUS } from '../../input/listen-host.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
 import { createLogger } from '../../logger.ts';
@@ -35,6 +36,7 @@ interface RawCoordinator {
   readonly metricsPort?: number;
   readonly memoryLimit?: number;
   readonly jaas?: string;
+  readonly allowAnonymous?: true;
   readonly tlsCa?: string;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
@@ -65,7 +67,8 @@ export function addCoordinator(program: Command, act: Act): void {
       'Memory that this coordinator may use (default: the limit of its container, ulimit or machine)',
       memoryWithin({ min: 64, max: 2 ** 30 }),
     )
-    .option('--jaas <file>', 'JAAS file with the SASL users in its Server section')
+    .option('--jaas <file>', 'JAAS file with the SASL users in its Server section (default: a generated credential)')
+    .option('--allow-anonymous', ALLOW_ANONYMOUS)
     .option('--tls-cert <file>', 'Serve TLS with this certificate (PEM)')
     .option('--tls-key <file>', 'Private key of the certificate (PEM)')
     .option('--tls-ca <file>', 'Require client certificates signed by these CAs (PEM)');
@@ -86,20 +89,22 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
   const coordinator = await interruptible(runCoordinator({ ...where, logger }), context.stop);
   const { host, dataDirectory } = coordinator.config;
-  const { port, securePort, adminPort, metricsPort } = coordinator;
+  const { port, securePort, adminPort, metricsPort, credentialFile } = coordinator;
   const secure = securePort === 0 ? {} : { securePort };
   const ports = { port: port === 0 ? securePort : port, ...secure };
-  const facts = { ...ports, host, dataDirectory, adminPort, metricsPort, pid: process.pid };
+  const facts = { ...ports, host, dataDirectory, adminPort, metricsPort, credentialFile, pid: process.pid };
   const { secureHost } = coordinator.config;
   const places = [port === 0 ? [] : [`${host}:${port}`], securePort === 0 ? [] : [`${secureHost}:${securePort} (TLS)`]];
-  const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
+  const credential =
+    credentialFile === undefined ? '' : `\nOther users and ZooKeeper clients need the credential in ${credentialFile}`;
+  const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}${credential}`;
   const { failed } = coordinator;
   setFlagsFromString(HEAP_GROWTH);
   const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
   return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }
 
-function toServerOptions({ config, jaas: jaasFile, ...place }: RawCoordinator) {
+function toServerOptions({ config, jaas: jaasFile, allowAnonymous, ...place }: RawCoordinator) {
   const { dataDir, port, host, tick, adminPort, metricsPort, memoryLimit: memoryLimitMb } = place;
   const tls = toTlsOptions(place);
   const hasServerOptions = [dataDir, port, host, tick, adminPort, metricsPort, memoryLimitMb, tls].some(
@@ -110,9 +115,9 @@ function toServerOptions({ config, jaas: jaasFile, ...place }: RawCoordinator) {
       '--config cannot be combined with other server options',
       'Set the directory, ports, host, memory limit and certificates in the file.',
     );
-  if (config !== undefined) return { configFile: config, jaasFile };
+  if (config !== undefined) return { configFile: config, jaasFile, allowAnonymous };
   if (dataDir !== undefined)
-    return { dataDir, port, host, tickMs: tick, adminPort, metricsPort, memoryLimitMb, tls, jaasFile };
+    return { dataDir, port, host, tickMs: tick, adminPort, metricsPort, memoryLimitMb, tls, jaasFile, allowAnonymous };
   throw usageError('A data directory is required', 'Pass --data-dir DIRECTORY or --config FILE.');
 }
 

@@ -1,5 +1,5 @@
 import { isAbsolute, relative } from 'node:path';
-import { CodedError } from '@reeve/base';
+import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { memoryLimitBytes } from '@reeve/base/platform';
 import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { quote } from '../../cli-error.ts';
@@ -25,6 +25,7 @@ export function findConflicts(config: ServeConfig): readonly Problem[] {
     checkTls,
     checkPorts,
     checkAccess,
+    checkClosed,
     checkServers,
     checkSignIn,
     checkBackup,
@@ -194,6 +195,31 @@ function checkAccess(config: ServeConfig): readonly Rule[] {
   ];
 }
 
+/** The coordinator has the same rules. With `coordinator.settings`, `findZooCfgProblems` applies those. */
+function checkClosed(config: ServeConfig): readonly Rule[] {
+  const { allowAnonymous, coordinator = {}, tls, members } = config;
+  if (coordinator === false) {
+    return [[allowAnonymous, 'allowAnonymous', '"allowAnonymous" has no effect without a coordinator. Remove it.']];
+  }
+  if (allowAnonymous || (coordinator.config ?? coordinator.settings)) return [];
+  const { host } = locateCoordinator(config);
+  const hasLogin = coordinator.jaas ?? deriveSettings(config)['reeve.requireAclAt'] ?? tls?.clientCertificates;
+  const isSpread = host === '*' || members?.some((member) => !isLoopback(member.host));
+  const optOut = 'To admit everyone who can reach the port, add "allowAnonymous: true" or --allow-anonymous.';
+  return [
+    [
+      !isLoopback(host) && !hasLogin,
+      config.host ? 'host' : members ? 'members' : 'coordinator.host',
+      `Refusing to accept clients on ${host} without authentication. Set coordinator.jaas, "roles" or tls.clientCertificates. To open only the HTTP port, use --http-host. ${optOut}`,
+    ],
+    [
+      members && isSpread && !(tls ?? coordinator.ensembleSecretFile),
+      'members',
+      `Refusing to accept members without authentication. Set "tls" or coordinator.ensembleSecretFile. ${optOut}`,
+    ],
+  ];
+}
+
 function checkServers({ history, console: web, plain, http }: ServeConfig): readonly Rule[] {
   const { database, dataDir, minFree, retain, blobs } = history || {};
   const { keyFile, sharedKey, apiHost, apiPort, publicUrl } = web || {};
@@ -305,16 +331,20 @@ function checkTaskRunners(config: ServeConfig): readonly Rule[] {
 export async function findZooCfgProblems(config: ServeConfig): Promise<readonly Problem[]> {
   const { settings, config: file } = config.coordinator || {};
   if (settings === undefined && file === undefined) return [];
-  const { parseConfigText, readConfiguredFiles } = await import('@reeve/coordinator');
+  const { parseConfigText, readConfiguredFiles, requireClosed } = await import('@reeve/coordinator');
   if (file !== undefined) return readConfiguredFiles(file).then(() => []);
   const toProblem = (key: string, message: string) => ({ path: ['coordinator', 'settings', key], message });
   try {
-    const { warnings } = parseConfigText(generateZooCfg(config, memoryLimitBytes()));
+    const { config: parsed, warnings } = parseConfigText(generateZooCfg(config, memoryLimitBytes()));
+    requireClosed(parsed);
     const unknown = warnings.filter(({ message }) => message.startsWith('unknown key'));
     return unknown.map(({ key, message }) =>
       toProblem(key, `coordinator.settings: ${message.replace(', ignored', '')}`),
     );
   } catch (error) {
+    if (codeOf(error) === 'access_open') {
+      return [{ path: ['coordinator'], message: `${messageOf(error)} In this file, that is "allowAnonymous: true".` }];
+    }
     if (!(error instanceof CodedError) || error.code !== 'config_invalid') throw error;
     const problems = error.facts.problems as readonly { readonly key: string; readonly allowed: string }[];
     return problems.map(({ key, allowed }) => toProblem(key, `coordinator.settings.${key}: ${allowed}`));

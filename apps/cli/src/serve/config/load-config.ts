@@ -18,6 +18,7 @@ export interface RawServe {
   readonly httpPort?: number;
   readonly publicUrl?: URL;
   readonly plain?: true;
+  readonly allowAnonymous?: true;
   readonly handlers?: readonly string[];
   readonly commands?: true;
   readonly agent?: true;
@@ -60,6 +61,7 @@ function applyOptions(config: ServeConfig, raw: RawServe, settings: Settings): S
     dataDir: raw.dataDir && resolve(raw.dataDir),
     host: raw.host,
     plain: raw.plain,
+    allowAnonymous: raw.allowAnonymous,
     connect: raw.connect,
     root: raw.root,
     logLevel: raw.logLevel === undefined ? undefined : settings.logLevel,

@@ -34,6 +34,9 @@ export function createSchema(surroundings: Surroundings) {
     root: f.checked('text', checkedRoot).describe('Root znode of the cluster. Default: `/reeve`.'),
     host: f.listenHost.describe('Address to listen on. Default: the host of this member, or 127.0.0.1.'),
     plain: f.boolean.describe('Allow remote access to history and HTTP without TLS'),
+    allowAnonymous: f.boolean.describe(
+      'Give full access to everyone who can reach the coordinator, without a credential',
+    ),
     auth: f.credentials.describe('Credentials of components without their own, such as `sasl:USER:PASSWORD`'),
     logLevel: z.enum(LOG_LEVELS).describe('Log level. Default: `info`.'),
     tls: tls(f).describe(

@@ -221,30 +221,16 @@ export class Peers {
 }
 
 async function createContext(
-  { id: self, connectTimeoutMs, security, membership, peerAddresses }: EnsembleConfig,
+  { id: self, connectTimeoutMs, security, peerAddresses }: EnsembleConfig,
   logger: Logger,
   throttledLog: RateLimitedLog,
 ): Promise<Omit<PeerContext, 'hostOf'>> {
   const { secretFile, tls } = security;
   const isOpen = secretFile === undefined && tls === undefined;
-  if (isOpen) warnIfUnauthenticated(membership, logger);
   const addresses = isOpen && !peerAddresses.includes('*') ? new MemberAllowlist(peerAddresses) : undefined;
   const secret = secretFile === undefined ? undefined : await readEnsembleSecret(secretFile, logger);
   const transport = tls === undefined ? plainTransport : await openTlsTransport({ config: tls, logger, throttledLog });
   return { self, connectTimeoutMs, logger, throttledLog, secret, transport, addresses };
-}
-
-const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/i;
-
-function warnIfUnauthenticated({ members }: Membership, logger: Logger): void {
-  const remoteHosts = members
-    .map(({ place }) => parseMemberAddress(place)?.host ?? '')
-    .filter((host) => !LOOPBACK.test(host));
-  if (remoteHosts.length === 0) return;
-  logger.warn(
-    { event: 'member_ports_open', hosts: remoteHosts },
-    'members do not authenticate each other; set reeve.ensembleSecretFile or sslQuorum=true',
-  );
 }
 
 function toHosts(places: readonly MemberAddress[]): string[] {

@@ -2,6 +2,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { decodeText, type Logger, messageOf, silent } from '@reeve/base';
 import type { SaslOptions } from '@reeve/replica';
+import { isListeningAt, OWNER_USER } from '@reeve/wire';
+import type { OwnerCredential } from './generated-secrets.ts';
 import { type LoginModule, parseJaas } from './jaas.ts';
 import type { IdentityConfig, JaasConfig } from './security-config.ts';
 import { SecurityError } from './security-error.ts';
@@ -10,6 +12,30 @@ const USER_PREFIX = 'user_';
 /** Reeve only: a second password for the time of a rotation. */
 const PREVIOUS_PREFIX = 'previous_';
 const NONCE_BYTES = 30;
+
+const CRYPTOGRAPHY: Pick<SaslOptions, 'md5' | 'nonce'> = {
+  md5: (bytes) => createHash('md5').update(bytes).digest(),
+  nonce: () => randomBytes(NONCE_BYTES).toString('base64'),
+};
+
+/**
+ * Builds the SASL options of a server whose only user is its owner. A client that found the credential by itself
+ * logs in as `owner@IP:PORT`, so that a process on another port cannot relay the login.
+ *
+ * @param addresses the addresses that the server listens on
+ */
+export function ownerSaslServer({ file, password }: OwnerCredential, addresses: readonly string[]): SaslOptions {
+  const prefix = `${OWNER_USER}@`;
+  const isOwner = (user: string) =>
+    user === OWNER_USER || (user.startsWith(prefix) && isListeningAt(addresses, user.slice(prefix.length)));
+  return {
+    ...CRYPTOGRAPHY,
+    passwordOf: (user) => (isOwner(user) ? password : undefined),
+    ownerOffer: { file, addresses },
+    superUsers: new Set(),
+    failed: 'close',
+  };
+}
 
 /**
  * Builds the server's SASL options from the users in the JAAS file. Each login uses the file's current contents.
@@ -23,8 +49,7 @@ export async function saslServer(
   if (jaas === undefined) return undefined;
   const getPasswords = followPasswords(jaas, logger);
   return {
-    md5: (bytes) => createHash('md5').update(bytes).digest(),
-    nonce: () => randomBytes(NONCE_BYTES).toString('base64'),
+    ...CRYPTOGRAPHY,
     passwordOf: (user) => getPasswords().get(USER_PREFIX + user),
     previousPasswordOf: (user) => getPasswords().get(PREVIOUS_PREFIX + user),
     superUsers: config.saslSuperUsers,

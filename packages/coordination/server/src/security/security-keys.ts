@@ -31,6 +31,7 @@ function versions(text: string): readonly (typeof PROTOCOLS)[number][] | undefin
 
 /** The zoo.cfg keys for TLS and client authentication. */
 export const securityKeys = {
+  allowAnonymous: trueOrFalse,
   secureClientPort: port,
   secureClientPortAddress: ownAddress,
   'client.portUnification': trueOrFalse,
@@ -114,6 +115,7 @@ const PROVIDER_ALLOWED =
   'must be SASLAuthenticationProvider, X509AuthenticationProvider, DigestAuthenticationProvider or IPAuthenticationProvider in org.apache.zookeeper.server.auth';
 
 export interface SecuritySettings {
+  readonly allowAnonymous: boolean;
   readonly securePort: number | undefined;
   readonly secureHost: string | undefined;
   readonly portUnification: 'plain_and_tls' | 'plain';
@@ -125,6 +127,7 @@ export function securitySettings(values: SecurityValues, open: PrefixedKeys): Se
   const unified = values['client.portUnification'] === 'yes';
   const isSecure = values.secureClientPort !== undefined || unified;
   return {
+    allowAnonymous: values.allowAnonymous === 'yes',
     securePort: values.secureClientPort,
     secureHost: values.secureClientPort === undefined ? undefined : (values.secureClientPortAddress ?? '*'),
     portUnification: unified ? 'plain_and_tls' : 'plain',

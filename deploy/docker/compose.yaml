@@ -1,5 +1,6 @@
 # A three-machine cluster in containers that survives the loss of any one machine. For evaluation and tests only:
-# there is no authentication, and anyone on its network can run commands.
+# all processes share one password, and nothing is encrypted. Other clients set REEVE_AUTH=sasl:reeve:PASSWORD.
+#   export REEVE_PASSWORD=$(openssl rand -hex 32)
 #   docker compose up --detach --wait
 #   docker compose exec master-a reeve status
 name: reeve
@@ -11,10 +12,20 @@ x-reeve: &reeve
   restart: unless-stopped
   environment:
     REEVE_CONNECT: coordinator-a:2181,coordinator-b:2181,coordinator-c:2181
+    REEVE_AUTH: sasl:reeve:${REEVE_PASSWORD:?set it to the output of openssl rand -hex 32}
 
 x-coordinator: &coordinator
   <<: *reeve
-  entrypoint: [sh, -c, 'echo "$$0" > myid && exec reeve coordinator --config /etc/reeve/zoo.cfg']
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      umask 077
+      password=$${REEVE_AUTH#sasl:reeve:}
+      echo "$$0" > myid
+      echo "$$password" > ensemble.secret
+      echo "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_reeve=\"$$password\"; };" > jaas.conf
+      exec reeve coordinator --config /etc/reeve/zoo.cfg
   configs: [{ source: zoo.cfg, target: /etc/reeve/zoo.cfg }]
   healthcheck: { test: [CMD-SHELL, 'reeve znode ls / --connect "$$HOSTNAME:2181"'], start_period: 30s }
 
@@ -60,6 +71,8 @@ configs:
   zoo.cfg:
     content: |
       dataDir=/data
+      java.security.auth.login.config=/data/jaas.conf
+      reeve.ensembleSecretFile=/data/ensemble.secret
       initLimit=10
       maxClientCnxns=0
       admin.enableServer=false

@@ -17,7 +17,11 @@ tls:
 
 roles:
   # A Secret with the keys operator, master, worker and submitter, each "digest:USER:PASSWORD". A Job applies the roles.
+  # Without TLS, it also needs the key ensemble, with the output of "openssl rand -hex 32". Required, unless allowAnonymous is set.
   secretName: ""
+
+# Admit every pod that can reach the coordinators. Without roles, it then has full access.
+allowAnonymous: false
 
 pod:
   annotations: {}

@@ -15,6 +15,11 @@ clientPort=2181
 {{- if .Values.roles.secretName }}
 reeve.requireAclAt={{ .Values.root }}
 {{- end }}
+{{- if .Values.allowAnonymous }}
+allowAnonymous=true
+{{- else }}
+java.security.auth.login.config=/tmp/jaas.conf
+{{- end }}
 {{- if gt (int .Values.coordinator.replicas) 1 }}
 quorumListenOnAllIPs=true
 {{- range $index, $host := include "reeve.coordinatorHosts" . | splitList "," }}
@@ -24,6 +29,8 @@ server.{{ add1 $index }}={{ $host }}:2888:3888
 sslQuorum=true
 ssl.quorum.keyStore.location=/etc/reeve/tls/tls-combined.pem
 ssl.quorum.trustStore.location=/etc/reeve/tls/ca.crt
+{{- else if not .Values.allowAnonymous }}
+reeve.ensembleSecretFile=/tmp/ensemble.secret
 {{- end }}
 {{- end }}
 {{- with include "reeve.defaultMemoryLimit" . }}
@@ -34,12 +41,37 @@ memoryLimitInMb={{ . }}
 {{- end }}
 {{- end }}
 
+{{/* The users that the coordinators admit before the roles exist. Afterwards, they admit every holder of a role. */}}
+{{- define "reeve.printJaas" -}}
+const quote = (text) => JSON.stringify(text);
+const users = ["SUBMITTER", "WORKER", "MASTER", "OPERATOR"].map((role) => {
+  const [, user, ...password] = process.env[role].trim().split(":");
+  return quote("user_" + user) + "=" + quote(password.join(":"));
+});
+"Server { org.apache.zookeeper.server.auth.DigestLoginModule required " + users.join(" ") + "; };"
+{{- end }}
+
 {{- if not .Values.zookeeper }}
 {{- $pod := dict "root" . "component" "coordinator" "values" .Values.coordinator }}
 {{- $name := printf "%s-coordinator" (include "reeve.name" .) }}
 {{- $zooCfg := include "reeve.zooCfg" . }}
 {{- /* The member id is the pod's ordinal plus one. Kubernetes turns $$ into $. */}}
-{{- $_ := set $pod "command" (list "sh" "-c" "mkdir -p /data/reeve && echo $$((${POD_NAME##*-} + 1)) > /data/reeve/myid && exec reeve \"$@\"" "sh") }}
+{{- $steps := list "mkdir -p /data/reeve" "echo $$((${POD_NAME##*-} + 1)) > /data/reeve/myid" }}
+{{- $env := list }}
+{{- if not .Values.allowAnonymous }}
+{{- $keys := list "operator" "master" "worker" "submitter" }}
+{{- $steps = append $steps (printf "(umask 077; node -p '%s' > /tmp/jaas.conf)" (include "reeve.printJaas" .)) }}
+{{- if and (gt (int .Values.coordinator.replicas) 1) (not .Values.tls.secretName) }}
+{{- $keys = append $keys "ensemble" }}
+{{- $steps = append $steps "(umask 077; printenv ENSEMBLE > /tmp/ensemble.secret)" }}
+{{- end }}
+{{- range $keys }}
+{{- $env = append $env (dict "name" (upper .) "valueFrom" (dict "secretKeyRef" (dict "name" $.Values.roles.secretName "key" .))) }}
+{{- end }}
+{{- $steps = append $steps (printf "unset %s" (join " " $keys | upper)) }}
+{{- end }}
+{{- $_ := set $pod "command" (list "sh" "-ec" (append $steps "exec reeve \"$@\"" | join "\n") "sh") }}
+{{- $_ = set $pod "env" $env }}
 {{- $_ = set $pod "args" (list "coordinator" "--config" "/etc/reeve/config/zoo.cfg") }}
 {{- $_ = set $pod "ports" (dict "client" 2181 "peer" 2888 "election" 3888 "metrics" 7000) }}
 {{- $_ = set $pod "health" "metrics" }}

@@ -1,3 +1,6 @@
+{{- if not (or .Values.roles.secretName .Values.allowAnonymous) }}
+{{- fail "Set roles.secretName to a Secret with the cluster's credentials; see values.yaml. To give every pod full access instead, set allowAnonymous: true." }}
+{{- end }}
 {{- with .Values.roles.secretName }}
 {{- $pod := dict "root" $ "component" "roles" "values" dict "role" "operator" "command" (list "sh" "-ec") }}
 {{- $env := list }}

@@ -23,6 +23,7 @@ interface Compose {
 }
 
 const ADDRESSES = { 'coordinator-a': '127.0.0.1', 'coordinator-b': '127.0.0.2', 'coordinator-c': '127.0.0.3' } as const;
+const PASSWORD = 'f'.repeat(64);
 const STOP_MS_MAX = 45_000;
 
 /** Runs a Compose service without its container. Host names, ports and directories are replaced by local ones. */
@@ -35,6 +36,7 @@ class LocalService {
     const here = (word: string) =>
       [...Object.entries(ADDRESSES), ...ports]
         .reduce((all, [from, to]) => all.replaceAll(from, String(to)), word)
+        .replace(/\$\{REEVE_PASSWORD:\?.*\}/, PASSWORD)
         .replaceAll('$$', '$')
         .replaceAll(/\/(data|etc)\b/g, `${this.#directory}/$1`);
     const { services, configs } = parse(text, { merge: true }) as Compose;
@@ -97,5 +99,6 @@ describe('the services of the Compose file', () => {
       code: 0,
     });
     expect(await shell('reeve history status')).toMatchObject({ code: 0 });
+    expect(await shell('env -u REEVE_AUTH reeve submit -- true')).toMatchObject({ code: 5 });
   }, 180_000);
 });

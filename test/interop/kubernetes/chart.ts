@@ -61,8 +61,8 @@ export function helm(words: readonly string[], values: object): string {
   return execFileSync(programPath('helm'), [...words, '--values', '-'], options);
 }
 
-/** Renders the release "reeve" in the namespace "shop". */
+/** Renders the release "reeve" in the namespace "shop". By default, its credentials are in the Secret "roles". */
 export function render(values: object): readonly Manifest[] {
-  const text = helm(['template', 'reeve', CHART, '--namespace', 'shop'], values);
+  const text = helm(['template', 'reeve', CHART, '--namespace', 'shop'], { roles: { secretName: 'roles' }, ...values });
   return parseAllDocuments(text).flatMap((document) => (document.toJS() as Manifest | null) ?? []);
 }

@@ -29,6 +29,9 @@ const HANDLERS = `
 export const greet = (name: string) => \`hello \${name} from user \${process.getuid()}\`;
 export const parent = async (name: string, { submit }) => (await submit('greet', name, { queue: 'mail.out' })).result();`;
 
+/** The password has characters that JAAS files and shells treat specially. */
+const toLogin = (role: string) => `digest:${role}:a-long-"secret":with-$igns\\`;
+
 const find = (manifests: readonly Manifest[], kind: string, name: string) =>
   manifests.find((one) => one.kind === kind && one.metadata.name === name);
 
@@ -40,6 +43,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
   });
 
   test.each([
+    [{ roles: {} }, /roles.secretName.*allowAnonymous: true/],
     [{ workers: { mail: { handler: ['a.js'] } } }, /handler/],
     [{ workers: { mail: { replicas: 1 } } }, /workers.mail has nothing to run/],
     [{ coordinator: { storage: { szie: '1Gi' } } }, /szie/],
@@ -67,7 +71,7 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
       join(parent, 'Chart.yaml'),
       JSON.stringify({ apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies }),
     );
-    const renderParent = () => helm(['template', 'shop', parent], { reeve: { enabled: true } });
+    const renderParent = () => helm(['template', 'shop', parent], { reeve: { enabled: true, allowAnonymous: true } });
     const first = renderParent();
     expect(first).toContain('image: "localhost/reeve:');
     expect(renderParent()).toBe(first);
@@ -114,6 +118,18 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     expect(Array.from(zooCfg.matchAll(/memoryLimitInMb=(\d+)/g), ([, limit]) => limit)).toEqual(expected);
     const hasHardLimit = JSON.stringify(find(manifests, 'StatefulSet', 'reeve-coordinator')).includes('"limits"');
     expect(hasHardLimit).toBe(expected.length === 0);
+  });
+
+  test.each([
+    [{}, ['login.config', 'ensembleSecretFile'], ['operator', 'master', 'worker', 'submitter', 'ensemble']],
+    [{ tls: { secretName: 'tls' } }, ['login.config', 'sslQuorum'], ['operator', 'master', 'worker', 'submitter']],
+    [{ roles: {}, allowAnonymous: true }, ['allowAnonymous'], []],
+  ])('closes the ports of coordinators with %j by %j', (values, settings, keys) => {
+    const manifests = render(values);
+    const zooCfg = find(manifests, 'ConfigMap', 'reeve-coordinator')?.data?.['zoo.cfg'];
+    expect(zooCfg?.match(/login\.config|ensembleSecretFile|sslQuorum|allowAnonymous/g)).toEqual(settings);
+    const { env = [] } = find(manifests, 'StatefulSet', 'reeve-coordinator')?.spec?.template?.spec.containers[0] ?? {};
+    expect(env.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef?.key ?? [])).toEqual(keys);
   });
 
   test('replaces the coordinators with an existing ZooKeeper', () => {
@@ -235,14 +251,14 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
         metadata: { name },
         stringData,
       });
-      const roles = ['operator', 'master', 'worker', 'submitter'].map((role) => [role, `digest:${role}:secret`]);
+      const roles = ['operator', 'master', 'worker', 'submitter'].map((role) => [role, toLogin(role)]);
       const secrets = [
         secret('tls', { 'ca.crt': read(authority.cert), 'tls-combined.pem': read(both) }),
         secret('roles', Object.fromEntries(roles)),
       ];
       pods = new LocalPods([...render(SECURED), ...secrets], { 'handlers.ts': HANDLERS });
       await pods.start();
-      beforeHook = await pods.exec('reeve-console-0', 'reeve', 'access', 'check', 'digest:worker:secret', '--json');
+      beforeHook = await pods.exec('reeve-console-0', 'reeve', 'access', 'check', toLogin('worker'), '--json');
       expect(await pods.exec('reeve-roles-0')).toMatchObject({ code: 0 });
     });
 
@@ -256,7 +272,16 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
 
     test('runs a task with a child as a non-root user, and refuses a client without credentials', async () => {
       expect(await submit('parent')).toMatchObject({ code: 0, printed: '"hello Ada from user 1000"\n' });
-      const anonymous = await pods.exec('reeve-console-0', 'env', '-u', 'REEVE_AUTH', 'reeve', 'submit', 'greet');
+      const anonymous = await pods.exec(
+        'reeve-console-0',
+        'env',
+        '-u',
+        'REEVE_AUTH',
+        'reeve',
+        'znode',
+        'create',
+        '/own',
+      );
       expect(anonymous.code).toBe(5);
     });
 

@@ -6,6 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf } from '@reeve/base';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
 import { setTimeout, timeoutSignal } from '@reeve/base/timers';
+import type { ClientTls } from '@reeve/client';
+import { fetchFromHost } from '@reeve/task-store/fleets';
 import { AgentError } from './agent-error.ts';
 import { unpack } from './unpack.ts';
 
@@ -23,6 +25,7 @@ export interface ReleaseSources {
   readonly peers: readonly string[];
   /** The bearer token for other agents. */
   readonly token: string;
+  readonly tls?: ClientTls | undefined;
   readonly url?: string | undefined;
 }
 
@@ -99,18 +102,19 @@ export class ReleaseStore {
   }
 
   /** Tries each source in turn, so that one stalled or broken source does not block the others. */
-  async #fetch(digest: string, { peers, token, url }: ReleaseSources): Promise<void> {
-    const peerSources = peers.map((peer) => ({
-      url: `${peer}/releases/${digest}`,
-      headers: { authorization: `Bearer ${token}` },
+  async #fetch(digest: string, { peers, token, tls, url }: ReleaseSources): Promise<void> {
+    const sources = peers.map((peer) => ({
+      address: peer,
+      get: (signal: AbortSignal) => fetchFromHost(`${peer}/releases/${digest}`, { token, tls, signal }),
     }));
+    if (url !== undefined) sources.push({ address: url, get: (signal) => fetch(url, { signal }) });
     const problems: string[] = [];
-    for (const source of url === undefined ? peerSources : [...peerSources, { url, headers: {} }]) {
+    for (const { address, get } of sources) {
       try {
-        const archive = await download(source.url, source.headers);
+        const archive = await download(get);
         if (archive !== undefined) return await this.store(digest, archive);
       } catch (error) {
-        problems.push(`\n${new URL(source.url).host}: ${messageOf(error)}`);
+        problems.push(`\n${new URL(address).host}: ${messageOf(error)}`);
       }
     }
     const message = `Release ${digest.slice(0, 12)} is not available from any other host${problems.join('')}`;
@@ -119,11 +123,11 @@ export class ReleaseStore {
 }
 
 /** Returns the response body, or undefined for an error status. */
-async function download(url: string, headers: Readonly<Record<string, string>>): Promise<Readable | undefined> {
+async function download(get: (signal: AbortSignal) => Promise<Response>): Promise<Readable | undefined> {
   const headersTimeout = new AbortController();
   const timer = setTimeout(() => headersTimeout.abort(new DOMException('no response', 'TimeoutError')), ANSWER_MS_MAX);
   const signal = AbortSignal.any([headersTimeout.signal, timeoutSignal(FETCH_MS_MAX)]);
-  const answer = await fetch(url, { headers, signal }).finally(() => clearTimeout(timer));
+  const answer = await get(signal).finally(() => clearTimeout(timer));
   if (answer.ok && answer.body !== null) {
     return Readable.fromWeb(answer.body as Parameters<typeof Readable.fromWeb>[0]);
   }

@@ -1,8 +1,7 @@
 import { createReadStream } from 'node:fs';
-import { Readable } from 'node:stream';
 import { messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
-import type { FleetStore } from '@reeve/task-store/fleets';
+import type { FleetStore, HostRequest } from '@reeve/task-store/fleets';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { PackedRelease } from './pack.ts';
@@ -15,7 +14,11 @@ const SEND_MS_MAX = 10 * 60_000;
 const AGENT_WAIT = { tries: 25, pauseMs: 200 };
 
 /** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
-export async function uploadRelease(store: FleetStore, release: PackedRelease): Promise<void> {
+export async function uploadRelease(
+  store: FleetStore,
+  release: PackedRelease,
+  { tls }: Partial<Pick<HostRequest, 'tls'>>,
+): Promise<void> {
   const listAgents = async () => (await store.hosts()).flatMap(({ agent }) => agent ?? []);
   let agents = await listAgents();
   for (let tries = 0; agents.length === 0 && tries < AGENT_WAIT.tries; tries += 1)
@@ -32,29 +35,30 @@ export async function uploadRelease(store: FleetStore, release: PackedRelease): 
   const problems: string[] = [];
   let copies = 0;
   for (const { host, address } of agents) {
-    const problem = await send(`${address}/releases/${release.digest}`, token, release).catch(messageOf);
+    const problem = await send(`${address}/releases/${release.digest}`, { token, tls }, release).catch(messageOf);
     if (problem === undefined) copies += 1;
     else problems.push(`${host}: ${problem}`);
     if (copies >= Math.min(COPIES, agents.length)) return;
   }
   if (copies > 0) return;
-  const advice = "Releases are uploaded over HTTP. Check that the agents' addresses are reachable from this machine.";
+  const advice =
+    "Check that this machine can reach the agents' addresses and, with TLS, that --tls-ca has issued their certificates.";
   const facts = { code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice } as const;
   throw new CliError(facts, `Failed to upload the release to any agent:\n${problems.join('\n')}`);
 }
 
 /** Returns the error text, or undefined once the agent has the release. */
-async function send(url: string, token: string, { file, bytes }: PackedRelease): Promise<string | undefined> {
-  const headers = { authorization: `Bearer ${token}` };
-  const there = await fetch(url, { method: 'HEAD', headers, signal: timeoutSignal(REQUEST_MS_MAX) });
+async function send(
+  url: string,
+  access: Pick<HostRequest, 'token' | 'tls'>,
+  { file, bytes }: PackedRelease,
+): Promise<string | undefined> {
+  const { fetchFromHost } = await import('@reeve/task-store/fleets');
+  const there = await fetchFromHost(url, { ...access, method: 'HEAD', signal: timeoutSignal(REQUEST_MS_MAX) });
+  await there.arrayBuffer();
   if (there.ok) return undefined;
-  const answer = await fetch(url, {
-    method: 'PUT',
-    headers: { ...headers, 'content-length': String(bytes) },
-    body: Readable.toWeb(createReadStream(file)),
-    duplex: 'half',
-    signal: timeoutSignal(SEND_MS_MAX),
-  } as unknown as RequestInit);
+  const upload = { bytes, chunks: createReadStream(file) };
+  const answer = await fetchFromHost(url, { ...access, method: 'PUT', upload, signal: timeoutSignal(SEND_MS_MAX) });
   const text = await answer.text();
   return answer.ok ? undefined : text;
 }

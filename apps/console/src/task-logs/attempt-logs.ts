@@ -1,5 +1,7 @@
 import { timeoutSignal } from '@reeve/base/timers';
+import type { ClientTls } from '@reeve/client';
 import type { TaskReport, WorkerSummary } from '@reeve/sdk';
+import { fetchFromHost } from '@reeve/task-store/fleets';
 
 const TIMEOUT_MS = 5_000;
 /** Maximum workers to query on one host. */
@@ -41,6 +43,7 @@ export interface LogAccess {
   readonly workers: () => Promise<readonly WorkerSummary[]>;
   /** Returns the token that workers require for log requests. */
   readonly token: () => Promise<string>;
+  readonly tls?: ClientTls | undefined;
   /** Asked last. A console still has the logs of an HTTP worker that is gone. */
   readonly fallback?: string | undefined;
 }
@@ -87,8 +90,12 @@ export class AttemptLogs {
 
   async #fetch(url: string): Promise<LogPiece | undefined> {
     this.#token ??= await this.#access.token();
-    const headers = { authorization: `Bearer ${this.#token}` };
-    const answer = await fetch(url, { headers, signal: timeoutSignal(TIMEOUT_MS) });
+    const answer = await fetchFromHost(url, {
+      token: this.#token,
+      tls: this.#access.tls,
+      signal: timeoutSignal(TIMEOUT_MS),
+    });
+    const bytes = Buffer.from(await answer.arrayBuffer());
     if (answer.status === 401) {
       // Retry with the current token, because a revocation replaces it.
       const refused = this.#token;
@@ -96,7 +103,6 @@ export class AttemptLogs {
       if (this.#token !== refused) return this.#fetch(url);
     }
     if (!answer.ok) return undefined;
-    const bytes = Buffer.from(await answer.arrayBuffer());
     const readNumber = (header: string) => Number(answer.headers.get(header));
     return { from: readNumber('x-log-from'), bytes, total: readNumber('x-log-bytes') };
   }

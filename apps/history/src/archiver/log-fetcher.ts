@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { type Clock, ignoreCodes, isRecord } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
-import type { Coordination } from '@reeve/client';
+import type { ClientTls, Coordination } from '@reeve/client';
 import { readAll } from '@reeve/task-store';
-import { FleetStore } from '@reeve/task-store/fleets';
+import { FleetStore, fetchFromHost, type HostRequest } from '@reeve/task-store/fleets';
 import {
   decodeWorker,
   type Layout,
@@ -13,6 +13,7 @@ import {
   type TaskStatus,
 } from '@reeve/tasks';
 import type { NewRun } from '../database/rows.ts';
+import type { ArchiverContext } from './namespace-context.ts';
 
 const LOG_BYTES_MAX = 1024 * 1024;
 const FETCH_MS_MAX = 3_000;
@@ -33,13 +34,15 @@ export class LogFetcher {
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly #clock: Clock;
+  readonly #tls: ClientTls | undefined;
   readonly #avoidedUntil = new Map<string, number>();
   #access: Promise<{ readonly servers: readonly LogServer[]; readonly token: string }> | undefined;
 
-  constructor(client: Coordination, layout: Layout, clock: Clock) {
+  constructor({ client, clock, tls }: Pick<ArchiverContext, 'client' | 'clock' | 'tls'>, layout: Layout) {
     this.#client = client;
     this.#layout = layout;
     this.#clock = clock;
+    this.#tls = tls;
   }
 
   /** Call before each batch. The workers are read again when a log is needed. */
@@ -77,10 +80,10 @@ export class LogFetcher {
     for (const { address } of own ? [own] : servers.filter((one) => one.host === host).slice(0, WORKERS_PER_HOST_MAX)) {
       if (this.#avoidedUntil.has(address)) continue;
       try {
-        const log = await download(
-          `${address}/tasks/${taskId}/${attempt}?worker=${encodeURIComponent(workerId)}`,
+        const log = await download(`${address}/tasks/${taskId}/${attempt}?worker=${encodeURIComponent(workerId)}`, {
           token,
-        );
+          tls: this.#tls,
+        });
         if (log !== undefined) return { attempt, ...log };
         if (own !== undefined) return 'none';
       } catch {
@@ -122,13 +125,15 @@ function isOutputCut({ log, result, error }: TaskStatus): boolean {
 }
 
 /** Downloads the end of a log. Returns undefined if the worker has none, and rejects if the worker fails. */
-async function download(url: string, token: string): Promise<Omit<FetchedLog, 'attempt'> | undefined> {
-  const request = { headers: { authorization: `Bearer ${token}` }, redirect: 'error' } as const;
+async function download(
+  url: string,
+  access: Pick<HostRequest, 'token' | 'tls'>,
+): Promise<Omit<FetchedLog, 'attempt'> | undefined> {
   const signal = timeoutSignal(FETCH_MS_MAX);
   const pieces: Uint8Array[] = [];
   let [from, kept, total] = [0, 0, 0];
   do {
-    const response = await fetch(`${url}&from=${from}`, { ...request, signal });
+    const response = await fetchFromHost(`${url}&from=${from}`, { ...access, signal });
     const start = Number(response.headers.get('x-log-from') ?? Number.NaN);
     total = Number(response.headers.get('x-log-bytes') ?? Number.NaN);
     const isLog = response.ok && Number.isSafeInteger(start) && Number.isSafeInteger(total);

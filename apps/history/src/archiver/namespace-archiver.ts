@@ -34,7 +34,7 @@ export class NamespaceArchiver {
     this.#name = name;
     this.#wake = wake;
     this.#layout = new Layout(namespaceRoot({ root: context.root, namespace: name }));
-    this.#logs = new LogFetcher(context.client, this.#layout, context.clock);
+    this.#logs = new LogFetcher(context, this.#layout);
     const shared: NamespaceContext = {
       ...context,
       namespace: name,

@@ -1,11 +1,13 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import type { ClientTls, Coordination, TransactionPart } from '@reeve/client';
 import type { HistoryGap, HistoryLayout, Layout } from '@reeve/tasks';
 import type { HistoryRetention, HistoryWriter } from '../database/history-writer.ts';
 
 /** What the archivers of all namespaces share. */
 export interface ArchiverContext {
   readonly client: Coordination;
+  /** For fetching logs from workers. */
+  readonly tls?: ClientTls | undefined;
   /** The cluster root. */
   readonly root: string;
   /** The elected candidate's znode. Every write to the tree checks that it still exists. */

@@ -59,7 +59,7 @@ export class ClusterCopy {
     this.#snapshot = snapshot;
     this.#root = context.settings.place.root;
     this.#blobs = new BlobCopier(objects, context.signal);
-    this.#releases = new ReleaseCopier(objects, storedReleases, context.signal);
+    this.#releases = new ReleaseCopier(objects, storedReleases, context);
   }
 
   static async begin(options: CopyOptions): Promise<ClusterCopy> {

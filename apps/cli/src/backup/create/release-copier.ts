@@ -1,8 +1,12 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '@reeve/base';
+import type { ClientTls } from '@reeve/client';
 import { findRevision, latestRevision, listNeededRevisions } from '@reeve/fleets';
 import { TRANSFER_MS_MAX, TransferDeadline, toUnavailableError } from '@reeve/task-store';
 import type { StoredFleet } from '@reeve/task-store/fleets';
+import { fetchFromHost } from '@reeve/task-store/fleets';
+import type { Context } from '../../context.ts';
+import { clientTls } from '../../input/tls-files.ts';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, StoredFile } from '../repository/manifest.ts';
 import { FileWriter, type ObjectWriter } from '../repository/stored-files.ts';
@@ -32,6 +36,7 @@ export function listReleases(fleets: readonly Omit<StoredFleet, 'version'>[]): r
 export class ReleaseCopier {
   readonly #objects: ObjectWriter;
   readonly #signal: AbortSignal;
+  readonly #tls: ClientTls | undefined;
   readonly #stored: Map<string, StoredFile>;
   readonly #included = new Map<string, StoredFile>();
   /** The namespaces that have each release. */
@@ -41,10 +46,15 @@ export class ReleaseCopier {
   readonly #failed = new Map<string, string>();
 
   /** @param stored the releases that the repository has, by digest. New ones are added. */
-  constructor(objects: ObjectWriter, stored: Map<string, StoredFile>, signal: AbortSignal) {
+  constructor(
+    objects: ObjectWriter,
+    stored: Map<string, StoredFile>,
+    { signal, settings }: Pick<Context, 'signal' | 'settings'>,
+  ) {
     this.#objects = objects;
     this.#stored = stored;
     this.#signal = signal;
+    this.#tls = clientTls(settings.tls).tls;
   }
 
   get releases(): Manifest['releases'] {
@@ -89,7 +99,7 @@ export class ReleaseCopier {
       } catch (error) {
         this.#signal.throwIfAborted();
         if (error instanceof BackupError) throw error;
-        this.#failed.set(address, messageOf(error instanceof TypeError ? (error.cause ?? error) : error));
+        this.#failed.set(address, messageOf(error instanceof Error ? (error.cause ?? error) : error));
       }
       if (this.#failed.has(address)) reasons.push(`${address}: ${this.#failed.get(address)}`);
     }
@@ -102,7 +112,7 @@ export class ReleaseCopier {
       deadline.expectProgress(ms, () => toUnavailableError(`no response within ${ms} ms`));
     try {
       expectWithin(SILENCE_MS_MAX);
-      const response = await fetch(url, { headers: { authorization: `Bearer ${token}` }, signal: deadline.signal });
+      const response = await fetchFromHost(url, { token, tls: this.#tls, signal: deadline.signal });
       if (response.status === 404) return void (await response.body?.cancel());
       if (!response.ok || response.body === null) throw toUnavailableError(`status ${response.status}`);
       const [hash, writer] = [createHash('sha256'), new FileWriter(this.#objects)];

@@ -21,6 +21,7 @@ import { uploadRelease } from '../../fleets/upload-release.ts';
 import { inputName } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readCommentedText } from '../../input/text-input.ts';
+import { clientTls } from '../../input/tls-files.ts';
 import { count, formatBytes } from '../../output/format.ts';
 
 /** Parsed options of `reeve fleet apply`. */
@@ -87,7 +88,7 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return 'written';
     if (release !== undefined && !isUploaded) {
-      await uploadRelease(store, release);
+      await uploadRelease(store, release, clientTls(context.settings.tls));
       isUploaded = true;
     }
     const { comment, skipCheck: skipsCheck } = raw;

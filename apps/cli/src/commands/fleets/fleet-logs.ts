@@ -1,10 +1,12 @@
 import { messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
+import type { ClientTls } from '@reeve/client';
 import type { WorkerProcess } from '@reeve/fleets';
-import type { FleetStore } from '@reeve/task-store/fleets';
+import { type FleetStore, fetchFromHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
+import { clientTls } from '../../input/tls-files.ts';
 
 const POLL_MS = 500;
 const REQUEST_MS_MAX = 10_000;
@@ -46,6 +48,7 @@ interface LogSource {
 class FleetLogs {
   readonly #context: Context;
   readonly #query: LogQuery;
+  readonly #tls: ClientTls | undefined;
   /** The byte offset read so far, by worker. */
   readonly #offsets = new Map<string, number>();
   /** The last warning, so that it is not repeated on each poll. */
@@ -54,15 +57,16 @@ class FleetLogs {
   constructor(context: Context, query: LogQuery) {
     this.#context = context;
     this.#query = query;
+    this.#tls = clientTls(context.settings.tls).tls;
   }
 
   async showNew(): Promise<void> {
-    const authorization = `Bearer ${await this.#query.store.token()}`;
+    const token = (await this.#query.store.token()) ?? '';
     const workers = await this.#workers();
     const problems = workers.length === 0 ? [this.#noWorkersMessage()] : [];
     for (const source of workers) {
       try {
-        await this.#show(source, authorization);
+        await this.#show(source, token);
       } catch (error) {
         problems.push(`Cannot reach host ${source.host}: ${messageOf(error)}`);
       }
@@ -88,12 +92,12 @@ class FleetLogs {
     return `${what}. Run "reeve fleet get ${name}" for details.`;
   }
 
-  async #show({ worker, host, address }: LogSource, authorization: string): Promise<void> {
+  async #show({ worker, host, address }: LogSource, token: string): Promise<void> {
     const { output } = this.#context;
     const from = this.#offsets.get(worker.name);
     const query = from === undefined ? `lines=${this.#query.raw.lines}` : `from=${from}`;
     const url = `${address}/logs/${encodeURIComponent(worker.name)}?${query}`;
-    const answer = await fetch(url, { headers: { authorization }, signal: timeoutSignal(REQUEST_MS_MAX) });
+    const answer = await fetchFromHost(url, { token, tls: this.#tls, signal: timeoutSignal(REQUEST_MS_MAX) });
     const bytes = Buffer.from(await answer.arrayBuffer());
     if (!answer.ok) return;
     // A partial last line is printed once it is complete.

@@ -14,6 +14,7 @@ import { CliError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { fleetToken } from '../../fleets/fleet-access.ts';
+import { clientTls } from '../../input/tls-files.ts';
 import { count } from '../../output/format.ts';
 import { LogPrinter } from '../../output/log-printer.ts';
 
@@ -31,7 +32,11 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     const initial = await task.describe({ signal });
     const started = splitAttempts(initial).attempts;
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
-    const access = { workers: () => reeve.workers({ signal }), token: () => fleetToken(context) };
+    const access = {
+      workers: () => reeve.workers({ signal }),
+      token: () => fleetToken(context),
+      ...clientTls(context.settings.tls),
+    };
     const log = new TaskLogView(context, {
       task,
       logs: new AttemptLogs(access, taskId),

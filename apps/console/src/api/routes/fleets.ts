@@ -13,7 +13,7 @@ import {
 } from '@reeve/fleets';
 import { ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
+import { FleetStore, fetchFromHost, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import * as z from 'zod';
 import { type Caller, formatAuthor } from '../../auth/caller.ts';
 import { redactFleetSpec } from '../../auth/redaction.ts';
@@ -223,9 +223,9 @@ async function readLog(context: RequestContext<z.infer<typeof logQuery>, undefin
       `Cannot read the log from host ${agent.host}: ${reason}.`,
     );
   const fail = (error: unknown) => Promise.reject(unavailable(messageOf(error)));
-  const response = await fetch(`${agent.address}/logs/${encodeURIComponent(worker)}?lines=${lines}`, {
-    headers: { authorization: `Bearer ${token}` },
-    redirect: 'error',
+  const response = await fetchFromHost(`${agent.address}/logs/${encodeURIComponent(worker)}?lines=${lines}`, {
+    token: token ?? '',
+    tls: connection.tls,
     signal: timeoutSignal(LOG_TIMEOUT_MS),
   }).catch(fail);
   const text = await response.text().catch(fail);

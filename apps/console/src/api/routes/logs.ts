@@ -103,7 +103,10 @@ function buildSources(context: LogRequest): LogSources {
     );
   const workers = () => readShared(context, 'workers', (options) => state.reeve.workers(options));
   const taskId = parseTaskId(params.id);
-  const logs = new AttemptLogs({ workers, token, fallback: state.turnWorkers.logsAddress }, taskId);
+  const logs = new AttemptLogs(
+    { workers, token, tls: connection.tls, fallback: state.turnWorkers.logsAddress },
+    taskId,
+  );
   // Share the reads, because the worker checks each log request with the coordinator.
   const read: AttemptLogs['read'] = (location, from) =>
     readShared(context, `log ${JSON.stringify([taskId, location, from])}`, () => logs.read(location, from));

@@ -135,6 +135,13 @@ describeWith('postgresql', POSTGRES)('history on PostgreSQL', () => {
     const ca = `sslrootcert=${authority.cert}`;
     for (const query of ['require', `verify-ca&${ca}`, `verify-full&${ca}&host=db&hostaddr=127.0.0.1`])
       expect(await isEncrypted(`sslmode=${query}`)).toBe(true);
+    await expect(isEncrypted('channel_binding=require')).rejects.toThrow('offers no channel binding');
+    const rules = readFileSync(`${directory}/pg_hba.conf`, 'utf8');
+    writeFileSync(`${directory}/pg_hba.conf`, `host all bound all scram-sha-256\n${rules}`);
+    for (const text of ["CREATE ROLE bound SUPERUSER LOGIN PASSWORD 'made-up'", 'SELECT pg_reload_conf()'])
+      await session.query(text);
+    const bound = 'channel_binding=require&user=bound&password=made-up';
+    await eventually(() => isEncrypted(bound).catch(() => false), { what: 'the channel is bound' });
     for (const query of [`sslmode=verify-full&${ca}`, 'sslrootcert=system'])
       await expect(isEncrypted(query)).rejects.toMatchObject({
         facts: { advice: expect.stringContaining('sslrootcert') },

@@ -94,6 +94,17 @@ describe('parseMysqlUrl()', () => {
   });
 
   test.each([
+    ['db/shop', { rejectUnauthorized: true, verifyIdentity: true }],
+    ['db/shop?ssl-mode=REQUIRED', { rejectUnauthorized: false, verifyIdentity: false }],
+    ['db/shop?ssl-mode=DISABLED', undefined],
+    ['db/shop?socket=/run/mysql.sock', undefined],
+    ['127.0.0.1/shop', undefined],
+  ])('verifies a server beyond loopback unless told otherwise: %s', (rest, ssl) =>
+    expect(parseMysqlUrl(`mysql://app@${rest}`).config.ssl).toEqual(ssl),
+  );
+
+  test.each([
+    'mysql://app:secret@192.0.2.1/shop',
     'mysql://app:1/secret@db/shop',
     'mysql://app:1#secret@db/shop',
     'mysql://app:secret@db/shop?sslaccept=strict',

@@ -17,7 +17,7 @@ describeMachines('reeve cluster', () => {
   test('with PostgreSQL, large values survive the loss of a host, and its successor runs history', async () => {
     const network = await Network.start();
     await network.run(`npm install reeve\n${START_POSTGRES}
-      npx reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --database postgres://postgres@10.0.0.8/postgres
+      npx reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --database 'postgres://postgres@10.0.0.8/postgres?sslmode=disable'
       npx reeve cluster apply cluster; ${LOG_IN}\n${DEPLOY_LEDGER}\n${SUBMIT_LARGE}`);
     await network.run(`destroy 10.0.0.1; switch-on d 10.0.0.4\n${RUN_LARGE}
       npx reeve cluster replace cluster 10.0.0.1 10.0.0.4 --no-drain; ${LOG_IN}`);

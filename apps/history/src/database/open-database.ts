@@ -16,7 +16,7 @@ const POSTGRES_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^28|SASL|password/, "Check the user and password in the URL, and the server's pg_hba.conf."],
   [/^ERR_TLS_CERT_ALTNAME/, "Use a host name from the server's certificate, or sslmode=verify-ca with sslrootcert."],
   [/certificate/, "Add sslrootcert=FILE to the URL, with the authority that issued the server's certificate."],
-  [/SSL/, 'Check that the server has TLS enabled, and the sslmode of the URL.'],
+  [/SSL/, 'Enable TLS on the server. To connect without it over a trusted network, add sslmode=disable to the URL.'],
   [/^E[A-Z_]+ |timeout|terminated/, 'Check the host and port in the URL, and that the server is running.'],
 ];
 

@@ -1,6 +1,6 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, messageOf } from '@reeve/base';
 
-/** By the error codes of PostgreSQL and MySQL. */
+/** By the error codes of PostgreSQL and MySQL, or by the message of an error without one. */
 const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
   [/^(42P01|42703|ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR)$/, 'Create the tables that "reeve outbox schema" prints.'],
   [
@@ -21,12 +21,28 @@ const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
     /^PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED$/,
     'Of these, the relay supports TLS: add ssl-mode=VERIFY_IDENTITY and ssl-ca to the URL, or connect through a socket.',
   ],
+  [
+    /^HANDSHAKE_NO_SSL_SUPPORT$/,
+    'Enable TLS on the server. To connect without it over a trusted network, add ssl-mode=DISABLED to the URL.',
+  ],
+  [
+    /^HANDSHAKE_SSL_ERROR$/,
+    "Use a host name from the server's certificate, and add ssl-ca=FILE to the URL, with the authority that issued it.",
+  ],
+  [
+    /CERT|^UNABLE_TO_VERIFY_LEAF_SIGNATURE$/,
+    "Use a host name from the server's certificate, and add sslrootcert=FILE to the URL, with the authority that issued it.",
+  ],
+  [
+    /^The server does not support SSL/,
+    'Enable TLS on the server. To connect without it over a trusted network, add sslmode=disable to the URL.',
+  ],
   [/^no_response$/, 'Check that the database is reachable, and that nothing locks the outbox table.'],
 ];
 
 /** Says how to fix the error of a statement. */
 export function adviseOn(error: unknown): string {
-  const code = codeOf(error) ?? '';
+  const code = codeOf(error) ?? messageOf(error);
   const [, advice] = ADVICE.find(([codes]) => codes.test(code)) ?? [];
   return advice ?? 'Check that the database is running, and that its URL names the primary server.';
 }

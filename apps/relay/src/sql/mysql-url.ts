@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { messageOf } from '@reeve/base';
+import { isIP } from 'node:net';
+import { isLoopback, messageOf } from '@reeve/base';
 import type { PoolOptions } from 'mysql2/promise';
 import { OutboxError } from '../outbox-error.ts';
 
@@ -18,24 +19,32 @@ export function parseMysqlUrl(text: string): { readonly config: PoolOptions; rea
   if (ignored.some((name) => /ssl|tls/.test(name)))
     throw invalidUrl('it has an unknown TLS parameter', 'Use ssl-mode, ssl-ca, ssl-cert and ssl-key.');
   const socketPath = given.get('socket');
+  const host = url.hostname.replace(/^\[|\]$/g, '') || 'localhost';
   const config = {
-    host: url.hostname.replace(/^\[|\]$/g, '') || 'localhost',
+    host,
     port: Number(url.port || 3306),
     user: decode(url.username),
     password: decode(url.password),
     database: decode(url.pathname.slice(1)),
     ...(socketPath && { socketPath }),
-    ...toTls(given),
+    ...toTls(given, socketPath ? 'localhost' : host),
   };
   return { config, ignored };
 }
 
-function toTls(given: ReadonlyMap<string, string>): Pick<PoolOptions, 'ssl'> {
+/** Without `ssl-mode`, the server is verified, unless it is on this machine and the URL has no other TLS parameter. */
+function toTls(given: ReadonlyMap<string, string>, host: string): Pick<PoolOptions, 'ssl'> {
   const files = (['ca', 'cert', 'key'] as const).filter((name) => given.has(`ssl${name}`));
-  const mode =
-    given.get('sslmode')?.toLowerCase().replace('-', '_') ?? (files.length > 0 ? 'verify_identity' : 'disabled');
+  const isLocal = isLoopback(host);
+  const fallback = isLocal && files.length === 0 ? 'disabled' : 'verify_identity';
+  const mode = given.get('sslmode')?.toLowerCase().replace('-', '_') ?? fallback;
   if (!MODES.includes(mode)) throw invalidUrl('unknown ssl-mode', `Use one of: ${MODES.join(', ')}.`);
   if (mode === 'disabled') return {};
+  // mysql2 would compare the certificate with the name localhost.
+  if (mode === 'verify_identity' && !isLocal && isIP(host) !== 0) {
+    const advice = 'Use a host name, or ssl-mode=VERIFY_CA with ssl-ca. In a trusted network, use ssl-mode=DISABLED.';
+    throw invalidUrl('a certificate cannot be verified against an IP address', advice);
+  }
   try {
     const pems = Object.fromEntries(
       files.map((name) => [name, readFileSync(given.get(`ssl${name}`) as string, 'utf8')]),

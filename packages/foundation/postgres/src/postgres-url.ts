@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
-import { messageOf } from '@reeve/base';
+import { isLoopback, messageOf } from '@reeve/base';
 import type pg from 'pg';
+import { ChannelBoundClient } from './channel-bound-client.ts';
 import { PostgresError } from './postgres-error.ts';
 
 /** libpq's grammar. `URL` rejects lists of hosts, ends a password at `#`, and reads `+` as a space. */
@@ -9,6 +10,7 @@ const URL_PARTS = /^postgres(?:ql)?:\/\/(?:([^:/?]*)(?::([^/]*))?@)?([^/?]*)(?:\
 const HOST_AND_PORT = /^(?:\[(.*)\]|([^:]*))(?::(.*))?$/;
 const DEFAULT_HOSTS = ['localhost', '/var/run/postgresql'];
 const CONNECT_SECONDS = 5;
+const BINDINGS = ['disable', 'prefer', 'require'];
 
 /** The transports that each `sslmode` tries, in order. `no-verify` is node-postgres's name for `require`. */
 const TRANSPORTS = new Map<string, readonly ('plain' | 'tls')[]>([
@@ -37,7 +39,11 @@ export interface PostgresTargets {
   readonly ignored: readonly string[];
 }
 
-/** Reads a URL as `psql` does. No error quotes it, because it may hold a password. @throws PostgresError */
+/**
+ * Reads a URL as `psql` does, with a stricter default for TLS. No error quotes it, because it may hold a password.
+ *
+ * @throws PostgresError
+ */
 export function parsePostgresUrl(url: string, env: NodeJS.ProcessEnv): PostgresTargets {
   const given = splitUrl(url);
   if (given.has('service'))
@@ -46,22 +52,25 @@ export function parsePostgresUrl(url: string, env: NodeJS.ProcessEnv): PostgresT
     PARAMETERS.map((name) => [name, given.get(name) || env[`PG${name.toUpperCase()}`] || undefined]),
   );
   const { host, hostaddr, port = '', user, password, dbname, options, application_name, sslnegotiation } = parameters;
+  const { channel_binding: binding = 'disable' } = parameters;
+  if (!BINDINGS.includes(binding)) throw invalidUrl('unknown channel_binding', `Use one of: ${BINDINGS.join(', ')}.`);
+  const needsBinding = binding === 'require';
   const shared = {
     ...{ user, password, database: dbname, options, application_name },
     ...(sslnegotiation === 'direct' && ({ sslnegotiation } as const)),
-    enableChannelBinding: parameters.channel_binding === 'require' || parameters.channel_binding === 'prefer',
+    enableChannelBinding: binding !== 'disable',
+    ...(needsBinding && { Client: ChannelBoundClient }),
     connectionTimeoutMillis: 1_000 * (Math.max(0, Number(parameters.connect_timeout)) || CONNECT_SECONDS),
   };
-  const mode = chooseSslMode(parameters);
-  const transports = TRANSPORTS.get(mode);
-  if (transports === undefined)
-    throw invalidUrl('unknown sslmode', `Use one of: ${[...TRANSPORTS.keys()].join(', ')}.`);
   const ports = port.split(',');
   const servers = ((host ?? hostaddr)?.split(',') ?? DEFAULT_HOSTS).map((name, at) => {
     const server = { ...shared, host: hostaddr?.split(',')[at] || name, port: toPort(ports[at] ?? ports[0]) };
-    if (server.host.startsWith('/')) return [{ ...server, ssl: false }];
+    const mode = chooseSslMode(parameters, server.host);
+    const transports = listTransports(mode, server.host).filter((one) => !needsBinding || one === 'tls');
     return transports.map((one) => ({ ...server, ssl: one === 'tls' && toTlsOptions(parameters, mode, name) }));
   });
+  if (servers.every((transports) => transports.length === 0))
+    throw invalidUrl('channel_binding=require needs TLS', 'Remove it, or connect over TCP without sslmode=disable.');
   return { servers, ignored: [...given.keys()].filter((name) => !Object.hasOwn(parameters, name)) };
 }
 
@@ -92,13 +101,22 @@ function toPort(text: string | undefined): number {
   throw invalidUrl('the port is not a number from 1 to 65535', 'If the password contains "/", write it as %2F.');
 }
 
-/** Without `sslmode`, any other TLS parameter asks for full verification. */
-function chooseSslMode({ sslmode, ssl, sslrootcert, sslcert, sslnegotiation }: Parameters): string {
+function listTransports(mode: string, host: string): readonly ('plain' | 'tls')[] {
+  const transports = TRANSPORTS.get(mode);
+  if (transports === undefined)
+    throw invalidUrl('unknown sslmode', `Use one of: ${[...TRANSPORTS.keys()].join(', ')}.`);
+  return host.startsWith('/') ? ['plain'] : transports;
+}
+
+/** Without `sslmode`, the server is verified, unless it is on this machine and the URL has no other TLS parameter. */
+function chooseSslMode({ sslmode, ssl, sslrootcert, sslcert, sslnegotiation }: Parameters, host: string): string {
   if (sslrootcert === 'system') return 'verify-full';
   if (sslmode !== undefined) return sslmode;
   if (ssl === '0' || ssl === 'false') return 'disable';
   if (ssl === 'no-verify') return ssl;
-  return ssl || sslrootcert || sslcert || sslnegotiation === 'direct' ? 'verify-full' : 'prefer';
+  const wantsTls = ssl || sslrootcert || sslcert || sslnegotiation === 'direct';
+  // `pg` reads an empty host as localhost.
+  return wantsTls || !isLoopback(host || 'localhost') ? 'verify-full' : 'prefer';
 }
 
 function toTlsOptions(parameters: Parameters, mode: string, host: string): tls.ConnectionOptions {

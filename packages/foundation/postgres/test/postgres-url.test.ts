@@ -32,7 +32,12 @@ test.each([
 
 test.each(
   [
-    ['', 'unverified plain'],
+    ['', 'verified'],
+    ['host=localhost', 'unverified plain'],
+    ['hostaddr=127.0.0.1', 'unverified plain'],
+    ['host=localhost&hostaddr=192.0.2.1', 'verified'],
+    ['sslmode=prefer', 'unverified plain'],
+    ['sslmode=prefer&channel_binding=require', 'unverified'],
     ['sslmode=disable', 'plain'],
     ['sslmode=allow', 'plain unverified'],
     ['sslmode=require', 'unverified'],
@@ -51,6 +56,12 @@ test.each(
 
 test('parsePostgresUrl() reports unknown parameters, and rejects invalid values without quoting the password', () => {
   expect(parsePostgresUrl('postgres://db/shop?ssl_mode=require', {}).ignored).toEqual(['ssl_mode']);
-  for (const rest of ['/2@db/shop', '@db/shop?sslmode=on', '@db/shop?sslrootcert=/missing'])
+  for (const rest of [
+    '/2@db/shop',
+    '@db/shop?sslmode=on',
+    '@db/shop?sslrootcert=/missing',
+    '@db/shop?channel_binding=on',
+    '@db/shop?channel_binding=require&sslmode=disable',
+  ])
     expect(() => parsePostgresUrl(`postgres://ada:hunter${rest}`, {})).toThrow(/^Cannot use(?!.*hunter)/);
 });

@@ -14,7 +14,7 @@ export interface User {
   readonly keptFor?: string;
 }
 
-export type ClaimGap = 'groups_overflow' | 'groups_missing' | 'email_unverified';
+export type ClaimGap = 'groups_overflow' | 'groups_missing' | 'email_unverified' | 'email_unmanaged';
 
 /** Leaves room in the author fields of tasks and signals. */
 const PART_LENGTH_MAX = 100;

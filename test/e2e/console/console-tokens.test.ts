@@ -135,7 +135,7 @@ describe('an API key', () => {
   });
 
   test('for one queue gets no webhook for a task of another, and cannot mark it as rerun', async () => {
-    const key = await keyOf('listener', '--may', 'submit', '--queue', 'pictures');
+    const key = await keyOf('listener', '--may', 'submit,payloads', '--queue', 'pictures');
     const task = { handler: 'nobody', unique: 'payroll' };
     const { taskId } = await it.ask('/tasks', task);
     const submit = async (options: object) =>
@@ -144,6 +144,18 @@ describe('an API key', () => {
     expect([await submit({ notify }), await submit({ unique: 'other', retryOf: taskId })]).toEqual([403, 403]);
     const own = { unique: 'own', notify };
     expect([await submit({}), await submit(own), await submit(own)]).toEqual([201, 201, 201]);
+  });
+
+  test('without "payloads" gets no webhook for a task that it may join, also through a workflow', async () => {
+    const key = await keyOf('sender', '--may', 'submit');
+    const submit = async (path: string, body: object) => (await answerTo(key, ['POST', path, body])).status;
+    const notify = 'http://127.0.0.1:9/hook';
+    const task = { handler: 'nobody', unique: 'salaries' };
+    const workflow = { version: 3, steps: { a: { task } } };
+    expect(await submit('/tasks', { ...task, notify })).toBe(403);
+    expect(await submit('/workflows', { name: 'copy', workflow, notify })).toBe(403);
+    expect(await submit('/workflows', { name: 'copy', workflow })).toBe(201);
+    expect([await submit('/tasks', task), await submit('/tasks', { handler: 'nobody', notify })]).toEqual([201, 201]);
   });
 
   test('for one queue cannot submit a step that may join or replace a task of another', async () => {

@@ -16,6 +16,8 @@ import {
 } from '@reeve/tasks';
 import {
   type Caller,
+  describeCaller,
+  hasRight,
   narrowTo,
   rejectReservedQueue,
   requireAllQueues,
@@ -32,7 +34,18 @@ type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' |
 const DEPTH_MAX = 8;
 
 /** @throws ApiError `not_allowed` if the caller may not submit this task */
-export async function authorizeSubmit(context: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
+export async function authorizeSubmit(context: SubmitContext, request: TaskRequest): Promise<void> {
+  const tasks = await authorizeTask(context, request, 0);
+  // Any webhook of a workflow can report the result of any step.
+  if (tasks.some(({ notify }) => notify !== undefined)) rejectJoinedResult(context.caller, tasks);
+}
+
+/** Returns the task and its steps at all depths. */
+async function authorizeTask(
+  context: SubmitContext,
+  request: TaskRequest,
+  depth: number,
+): Promise<readonly TaskRequest[]> {
   // The route may have admitted the caller for another right, which applies in more queues.
   const caller = narrowTo(context.caller, 'submit');
   const { queue = SPEC_DEFAULTS.queue } = request;
@@ -44,16 +57,34 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   requireQueue(caller, queue);
   if (caller.queues !== undefined) await checkReached({ ...context, caller }, request);
   const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
-  if (name === undefined) return;
+  if (name === undefined) return [request];
   // Submitting a workflow requires the rights to submit each of its steps.
   const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
   if (steps === undefined) requireUnrestricted(caller);
+  const tasks = [request];
   for (const step of steps ?? []) {
     if (caller.queues !== undefined) rejectSharedKey(step);
     // A step's `retryOf` may be computed when the step starts, so it could name a task in any queue.
     if (step.request.retryOf !== undefined) requireAllQueues(caller);
-    await authorizeSubmit(context, step.request, depth + 1);
+    tasks.push(...(await authorizeTask(context, step.request, depth + 1)));
   }
+  return tasks;
+}
+
+/** A webhook has the result, which after a join is that of another caller's task. */
+function rejectJoinedResult(caller: Caller, tasks: readonly TaskRequest[]): void {
+  if (hasRight(narrowTo(caller, 'submit'), 'payloads') || !tasks.some(mayJoin)) return;
+  const advice = 'Get the "payloads" right, remove "notify", or give the deduplication key then: "refuse".';
+  throw new ApiError(
+    { code: 'not_allowed', advice },
+    `With a deduplication key, "notify" could report the result of another task. ${describeCaller(caller)} lacks the "payloads" right.`,
+  );
+}
+
+function mayJoin(request: TaskRequest): boolean {
+  const { signal: _, ...task } = request as TaskRequest & { readonly signal?: unknown };
+  const isRefusing = typeof task.unique === 'object' && task.unique.then === 'refuse';
+  return !isRefusing && buildSpec(task, 0).unique !== undefined;
 }
 
 /**
@@ -77,8 +108,7 @@ export async function findForeignIds(
  * any queue may hold that key, and the step would read its result or replace it.
  */
 function rejectSharedKey({ name, request }: StepRequest): void {
-  const isRefusing = typeof request.unique === 'object' && request.unique.then === 'refuse';
-  if (isRefusing || buildSpec(request, 0).unique === undefined) return;
+  if (!mayJoin(request)) return;
   const advice =
     'Put the deduplication key on the workflow, set then: "refuse", or get the "submit" right for all queues.';
   throw new ApiError(

@@ -287,11 +287,15 @@ describe('archived tasks', () => {
     );
   });
 
-  test('can be deleted by id while history is down or disabled, and a deletion by filter is partial', async () => {
-    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 0 });
+  test('fail every kind of deletion while history is down or disabled', async () => {
+    const unavailable = { code: 'history_unavailable' };
+    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 4 });
+    expect(await run('tasks', 'delete', '--queue', 'unused', '--yes')).toMatchObject({ code: 4 });
+    const request = { do: 'delete', filter: { queue: ['unused'] } };
+    expect(await web.ask('/tasks/change', request)).toMatchObject({ ...unavailable, status: 503 });
     expect(await run('history', 'disable')).toMatchObject({ code: 0 });
-    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 0 });
-    expect(await sdk.tasks.delete({ queue: 'unused' })).toMatchObject({ incomplete: { code: 'history_unavailable' } });
+    expect(await run('tasks', 'delete', ids.failed)).toMatchObject({ code: 4 });
+    await expect(sdk.tasks.delete({ queue: 'unused' })).rejects.toMatchObject(unavailable);
   });
 });
 

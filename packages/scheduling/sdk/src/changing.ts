@@ -8,6 +8,7 @@ export { TaskDeleter } from './admin/task-deleter.ts';
 export { getSession } from './connection/session-access.ts';
 export { RetryInspector } from './families/retry-inspector.ts';
 export { addArchivedMatches, countArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';
+export { notErasedError } from './history/history-client.ts';
 export { listWithArchived } from './history/list-archived.ts';
 export { MatchingTasks } from './query/matching-tasks.ts';
 export { readUnread } from './query/read-unread.ts';

@@ -101,9 +101,11 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
         countsText(counts, output),
       );
     else if (output.format === 'text') await output.line(countsText(counts, output));
-    if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text')) return EXIT_CODES.ok;
+    const missesArchive = what === 'delete' && incomplete !== undefined;
+    if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text' && !missesArchive)) return EXIT_CODES.ok;
     if (
       raw.yes === undefined &&
+      counts.tasks > 0 &&
       !(await confirm(context, formatQuestion(what, { ...raw, tasks: taskIds.length, all: counts.tasks })))
     )
       return EXIT_CODES.ok;
@@ -190,6 +192,7 @@ async function changeAll(
     queuedUntil,
     stillFitting,
     scope,
+    ...(incomplete && { incomplete }),
   };
   // Print how to continue before a long change starts, because a killed process cannot print it afterwards.
   const isLong = taskIds.length > Math.min(perSecond ?? LONG_CHANGE_TASKS, LONG_CHANGE_TASKS);

@@ -84,7 +84,7 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {
     const { signal } = context;
-    const { getSession, TaskDeleter } = await import('@reeve/sdk/changing');
+    const { getSession, notErasedError, TaskDeleter } = await import('@reeve/sdk/changing');
     const deleted = await new TaskDeleter(getSession(reeve)).delete([task.taskId], { signal });
     const { history } = getSession(reeve);
     const isArchived = () =>
@@ -98,9 +98,7 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
     // An archive that cannot be asked may hold the task.
     if (deleted.length === 0 && (await isArchived().catch(ignoreCodes('history_unavailable'))) === false)
       throw await wrongStateError(task, 'only finished tasks can be deleted, and none that an unfinished task needs');
-    const erasure = await history.erase([task.taskId], { signal });
-    if (erasure === 'pending')
-      context.output.note(`Task ${task.taskId} will be erased from history once it is available.`);
+    if ((await history.erase([task.taskId], { signal })) === 'pending') throw notErasedError();
     return 'deleted';
   });
 }

@@ -63,7 +63,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     operationId: 'changeTasks',
     summary: 'Retry, cancel, move or delete tasks in bulk',
     description:
-      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change.',
+      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change. A deletion that misses the archive fails with status 503, or with a last line that has a `problem`.',
     body: order,
     headers: KEY_HEADER,
     response: responses.changePreview,
@@ -124,9 +124,13 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         queuedUntil: upTo,
         stillFitting: createRecheck(session, choice, index.rows.releases),
         scope,
+        ...inHistory,
       };
       const fields = { ...partial, ...(body.limit === 1 && { taskId: tasks.taskIds[0] }) };
-      return withFields(changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal }), fields);
+      const lines = changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
+      // This deletion is bound to fail, and a streamed response would have the status 200.
+      if (inHistory.incomplete !== undefined) await Array.fromAsync(lines);
+      return withFields(lines, fields);
     },
   }),
 ];

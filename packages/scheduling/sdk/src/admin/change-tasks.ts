@@ -7,6 +7,7 @@ import type { ReeveSession } from '../connection/session-access.ts';
 import { parseRetryStart } from '../families/retry-start.ts';
 import { isSupersededError } from '../families/superseded.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
+import { type Incomplete, notErasedError } from '../history/history-client.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
 import { RetryOrder } from './retry-order.ts';
@@ -44,6 +45,8 @@ export interface ChosenTasks {
   readonly queuedUntil?: number | undefined;
   /** For a retry, the scope from which it was selected. */
   readonly scope?: Pick<RetryScope, 'hasRerun'> | undefined;
+  /** For a deletion, set if the archive could not be searched. */
+  readonly incomplete?: Incomplete;
   /** Returns those that still match, in the same order. A rate-limited change can take hours, and tasks change meanwhile. */
   readonly stillFitting: (taskIds: readonly TaskId[], signal: AbortSignal) => Promise<readonly TaskId[]>;
 }
@@ -66,7 +69,7 @@ export interface ChangeSignals {
 
 /**
  * Applies a bulk change and yields its progress. Repeating an interrupted change continues it, as changed tasks stop
- * matching.
+ * matching. A deletion that misses the archive still frees the coordinators, and then throws `history_unavailable`.
  */
 export async function* changeTasks(
   session: ReeveSession,
@@ -77,6 +80,7 @@ export async function* changeTasks(
   const retryOrder = order.do === 'retry' ? await RetryOrder.read(session, taskIds, { ...order, signal }) : undefined;
   const cancellation = new BulkCancellation(session, { ...order, taskIds, signal, stop });
   const changers = { retrier: new TaskRetrier(session), retryOrder, deleter: new TaskDeleter(session), cancellation };
+  const erasure = { isPending: false };
   const { perSecond = Number.POSITIVE_INFINITY } = order;
   const size = Math.min(STEP, perSecond);
   for (let start = 0; start < taskIds.length && !stop.aborted; start += size) {
@@ -84,7 +88,7 @@ export async function* changeTasks(
     const chosen = (retryOrder ?? taskIds).slice(start, start + size);
     const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ session, ...changers, taskIds: fitting, order, signal, stop, counts });
+    await CHANGES[order.do]({ session, ...changers, taskIds: fitting, order, signal, stop, counts, erasure });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
@@ -96,6 +100,7 @@ export async function* changeTasks(
     yield { ...counts, tasks: taskIds.length };
   }
   if (order.do === 'cancel' && counts.done > 0) await cancellation.finish();
+  if (order.do === 'delete' && (order.incomplete || erasure.isPending)) throw notErasedError(order.incomplete);
 }
 
 interface Step extends Required<ChangeSignals> {
@@ -107,6 +112,7 @@ interface Step extends Required<ChangeSignals> {
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'queuedUntil' | 'scope'>;
   readonly counts: { done: number; skipped: number; failed: number };
+  readonly erasure: { isPending: boolean };
 }
 
 /** Retries the tasks of a `serial` key one by one, because the first to be waiting may start at once. */
@@ -176,13 +182,15 @@ async function repinAll({ session, taskIds, order, signal, counts }: Step): Prom
 
 /** Also erases the tasks from history, including those that exist only there. */
 async function deleteAll(step: Step): Promise<void> {
-  const { session, deleter, taskIds, order, signal, counts } = step;
+  const { session, deleter, taskIds, order, signal, counts, erasure } = step;
   const options = { signal, finishedUntil: order.finishedUntil };
   const removed = await deleter.delete(taskIds, options);
   const others = taskIds.filter((taskId) => !removed.includes(taskId));
   const gone = [...removed, ...(await findArchived({ ...step, taskIds: others }))];
-  const hasHistory = gone.length > 0 && (await session.history.erase(gone, options)) !== 'no_history';
-  const done = hasHistory ? gone.length : removed.length;
+  const erased =
+    gone.length === 0 ? 'no_history' : await session.history.erase(gone, { ...options, isBehind: erasure.isPending });
+  erasure.isPending ||= erased === 'pending';
+  const done = erased === 'no_history' ? removed.length : gone.length;
   counts.done += done;
   counts.skipped += taskIds.length - done;
 }

@@ -188,7 +188,7 @@ export class Tasks {
     return this.#change('repin', which, to === null ? rest : { ...rest, to });
   }
 
-  /** Deletes finished tasks with their payloads, results and logs, also from history. */
+  /** Deletes finished tasks with their payloads, results and logs, also from history. Rejects with `history_unavailable` if it misses the archive. */
   delete(filter: TaskFilter, options: BulkOptions = {}): Promise<BulkResult> {
     return this.#change('delete', filter, options);
   }
@@ -218,7 +218,7 @@ export class Tasks {
       limit,
     });
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
-    const order = { ...rest, ...selected, do: action, by };
+    const order = { ...rest, ...selected, ...(incomplete && { incomplete }), do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
     if (signal.aborted)
       throw new ReeveError(

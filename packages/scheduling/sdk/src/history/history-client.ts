@@ -20,7 +20,7 @@ import { sendHistoryCall } from './send-history-call.ts';
 const IDS_PER_GET = 16;
 /** An erasure is checked this often and this many times. After that it completes in the background. */
 const ERASURE_POLL_MS = 40;
-const ERASURE_POLLS_MAX = 50;
+const ERASURE_POLLS_MAX = 250;
 const ADVICE = 'Check it with "reeve history status". If this cluster has no history, run "reeve history disable".';
 
 interface HistoryCallOptions extends CallOptions {
@@ -153,12 +153,13 @@ export class HistoryClient {
   }
 
   /**
-   * Erases tasks that were deleted from the tree. `pending`: history erases them as soon as it can.
+   * Erases tasks that were deleted from the tree. `pending`: history erases them as soon as it can. With `isBehind`, an earlier
+   * erasure is pending, so it does not wait.
    * @throws ReeveError `history_unavailable`
    */
   async erase(
     taskIds: readonly TaskId[],
-    { finishedUntil, ...options }: CallOptions & Pick<TaskErasure, 'finishedUntil'> = {},
+    { finishedUntil, isBehind, ...options }: EraseOptions = {},
   ): Promise<'erased' | 'pending' | 'no_history'> {
     const result = await this.#connection.run(
       (client, request) =>
@@ -168,7 +169,7 @@ export class HistoryClient {
     if (result.kind === 'no_history') return 'no_history';
     if (result.kind !== 'requested') throw erasuresFullError();
     const state = await this.#read(options);
-    if (state === undefined || state.servers.length === 0 || state.problem !== undefined) return 'pending';
+    if (isBehind || state === undefined || state.servers.length === 0 || state.problem !== undefined) return 'pending';
     const isDone = async (call: Call) =>
       !(await this.#connection.repeat(call, (client) => existAll(client, result.paths, call.request))).includes(true);
     return this.#connection.run(async (_client, _request, call) => {
@@ -186,6 +187,18 @@ export class HistoryClient {
       options,
     );
   }
+}
+
+interface EraseOptions extends CallOptions, Pick<TaskErasure, 'finishedUntil'> {
+  readonly isBehind?: boolean;
+}
+
+/** A deletion has failed while the archive may still hold its tasks. @param incomplete why it could not select them */
+export function notErasedError(incomplete?: Incomplete): ReeveError {
+  const advice =
+    'Repeat the deletion once "reeve history status" reports a running archiver. If its database is gone for good, run "reeve history disable --forget".';
+  const reason = incomplete?.message ?? 'History erases them as soon as it can.';
+  return new ReeveError({ code: 'history_unavailable', advice }, `The deletion has not reached the archive. ${reason}`);
 }
 
 export function erasuresFullError(): ReeveError {

@@ -3,7 +3,7 @@ import { AddressGuard } from '../src/notifications/address-guard.ts';
 import { escapeChatText } from '../src/notifications/chat-text.ts';
 import { buildNotification } from '../src/notifications/problem-notification.ts';
 import { parseRetryAfter } from '../src/notifications/retry-after.ts';
-import { newSecret, signedHeaders } from '../src/notifications/signature.ts';
+import { signedHeaders } from '../src/notifications/signature.ts';
 
 describe('signedHeaders()', () => {
   test('produces one Standard Webhooks signature per secret', () => {
@@ -15,7 +15,7 @@ describe('signedHeaders()', () => {
       'webhook-timestamp': '1614265330',
       'webhook-signature': 'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
     });
-    const both = signedHeaders(message, [newSecret(), secret])['webhook-signature'];
+    const both = signedHeaders(message, ['whsec_b3RoZXI=', secret])['webhook-signature'];
     expect(both?.split(' ')).toEqual([
       expect.stringMatching(/^v1,.{44}$/),
       'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',

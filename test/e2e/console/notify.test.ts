@@ -84,7 +84,9 @@ describe('the webhook of a task', () => {
     ];
     await eventually(() => received.length >= expected.length, { what: 'all webhooks arrive', deadlineMs: 40_000 });
     expect(typesOf(received)).toEqual(expected.toSorted());
-    const secret = await run('notify', 'secret');
+    const secret = await run('notify', 'secret', new URL('/hook', url).href);
+    const otherSecret = await reeve.webhooks.secret(new URL('/other', url).href);
+    expect(received.filter((message) => isSigned(message, otherSecret))).toEqual([]);
     expect(secret).toMatch(/^whsec_/);
     expect(received.filter((message) => !isSigned(message, secret))).toEqual([]);
     const first = received.find(({ event }) => event.data.taskId === done?.taskId);
@@ -164,9 +166,9 @@ describe('the webhook of a task', () => {
     const port = await freePort();
     const file = join(temporaryDirectory(), 'receiver.mjs');
     writeFileSync(file, (/```js\n([\s\S]+?)```/.exec(page)?.[1] ?? '').replace('8080', `${port}, '127.0.0.1'`));
-    const env = { REEVE_WEBHOOK_SECRET: await run('notify', 'secret') };
-    const receiver = await startProcess([process.execPath, file], { env, ready: /listening/ });
     const url = `http://127.0.0.1:${port}`;
+    const env = { REEVE_WEBHOOK_SECRET: await reeve.webhooks.secret(url) };
+    const receiver = await startProcess([process.execPath, file], { env, ready: /listening/ });
     expect((await fetch(url, { method: 'POST', body: '{"text": "forged"}' })).status).toBe(401);
     await reeve.submitCommand(['true'], { notify: url });
     await eventually(() => receiver.stdout.includes('true succeeded'), { what: 'the receiver verifies the signature' });
@@ -188,7 +190,7 @@ test('a console caches the signing secret before its first notification', async 
   await run('notify', 'add', 'ops', url, '--connect', own.connect);
   const client = await connectClient({ servers: own.connect });
   atTestEnd(() => client.close());
-  const isRead = async () => (await client.exists('/reeve/notify/secret')) !== undefined;
+  const isRead = async () => (await client.exists('/reeve/notify/key')) !== undefined;
   await eventually(isRead, { what: 'the console reads the secret', deadlineMs: 20_000 });
 });
 

@@ -206,7 +206,7 @@ const OPERATING: readonly CommandRow[] = [
   ['notify list', 'o'],
   ['notify add', 'o', 'us http://{connect}/told'],
   ['notify remove', 'o', 'known'],
-  ['notify secret', 'o'],
+  ['notify secret', 'o', 'https://example.com/hook'],
   ['token list', ALL],
   ['token create', 'o', 'of-{role} --may read'],
   ['token audit', ALL],

@@ -57,8 +57,8 @@ export class AlertNotifier {
       await this.#readTargets();
       this.#lastError = '';
       if (this.#targets.length === 0) return;
-      // Cache the secrets now: the notification about a coordinator outage must be signed too.
-      await this.#options.sender.secrets();
+      // Cache the keys now: the notification about a coordinator outage must be signed too.
+      await this.#options.sender.keys();
       await this.#compare();
     } catch (error) {
       const reason = messageOf(error);

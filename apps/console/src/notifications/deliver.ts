@@ -4,7 +4,7 @@ import { request as requestSecure } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { CodedError } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
-import { isNotifyUrl } from '@reeve/sdk/following';
+import { isNotifyUrl, listWebhookSecrets, type WebhookKeys } from '@reeve/sdk/following';
 import { DoNotRetry } from '@reeve/sdk/handlers';
 import type { NoticeEvent } from '@reeve/tasks';
 import * as z from 'zod';
@@ -29,7 +29,7 @@ const notice = z.object({
 export interface Sender {
   readonly guard: AddressGuard;
   readonly throttles: Throttles;
-  readonly secrets: () => Promise<readonly string[]>;
+  readonly keys: () => Promise<WebhookKeys>;
 }
 
 /** One webhook delivery. */
@@ -66,7 +66,7 @@ export async function deliver(
   const addresses = await resolveAllowed(sender.guard, url);
   const body = JSON.stringify({ ...event, ...(event.text !== undefined && { text: escapeChatText(event.text) }) });
   const timestamp = Math.floor(Date.now() / 1_000);
-  const headers = signedHeaders({ id, timestamp, body }, await sender.secrets());
+  const headers = signedHeaders({ id, timestamp, body }, listWebhookSecrets(await sender.keys(), to, Date.now()));
   const until = AbortSignal.any([signal, timeoutSignal(TIMEOUT_MS)]);
   const { status, retryAfter } = await postMessage({ url, addresses, headers, body, signal: until });
   if (status >= 200 && status < 300) return { status };

@@ -1,2 +1,2 @@
-/** Webhook targets for problem notifications, and the signing secret. */
+/** Webhook targets for problem notifications. */
 export { isTargetName, NotifyStore, type NotifyTarget, TARGET_NAME_RULE } from './notify-store.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { Reeve } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import { getSession, WebhookKeyStore, type WebhookKeys } from '@reeve/sdk/following';
 import { CachedValue } from '../cache/cached-value.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { maskNotice } from '../sensitive/mask-notice.ts';
@@ -8,7 +8,6 @@ import { AddressGuard } from './address-guard.ts';
 import { AlertNotifier } from './alert-notifier.ts';
 import type { Sender } from './deliver.ts';
 import { DeliveryWorker, type DeliveryWorkerOptions } from './delivery-worker.ts';
-import { NotifyStore, type Secrets } from './notify-store.ts';
 import { Throttles } from './retry-after.ts';
 
 /** A rotated secret takes effect within this time. */
@@ -28,7 +27,7 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
   const sender: Sender = {
     guard: new AddressGuard(notifyTo),
     throttles: new Throttles(),
-    secrets: cacheSecrets(reeve),
+    keys: cacheKeys(reeve),
   };
   const mask: DeliveryWorkerOptions['mask'] = (notice, signal) => maskNotice({ state, signal }, notice);
   const worker = new DeliveryWorker({ index, sender, mask, connection, logger });
@@ -41,12 +40,9 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
   };
 }
 
-function cacheSecrets(reeve: Reeve): Sender['secrets'] {
+function cacheKeys(reeve: Reeve): Sender['keys'] {
   const { connection, layout } = getSession(reeve);
-  const read = () => connection.run((client) => new NotifyStore(client, layout.root).secrets());
-  const cache = new CachedValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
-  return async () => {
-    const { secret, before } = (await cache.get()).value;
-    return before === undefined || before.until < Date.now() ? [secret] : [secret, before.secret];
-  };
+  const read = () => connection.run((client) => new WebhookKeyStore(client, layout.root).read());
+  const cache = new CachedValue<WebhookKeys>({ ageMsMax: SECRET_MS_MAX, read });
+  return async () => (await cache.get()).value;
 }

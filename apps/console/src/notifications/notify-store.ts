@@ -2,7 +2,6 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import * as z from 'zod';
-import { newSecret } from './signature.ts';
 
 /** A webhook that receives problem notifications. */
 export interface NotifyTarget {
@@ -28,16 +27,8 @@ export interface ReportedProblems {
   readonly problems: readonly ReportedProblem[];
 }
 
-/** The signing secret and, after a rotation, the previous one. */
-export interface Secrets {
-  readonly secret: string;
-  readonly before?: { readonly secret: string; readonly until: number };
-}
-
 export const TARGET_NAME_RULE = '1 to 64 letters, digits, ".", "_" and "-"';
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
-/** How long the previous secret stays in use, so that receivers can switch. */
-const OVERLAP_MS = 24 * 3_600_000;
 
 const time = z.number();
 const target = z.object({
@@ -50,16 +41,12 @@ const reported = z.object({
   at: time,
   problems: z.array(z.object({ key: z.string(), code: z.string(), message: z.string(), since: time.exactOptional() })),
 });
-const secrets = z.object({
-  secret: z.string(),
-  before: z.object({ secret: z.string(), until: time }).exactOptional(),
-});
 
 export function isTargetName(text: string): boolean {
   return NAME.test(text);
 }
 
-/** Stores notification targets, reported problems and the signing secret, in znodes that only operators can read. */
+/** Stores notification targets and reported problems, in znodes that only operators can read. */
 export class NotifyStore {
   readonly #client: Coordination;
   readonly #folder: string;
@@ -67,23 +54,6 @@ export class NotifyStore {
   constructor(client: Coordination, root: string) {
     this.#client = client;
     this.#folder = `${root}/notify`;
-  }
-
-  /** Returns the signing secrets, creating one on first use. */
-  async secrets(): Promise<Secrets> {
-    for (;;) {
-      const known = await this.#read('secret', secrets);
-      if (known !== undefined) return known.value;
-      await this.#create('secret', { secret: newSecret() });
-    }
-  }
-
-  /** Rotates the secret. Messages are signed with both secrets for a day. */
-  async renewSecret(): Promise<Secrets> {
-    const { secret: old } = await this.secrets();
-    const renewed = { secret: newSecret(), before: { secret: old, until: Date.now() + OVERLAP_MS } };
-    await this.#client.setData(`${this.#folder}/secret`, encode(renewed));
-    return renewed;
   }
 
   async targets(): Promise<readonly NotifyTarget[]> {

@@ -1,18 +1,12 @@
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 
 const PREFIX = 'whsec_';
-const SECRET_BYTES = 32;
 
 export interface SignedMessage {
   readonly id: string;
   /** Seconds since the epoch. */
   readonly timestamp: number;
   readonly body: string;
-}
-
-/** Generates a secret in the Standard Webhooks 1.0 format: `whsec_` and base64. */
-export function newSecret(): string {
-  return `${PREFIX}${randomBytes(SECRET_BYTES).toString('base64')}`;
 }
 
 /** Builds the Standard Webhooks 1.0 headers, with one signature per secret. */

@@ -56,4 +56,5 @@ export { readTaskValue } from './values/read-task-value.ts';
 export { verifyBlobs } from './values/verify-blobs.ts';
 export { ChangeFeed } from './watch/change-feed.ts';
 export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from './watch/worker-change.ts';
+export { listWebhookSecrets, WebhookKeyStore, type WebhookKeys } from './webhooks/webhook-keys.ts';
 export { buildWorkflowReport } from './workflows/workflow-report.ts';

@@ -123,6 +123,7 @@ export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
 export type { TokenOptions } from './tokens/token-options.ts';
 export type { WatchOptions } from './watch/change-feed.ts';
 export type { PublishedChange, ReasonToWait, TaskChange } from './watch/task-changes.ts';
+export type { Webhooks } from './webhooks/webhooks.ts';
 export type {
   Condition,
   SignalStep,

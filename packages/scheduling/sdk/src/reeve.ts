@@ -54,6 +54,7 @@ import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from './
 import type { Placed } from './submit/unique-submitter.ts';
 import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
 import type { PublishedChange, TaskChange } from './watch/task-changes.ts';
+import { Webhooks } from './webhooks/webhooks.ts';
 import { Workflows } from './workflows/workflows.ts';
 
 export { withoutAudit } from './audit/audited.ts';
@@ -119,6 +120,8 @@ export class Reeve {
   readonly weights: TenantWeights;
   /** Manages all namespaces, regardless of the one that this connection uses. */
   readonly namespaces: Namespaces;
+  /** Provides the signing secrets of webhooks. */
+  readonly webhooks: Webhooks;
 
   constructor(
     connection: ReconnectingClient,
@@ -148,6 +151,7 @@ export class Reeve {
       listWithArchived: (options) => this.list(options),
     });
     this.weights = new TenantWeights(connection, layout);
+    this.webhooks = new Webhooks(connection, layout);
     this.namespaces = new Namespaces(connection, namespaceAt(layout.root)?.root ?? layout.root);
     this.#handles = {
       connection,

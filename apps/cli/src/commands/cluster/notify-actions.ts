@@ -1,5 +1,5 @@
 import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
-import { isNotifyUrl } from '@reeve/sdk/following';
+import { isNotifyUrl, listWebhookSecrets, WebhookKeyStore } from '@reeve/sdk/following';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -15,12 +15,13 @@ export interface RawSecret {
 export async function addTarget(context: Context, name: string, url: string): Promise<ExitCode> {
   const { isTargetName, TARGET_NAME_RULE } = await import('@reeve/console/notify');
   if (!isTargetName(name)) throw usageError(`Invalid webhook name ${quote(name)}`, `Use ${TARGET_NAME_RULE}.`);
-  if (!isNotifyUrl(url))
-    throw usageError(`Invalid webhook URL ${quote(url)}`, 'Example: https://hooks.example.com/ops.');
+  requireUrl(url);
   const target: NotifyTarget = { name, url, when: 'problems', createdAt: Date.now(), createdBy: localIdentity() };
   await withStore(context, (store) => store.put(target));
   await context.output.show(target, () => `${name}  added`);
-  context.output.note('Webhooks are delivered by a running console. Run "reeve notify secret" for the signing secret.');
+  context.output.note(
+    'Webhooks are delivered by a running console. "reeve notify secret URL" prints the signing secret.',
+  );
   return EXIT_CODES.ok;
 }
 
@@ -42,10 +43,26 @@ export async function removeTarget(context: Context, name: string): Promise<Exit
   return EXIT_CODES.ok;
 }
 
-export async function showSecret(context: Context, raw: RawSecret): Promise<ExitCode> {
-  const { secret } = await withStore(context, (store) => (raw.new === true ? store.renewSecret() : store.secrets()));
-  await context.output.show({ secret }, () => secret);
+export async function showSecret(context: Context, url: string | undefined, raw: RawSecret): Promise<ExitCode> {
+  const { output, settings, signal } = context;
+  if (url !== undefined) requireUrl(url);
+  else if (raw.new !== true)
+    throw usageError('Each endpoint has its own secret', 'Name it: reeve notify secret https://example.com/hook');
+  const keys = await withClient(context, (client) => {
+    const store = new WebhookKeyStore(client, settings.root);
+    return raw.new === true ? store.rotate(url, { signal }) : store.read({ signal });
+  });
+  if (url === undefined) await output.show({ done: 'rotated' }, () => 'Rotated the secrets of all endpoints');
+  else {
+    const [secret] = listWebhookSecrets(keys, url, Date.now());
+    await output.show({ secret }, () => secret);
+  }
   return EXIT_CODES.ok;
+}
+
+function requireUrl(url: string): void {
+  if (!isNotifyUrl(url))
+    throw usageError(`Invalid webhook URL ${quote(url)}`, 'Example: https://hooks.example.com/ops.');
 }
 
 const COLUMNS = [

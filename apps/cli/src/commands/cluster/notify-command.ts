@@ -3,7 +3,7 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawSecret } from './notify-actions.ts';
 
-/** `reeve notify`: alert webhooks and their signing secret. */
+/** `reeve notify`: alert webhooks and signing secrets. */
 export function addNotify(program: Command, act: Act): void {
   const notify = program
     .command('notify')
@@ -35,11 +35,12 @@ export function addNotify(program: Command, act: Act): void {
     );
   const secret = notify
     .command('secret')
-    .description('Print the secret for verifying webhook signatures (Standard Webhooks format).')
-    .option('--new', 'Rotate the secret; for one day, webhooks are signed with both secrets');
+    .description('Print the secret with which an endpoint verifies webhook signatures (Standard Webhooks format).')
+    .argument('[url]', 'URL of the endpoint; its query does not count')
+    .option('--new', 'Rotate its secret, or without a URL all secrets; for one day, webhooks are signed with both');
   withSettings(secret)
-    .addHelpText('after', examples('reeve notify secret', 'reeve notify secret --new'))
-    .action((raw: RawSecret, self: Command) =>
-      act(self, async (context) => (await import('./notify-actions.ts')).showSecret(context, raw)),
+    .addHelpText('after', examples('reeve notify secret https://example.com/hook', 'reeve notify secret --new'))
+    .action((url: string | undefined, raw: RawSecret, self: Command) =>
+      act(self, async (context) => (await import('./notify-actions.ts')).showSecret(context, url, raw)),
     );
 }

@@ -129,11 +129,14 @@ describe('a workflow over HTTP', () => {
       expect(await send(body, 'b')).toMatchObject({ status: 400, detail: expect.stringContaining(detail) });
   });
 
-  test('branches in version 3, and gets a warning without a version', async () => {
+  test('branches in version 3, and is refused without a version', async () => {
     const task = { handler: 'work' };
     const steps = { backup: { when: { value: 1, equals: 2 }, task }, purge: { after: 'backup', task } };
-    expect(await it.ask('/workflows', { name: 'purge', workflow: { steps } })).toMatchObject({
-      warnings: [expect.stringContaining('Step purge also runs when backup is skipped')],
+    const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
+    const body = JSON.stringify({ name: 'purge', workflow: { steps } });
+    expect(await it.send('/api/v1/workflows', { method: 'POST', headers, body })).toMatchObject({
+      status: 400,
+      body: expect.stringContaining('If backup is skipped'),
     });
     const joined = { ...steps, check: { task }, report: { afterAny: ['purge', 'check'], task } };
     const request = { name: 'purge', workflow: { version: 3, steps: joined } };

@@ -110,7 +110,7 @@ export function toWorkflow({ onFailure, version, nodes }: Graph, path: string): 
       ? []
       : [[toUndoName(name), { undoes: name, ...guard, task: { handler: 'work', payload } }]];
   });
-  return { ...(version && { version }), onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
+  return { version: version ?? 1, onFailure, steps: Object.fromEntries([...steps, ...undoSteps]) };
 }
 
 /** The input that the steps of a workflow read. */

@@ -40,9 +40,21 @@ export interface FileContext {
  *
  * @throws CliError `input_invalid`, ReeveError `invalid_task`
  */
-export async function readWorkflow(
+export async function readWorkflow(file: string, options: ReadOptions): Promise<NamedWorkflow> {
+  const { name, workflow } = await readUncheckedWorkflow(file, options);
+  const { checkedWorkflow } = await import('@reeve/sdk/requests');
+  return { name, workflow: await checkedWorkflow(name, workflow) };
+}
+
+interface ReadOptions {
+  readonly name?: string | undefined;
+  readonly warn: FileContext['warn'];
+}
+
+/** Like `readWorkflow`, for a correction, whose meaning depends on the version of its run. */
+export async function readUncheckedWorkflow(
   file: string,
-  { name: override, warn }: { readonly name?: string | undefined; readonly warn: FileContext['warn'] },
+  { name: override, warn }: ReadOptions,
 ): Promise<NamedWorkflow> {
   const source = inputName(file);
   const text = await readCommentedText(file);
@@ -56,8 +68,10 @@ export async function readWorkflow(
   if (typeof name !== 'string') throw invalidFile(`${source}: "name" must be a string.`);
   // Keys that start with "x-" hold YAML anchors.
   const definition = Object.fromEntries(Object.entries(rest).filter(([key]) => !key.startsWith('x-')));
-  const { checkedWorkflow } = await import('@reeve/sdk/requests');
-  return { name, workflow: await checkedWorkflow(name, convertWorkflow(definition, { location: source, warn })) };
+  return {
+    name,
+    workflow: convertWorkflow(definition, { location: source, warn }) as unknown as NamedWorkflow['workflow'],
+  };
 }
 
 export function toWorkflowTask({ name, workflow }: NamedWorkflow, input: unknown): HandlerRequest {

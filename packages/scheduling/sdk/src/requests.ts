@@ -7,4 +7,10 @@ export { taskIdOf } from './submit/task-id.ts';
 export { buildSpec } from './submit/task-request.ts';
 export { LargeValues } from './values/large-values.ts';
 export type { AnyDefinition } from './workflows/workflow-definition.ts';
-export { checkedWorkflow, listStepRequests, type StepRequest } from './workflows/workflow-request.ts';
+export {
+  checkedCorrection,
+  checkedWorkflow,
+  listStepRequests,
+  type StepRequest,
+} from './workflows/workflow-request.ts';
+export { withWorkflowVersion } from './workflows/workflow-version.ts';

@@ -53,10 +53,9 @@ describe('debounce', () => {
     expect(buildTickSpec(schedule, { ...tick, reason: 'run' }, 1_000).notBefore).toBe(0);
   });
 
-  test('in a step needs a worker that knows it, and gives each item its own key', async () => {
+  test('in a step gives each item its own key', async () => {
     const step = { task: { handler: 'h', debounce }, each: [1, 2] };
     const workflow = await checkedWorkflow('w', { steps: { step } });
-    expect(workflow.version).toBe(2);
     const context = { name: 'step', scope: { input: 'u', steps: new Map() }, tagNames: chooseTagNames(workflow) };
     const [first, second] = [0, 1].map(
       (index) => buildTask(step, { ...context, item: { index, value: index } }).debounce,

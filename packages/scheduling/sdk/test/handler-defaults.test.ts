@@ -122,8 +122,4 @@ describe('checkedWorkflow()', () => {
   ])('rejects a handler object with %j', async (task) => {
     await expect(check({ handler: send, ...task })).rejects.toMatchObject({ code: 'invalid_task' });
   });
-
-  test('sets a version that older workers refuse if a step has runAt', async () => {
-    expect((await check({ handler: 'h', runAt: '2030-01-01T00:00Z' })).version).toBe(2);
-  });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { checkedWorkflow, checkSchedules } from '@reeve/sdk/requests';
 
-const withTask = (task: object) => ({ steps: { a: { task } } });
+const withTask = (task: object) => ({ version: 3, steps: { a: { task } } });
 const nested = (task: object) => withTask({ handler: 'workflow:inner', payload: { workflow: withTask(task) } });
 
 test('checkedWorkflow() stores canonical options, in nested workflows too', async () => {

@@ -27,7 +27,7 @@ export function checkVersion(workflow: Workflow): void {
   }
 }
 
-function findBranchingFeature(step: AnyStep): string | undefined {
+export function findBranchingFeature(step: AnyStep): string | undefined {
   const { when = {}, parallel, task: { on } = {} } = step;
   const key = (['afterAny', 'allowFailure', 'fallbackFor'] as const).find((one) => step[one] !== undefined);
   if (key !== undefined) return `"${key}"`;

@@ -2,17 +2,15 @@ import { checkBranching, checkVersion } from './check-branching.ts';
 import { checkConcats } from './check-concat.ts';
 import { checkReferences } from './check-references.ts';
 import { checkUndoSteps } from './check-undo-steps.ts';
-import { isItemCondition } from './condition.ts';
 import { checkDeadSteps } from './dead-steps.ts';
-import { findCycle, findDependencies, listPaths, listStepPaths } from './dependencies.ts';
-import { findReferences, pathRoot } from './reference.ts';
+import { findCycle, findDependencies } from './dependencies.ts';
 import { parseRun, parseWorkflow, quote, suggest } from './schema.ts';
 import { isCommandStep, isFanOutTask } from './step-outcome.ts';
-import { listDynamicFields, normalizeTask, splitPayload } from './task-template.ts';
+import { normalizeTask, splitPayload } from './task-template.ts';
+import { withVersion } from './version.ts';
 import { isWaitStep } from './wait-step.ts';
 import {
   type AnyStep,
-  hasBranching,
   invalidWorkflow,
   isCleanupStep,
   NAME,
@@ -32,20 +30,19 @@ export function checkRun(payload: unknown): WorkflowRun {
 }
 
 /**
- * Validates a workflow and its nested workflows for submission. Sets `version: 2` where it is needed, which changes no rule.
+ * Validates a workflow and its nested workflows for submission, and sets `version` where it is missing.
  *
  * @throws WorkflowError
  */
 export function checkWorkflow(value: unknown): Workflow {
-  const parsed = parseWorkflow(value);
+  const parsed = withVersion(parseWorkflow(value));
   checkDefinition(parsed);
   // These two checks are not in `checkDefinition`, which workers run too: stored runs and schedules that break them
   // must still run.
   checkDeadSteps(parsed);
   checkConcats(parsed);
   const steps = Object.entries(parsed.steps).map(([name, step]) => [name, normalizeStep(name, step)] as const);
-  const workflow = { ...parsed, steps: Object.fromEntries(steps) };
-  return !hasBranching(workflow) && needsVersion2(workflow) ? { ...workflow, version: 2 } : workflow;
+  return { ...parsed, steps: Object.fromEntries(steps) };
 }
 
 function normalizeStep(name: StepName, step: AnyStep): AnyStep {
@@ -59,37 +56,6 @@ function normalizeStep(name: StepName, step: AnyStep): AnyStep {
     if (error instanceof WorkflowError) throw invalidWorkflow(`Step ${name}: ${error.message}`);
     throw error;
   }
-}
-
-/** Task options that a worker of version 1 would drop when it submits the step. */
-const NEWER_OPTIONS = ['startWithin', 'startWithinMs', 'deadline', 'deadlineMs', 'needs', 'retain'];
-
-/** Workers that know only version 1 reject the key `version`, so they fail such a workflow before any step starts. */
-function needsVersion2({ steps, result }: Workflow): boolean {
-  const isBuiltIn = (path: string) =>
-    /^(steps|schedule)$/.test(pathRoot(path)) && !Object.hasOwn(steps, pathRoot(path));
-  const hasDynamicDefault = (value: unknown) =>
-    [...findReferences(value)].some((one) => listPaths(one.default).length > 0);
-  const usesVersion2 = (step: AnyStep) => {
-    if (isWaitStep(step)) return true;
-    const { task, when, each, output, run, undoes } = step;
-    const { payload, nested = {} } = splitPayload(task);
-    return (
-      output !== undefined ||
-      undoes !== undefined ||
-      task.runAt !== undefined ||
-      task.debounce !== undefined ||
-      isFanOutTask(step) ||
-      NEWER_OPTIONS.some((option) => task[option] !== undefined) ||
-      run === 'unsuccessful' ||
-      'version' in nested ||
-      listDynamicFields(task).length > 0 ||
-      (when !== undefined && (isItemCondition(when) || listPaths(when.equals).length > 0)) ||
-      listStepPaths(step).some(isBuiltIn) ||
-      hasDynamicDefault([payload, when?.value, each])
-    );
-  };
-  return Object.values(steps).some(usesVersion2) || listPaths(result).some(isBuiltIn) || hasDynamicDefault(result);
 }
 
 function checkDefinition(workflow: Workflow): void {

@@ -1,24 +1,19 @@
 /* Describes valid workflows that probably do not do what their author means. */
 
-import { BRANCHING_VERSION } from '@reeve/tasks';
-import { listMisplacedConcats } from './check-concat.ts';
-import { isItemCondition, listOperands } from './condition.ts';
 import { listStoppedSteps } from './dead-steps.ts';
-import { listPaths } from './dependencies.ts';
-import { pathRoot } from './reference.ts';
 import { listRequired } from './step-needs.ts';
 import { StepRules } from './step-rules.ts';
 import { splitPayload } from './task-template.ts';
-import { type AnyStep, hasBranching, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
+import { hasBranching, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 
 export interface Hint {
-  readonly code: 'REEVE_STEP_NEVER_RUNS' | 'REEVE_WORKFLOW_BRANCH' | 'REEVE_WORKFLOW_CONCAT';
+  readonly code: 'REEVE_STEP_NEVER_RUNS' | 'REEVE_WORKFLOW_BRANCH';
   readonly message: string;
 }
 
-/** Takes a valid workflow with the `version` that its author has given it. Includes its nested workflows. */
+/** Takes the result of `checkWorkflow`. Includes its nested workflows. */
 export function listHints(workflow: Workflow): readonly Hint[] {
-  const branches = hasBranching(workflow) ? listUnjoinedFallbacks(workflow) : listRunsBehindSkip(workflow).slice(0, 1);
+  const branches = hasBranching(workflow) ? listUnjoinedFallbacks(workflow) : [];
   const nested = Object.entries(workflow.steps).flatMap(([name, { task = {} }]) => {
     const { nested: inner } = splitPayload(task);
     const hints = inner === undefined ? [] : listHints(inner as Workflow);
@@ -27,24 +22,8 @@ export function listHints(workflow: Workflow): readonly Hint[] {
   return [
     ...listStoppedSteps(workflow).map((message) => ({ code: 'REEVE_STEP_NEVER_RUNS', message }) as const),
     ...branches.map((message) => ({ code: 'REEVE_WORKFLOW_BRANCH', message }) as const),
-    ...listMisplacedConcats(workflow).map((message) => ({ code: 'REEVE_WORKFLOW_CONCAT', message }) as const),
     ...nested,
   ];
-}
-
-function listRunsBehindSkip({ steps, version }: Workflow): readonly string[] {
-  if (version !== undefined) return [];
-  return Object.entries(steps).flatMap(([name, step]) => {
-    const guards = listPaths(listOperands(step.when)).map(pathRoot);
-    const isUnguarded = (other: StepName) => {
-      const { when } = steps[other] as AnyStep;
-      if (when === undefined || isItemCondition(when) || guards.includes(other)) return false;
-      return JSON.stringify(when) !== JSON.stringify(step.when);
-    };
-    const skipped = isCleanupStep(step) ? undefined : [step.after ?? []].flat().find(isUnguarded);
-    if (skipped === undefined) return [];
-    return `Step ${name} also runs when ${skipped} is skipped. To skip it too, add "version: ${BRANCHING_VERSION}" beside "steps". If this is intended, add "version: 1".`;
-  });
 }
 
 function listUnjoinedFallbacks(workflow: Workflow): readonly string[] {

@@ -112,8 +112,8 @@ export interface Workflow {
   /** The result of the workflow. It may contain references. */
   readonly result?: unknown;
   /**
-   * The format version. Set it to 3, in which a skip passes to later steps, and steps can join branches and have fallbacks.
-   * In versions 1 (default) and 2, the steps after a skipped one still run.
+   * The format version. In 3, a skip passes to later steps, and steps can join branches and have fallbacks. In 1 and 2, the
+   * steps after a skipped one still run. Default: 3, but a definition whose meaning depends on the version has to name it.
    */
   readonly version?: number;
 }

@@ -24,7 +24,7 @@ const FAILS = Symbol('fails');
 
 /** Runs a valid workflow whose steps have these results. Returns how each step ends. */
 function play(given: Workflow, results: Readonly<Record<string, unknown>> = {}): Record<string, string> {
-  const state = new WorkflowState({ workflow: checkWorkflow(given) });
+  const state = new WorkflowState(checkRun({ workflow: given }));
   for (let ready = state.takeReady(); ready.length > 0; ready = state.takeReady()) {
     for (const { name, skip, error } of ready) {
       if (skip === 'stopped') state.finish(name, { kind: 'skipped', why: skip });
@@ -75,19 +75,14 @@ describe('a purge behind a skipped backup', () => {
   const steps = { backup: { when: never, task }, purge: { after: 'backup', task } };
 
   test.each([
-    [{ version: 3 }, 'upstream_skipped', 0],
-    [{}, 'succeeded', 1],
-    [{ version: 1 }, 'succeeded', 0],
+    [{ version: 3 }, 'upstream_skipped'],
+    // A stored run may have no version.
+    [{}, 'succeeded'],
+    [{ version: 1 }, 'succeeded'],
     // Release 1.2 stores definitions with this version.
-    [{ version: 2 }, 'succeeded', 0],
-  ])('with %j ends as %s', (version, purge, hints) => {
+    [{ version: 2 }, 'succeeded'],
+  ])('with %j ends as %s', (version, purge) => {
     expect(play({ ...version, steps })).toEqual({ backup: 'condition', purge });
-    expect(listHints({ ...version, steps })).toHaveLength(hints);
-  });
-
-  test('gets no hint if the purge has the condition too', () => {
-    for (const when of [never, { value: from('backup'), exists: true }])
-      expect(listHints({ steps: { ...steps, purge: { ...steps.purge, when } } })).toEqual([]);
   });
 });
 
@@ -201,7 +196,7 @@ test.each<Steps[string]>([
   { task: { ...task, on: { zone: from('a') } } },
 ])('%j requires version 3, on submit and on a worker', (b) => {
   const steps = { a: { task }, b };
-  expect(() => checkWorkflow({ steps })).toThrow('requires "version: 3"');
+  expect(() => checkWorkflow({ version: 1, steps })).toThrow('requires "version: 3"');
   expect(() => checkRun({ workflow: { version: 2, steps } })).toThrow('requires "version: 3"');
   expect(checkWorkflow({ version: 3, steps })).toEqual({ version: 3, steps });
 });

@@ -20,9 +20,9 @@ test.each([
   withPayload({ $ref: 'list', $filter: 'input.x', $fetch: 'list', from: 'list' }),
   { ...withStep({}), result: [{ $from: 'list.stdout' }, { $from: 'input' }] },
   { steps: { steps: { task }, schedule: { task } }, result: [{ $from: 'steps.x' }, { $from: 'schedule.y' }] },
-  nested({ steps: { x: { task }, y: { task: { ...task, payload: { $from: 'x' } } } } }),
-])('checkWorkflow() leaves a version 1 workflow unchanged (%#)', (workflow) => {
-  expect(checkWorkflow(workflow)).toEqual(workflow);
+  nested({ version: 1, steps: { x: { task }, y: { task: { ...task, payload: { $from: 'x' } } } } }),
+])('checkWorkflow() adds only the version (%#)', (workflow) => {
+  expect(checkWorkflow(workflow)).toEqual({ ...workflow, version: 3 });
 });
 
 test.each([
@@ -37,9 +37,8 @@ test.each([
   withPayload({ $from: 'schedule.at' }),
   withPayload({ $from: 'input.y', default: input }),
   nested(withPayload({ $from: 'schedule.at' })),
-])('checkWorkflow() marks a workflow that older workers must reject (%#)', (workflow) => {
+])('checkWorkflow() accepts its own result (%#)', (workflow) => {
   const checked = checkWorkflow(workflow);
-  expect(checked.version).toBe(2);
   expect(checkWorkflow(checked)).toEqual(checked);
 });
 
@@ -85,7 +84,7 @@ test.each([
   ],
   ['reference as its program', withStep({ task: { argv: [input] } })],
   ['reference in "queue"', withStep({ task: { ...task, queue: input } })],
-  ['reference in "on"', withStep({ task: { ...task, on: { zone: input } } })],
+  ['reference in "on"', { version: 1, ...withStep({ task: { ...task, on: { zone: input } } }) }],
   ['reference in "argv"', withStep({ task: { argv: input } })],
   ['Step a: Step a runs after the unknown step', nested(withStep({ after: 'x' }))],
 ])('checkWorkflow() reports: %s (%#)', (message, workflow) => {
@@ -100,12 +99,13 @@ test.each([
   ['in "each"', withStep({ each: [concat] })],
   ['in a default', withStep({ task: { argv: ['ls', { ...input, default: concat }] } })],
   ['The result has', { ...withStep({}), result: concat }],
-])('checkWorkflow() rejects a $concat that joins nothing in version 3, and hints otherwise: %s', (place, workflow) => {
-  expect(() => checkWorkflow({ ...workflow, version: 3 })).toThrow(place);
-  expect(listHints(checkWorkflow(workflow))).toEqual([
-    { code: 'REEVE_WORKFLOW_CONCAT', message: expect.stringContaining(place) },
-  ]);
-});
+])(
+  'checkWorkflow() rejects a $concat that joins nothing in version 3, and keeps it in version 1: %s',
+  (place, workflow) => {
+    expect(() => checkWorkflow({ ...workflow, version: 3 })).toThrow(place);
+    expect(checkWorkflow({ ...workflow, version: 1 })).toEqual({ ...workflow, version: 1 });
+  },
+);
 
 test('checkWorkflow() accepts $concat in a string field, and as data without references', () => {
   const workflow = withStep({ task: { ...task, payload: { $concat: ['$first', '$last'] }, tags: { id: concat } } });
@@ -113,7 +113,7 @@ test('checkWorkflow() accepts $concat in a string field, and as data without ref
 });
 
 test('checkWorkflow() accepts "shell" without "argv" in nested workflows', () => {
-  const work = (own: object) => nested({ steps: { work: { task: own } } });
+  const work = (own: object) => ({ version: 3, ...nested({ version: 3, steps: { work: { task: own } } }) });
   expect(checkWorkflow(work({ shell: 'true' }))).toEqual(work({ argv: [], shell: 'true' }));
 });
 

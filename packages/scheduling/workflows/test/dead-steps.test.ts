@@ -9,7 +9,7 @@ test.each<Workflow['steps']>([
   { publish: { task: { ...task, payload: { $from: 'primary', default: { $from: 'cache' } } } } },
   { a: { after: 'primary', task }, b: { after: 'cache', task }, publish: { after: ['a', 'b'], task } },
 ])('checkWorkflow() rejects a step that needs a success and its fallback, and a worker still runs it (%#)', (steps) => {
-  expect(() => checkWorkflow(withSteps(steps))).toThrow('Step publish can never run');
+  expect(() => checkWorkflow({ version: 1, ...withSteps(steps) })).toThrow('Step publish can never run');
   expect(() => checkRun({ workflow: withSteps(steps) })).not.toThrow();
 });
 

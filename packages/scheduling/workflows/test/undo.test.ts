@@ -43,12 +43,6 @@ describe('checkWorkflow() with undo steps', () => {
     expect(() => checkWorkflow({ steps: { a: { task }, u: undo }, result: { $from: 'u' } })).toThrow('undo step u');
   });
 
-  test('sets no version that changes the rules, also on the outer workflow', () => {
-    const inner = { handler: 'workflow:inner', payload: { workflow: { steps: { a: { task }, u: undo } } } };
-    expect(checkWorkflow({ steps: { inner: { task: inner } } }).version).toBe(2);
-    expect(checkWorkflow({ steps: { a: { sleep: 1 } } }).version).toBe(2);
-  });
-
   test("lets the undo of an item read that item's output", () => {
     const a = { each: [1], task: { argv: ['true'] } };
     const workflow = checkWorkflow({ steps: { a, u: { undoes: 'a', task: { argv: ['rm', { $from: 'a.stderr' }] } } } });

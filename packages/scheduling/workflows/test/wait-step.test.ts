@@ -6,13 +6,12 @@ const task = { handler: 'work' };
 describe('checkWorkflow()', () => {
   test('keeps sleep and signal steps as they are, and sets the version', () => {
     const steps = { approve: { signal: ['approve', 'reject'], timeout: '3d' }, wait: { after: 'approve', sleep: 0 } };
-    expect(checkWorkflow({ steps })).toEqual({ steps, version: 2 });
+    expect(checkWorkflow({ steps })).toEqual({ steps, version: 3 });
   });
 
   test.each<[object, string]>([
     [{ sleep: '3 moons' }, 'steps.a.sleep: must be a duration'],
     [{ sleep: '400d' }, 'at most one year'],
-    [{ sleep: { $from: 'input' } }, 'requires "version: 3"'],
     [{ signal: [] }, 'must be a signal name'],
     [{ signal: 'go on' }, 'must be a signal name'],
     [{ signal: 'go', sleep: '1s' }, 'both "sleep" and "signal"'],

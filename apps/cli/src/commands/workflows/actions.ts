@@ -7,7 +7,7 @@ import { readPayload } from '../../input/json-input.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import type { Retain } from '../../input/retain.ts';
-import { readWorkflow } from '../../input/workflow-file.ts';
+import { readUncheckedWorkflow, readWorkflow } from '../../input/workflow-file.ts';
 import { warnOfCleanUps } from '../../output/clean-ups.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
@@ -73,7 +73,8 @@ export async function retryWorkflow(
 ): Promise<ExitCode> {
   const { output, signal } = context;
   // The name of the file does not matter, because the workflow keeps its own.
-  const { workflow } = file === undefined ? {} : await readWorkflow(file, { name: 'workflow', warn: output.warn });
+  const { workflow } =
+    file === undefined ? {} : await readUncheckedWorkflow(file, { name: 'workflow', warn: output.warn });
   const options = { signal, from, workflow, by: localIdentity(), ...defined({ fresh }) };
   const result = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
   await output.show({ taskId: id, done: 'waiting again', ...warnOfCleanUps(output, result) }, () => `Retrying ${id}`);

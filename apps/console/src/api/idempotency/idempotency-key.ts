@@ -1,7 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { buildSpec, isSameTask, LargeValues } from '@reeve/sdk/requests';
+import { buildSpec, isSameTask, LargeValues, withWorkflowVersion } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
 import { IDEMPOTENCY_KEY_PREFIX, isTaskId, newTaskId } from '@reeve/tasks';
 import { ApiError } from '../api-error.ts';
@@ -77,7 +77,13 @@ export async function requireSame({ state, signal }: Context, request: TaskReque
     },
   );
   if (stored?.kind !== 'found') return;
-  if (await isSameTask([stored.value, buildSpec(request, 0)], LargeValues.of({ connection, layout }), { signal }))
+  if (
+    await isSameTask(
+      [stored.value, buildSpec(withWorkflowVersion(request), 0)],
+      LargeValues.of({ connection, layout }),
+      { signal },
+    )
+  )
     return;
   const advice = 'Use a new Idempotency-Key for each distinct request.';
   const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;

@@ -1,7 +1,7 @@
 import type { TaskRequest } from '@reeve/sdk';
 import { buildWorkflowReport, getSession } from '@reeve/sdk/following';
 import { omitOptions } from '@reeve/sdk/options';
-import { checkedWorkflow } from '@reeve/sdk/requests';
+import { checkedCorrection, checkedWorkflow } from '@reeve/sdk/requests';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
@@ -179,7 +179,7 @@ async function authorizeCorrection(
   const task = await readRequestedTask(context);
   const { work, queue } = task.spec;
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
-  const workflow = await checkedWorkflow(name, given);
+  const workflow = await checkedCorrection(name, given, work);
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
   // A corrected definition could pass the sensitive input and results to any handler, so it needs the "reveal" right
   // too.

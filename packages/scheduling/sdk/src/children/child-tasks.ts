@@ -34,6 +34,7 @@ import { Submitter } from '../submit/submitter.ts';
 import { taskIdOf } from '../submit/task-id.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
+import { withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { AttemptRecord } from './attempt-record.ts';
 import { selectHosts } from './broadcast-hosts.ts';
 import { childId, listEarlierChildIds, type Parent } from './child-id.ts';
@@ -142,7 +143,9 @@ export class ChildTasks {
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
   answer(parent: RequestingParent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
-      if (request.do === 'submit' || request.do === 'submit_step') return this.#enqueue(parent, request, signal);
+      if (request.do === 'submit')
+        return this.#enqueue(parent, { ...request, task: withWorkflowVersion(request.task) }, signal);
+      if (request.do === 'submit_step') return this.#enqueue(parent, request, signal);
       if (request.do === 'finished' && request.how !== 'joined') return this.#wait(parent, request, signal);
       return this.#do(parent, request, signal).then(toDone, toFailed);
     } catch (error) {

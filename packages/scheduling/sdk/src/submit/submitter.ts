@@ -28,6 +28,7 @@ import {
   PayloadUploader,
   toHashedWork,
 } from '../values/payload-uploader.ts';
+import { withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
@@ -175,7 +176,7 @@ export class Submitter {
     const { schedule, attached, cleanUp, shard, abandoned, isUnwanted } = plan;
     // A parent with a family record stores its joins there, and its retry decides whether to repeat them.
     const linked = page && { page, needsReceipt: false };
-    const own: OwnTask = Object.assign(newTask(request), linked, ignoresQuota && { ignoresQuota });
+    const own: OwnTask = Object.assign(buildTask(request), linked, ignoresQuota && { ignoresQuota });
     if (abandoned !== undefined) Object.assign(own, { abandoned });
     const spec: WritableSpec = own.spec;
     if (schedule !== undefined) spec.schedule = schedule;
@@ -414,7 +415,7 @@ function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
 
 function newTask(request: TaskRequest): OwnTask {
   // First, because it rejects a request that is no object.
-  const task = buildTask(request);
+  const task = buildTask(withWorkflowVersion(request));
   return withTrace(findCallerTrace(request), task);
 }
 

@@ -1,5 +1,7 @@
-import { classifyWork, parseFanOutKind, workflowHandler } from '@reeve/tasks';
+import { isRecord } from '@reeve/base';
+import { classifyWork, parseFanOutKind, type Work, workflowHandler } from '@reeve/tasks';
 import type { Step, Workflow } from '@reeve/workflows';
+import { inheritVersions } from '@reeve/workflows/version';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { warnOnce } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -36,11 +38,17 @@ export async function checkedWorkflow(
     if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
     const given = await resolveStepHandlers(workflow, library);
     const checked = resolveSteps(library.checkWorkflow(given), library);
-    for (const { message, code } of library.listHints(given as Workflow)) warn(`Workflow ${name}: ${message}`, code);
+    for (const { message, code } of library.listHints(checked)) warn(`Workflow ${name}: ${message}`, code);
     return checked;
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
   }
+}
+
+/** Validates a corrected definition of a run, which keeps its version unless the correction names one. */
+export function checkedCorrection(name: string, corrected: unknown, work: Work): Promise<Workflow> {
+  const stored = work.kind === 'handler' && isRecord(work.payload) ? work.payload.workflow : undefined;
+  return checkedWorkflow(name, inheritVersions(corrected, stored));
 }
 
 /** If a task is a workflow, replaces its definition with the validated form. @throws ReeveError `invalid_task` */
@@ -61,7 +69,7 @@ export async function listStepRequests(name: string, workflow: unknown): Promise
   );
 }
 
-/** Validates the task of each step. Aliases such as `timeout` are replaced, because older workers would ignore them. */
+/** Validates the task of each step. Aliases such as `timeout` are replaced, so that corrections compare equal. */
 function resolveSteps(workflow: Workflow, library: Library): Workflow {
   const steps = Object.entries(workflow.steps).map(([name, step]) => {
     if (step.task === undefined) return [name, step] as const;

@@ -18,7 +18,7 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import { requireStep } from './require-step.ts';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from './workflow-report.ts';
-import { checkedWorkflow } from './workflow-request.ts';
+import { checkedCorrection, checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
 export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;
@@ -80,7 +80,8 @@ export class Workflows {
     { signal, ...own }: SubmitWorkflowOptions = {},
   ): Promise<DurableTaskHandle> {
     const [input, options] = [copyArgument(given), { ...copyArgument(own), signal: takeSignal(signal) }];
-    const { schema, workflow } = await checkDefinition(name, definition);
+    const { schema, rest } = splitDefinition(copyArgument(definition));
+    const workflow = await checkedWorkflow(name, rest);
     const parsed = schema ? await parseAsJson(schema, input, `input for workflow ${name}`) : input;
     const payload = { workflow, ...(parsed !== undefined && { input: parsed }) };
     return this.#options.submit(workflowHandler(name), payload, options);
@@ -118,7 +119,7 @@ export class Workflows {
         { code: 'invalid_argument', taskId: task.taskId },
         `Task ${task.taskId} is a sharded task or a broadcast, which has no definition to correct.`,
       );
-    const workflow = corrected === undefined ? undefined : (await checkDefinition(name, corrected)).workflow;
+    const workflow = corrected && (await checkedCorrection(name, splitDefinition(corrected).rest, task.spec.work));
     if (from !== undefined) requireStep(workflow ?? stored, from);
     const { applyCorrection, readStoredRun } = await import('@reeve/workflows');
     // Another client may have corrected the definition since it was read.
@@ -148,10 +149,9 @@ export class Workflows {
   }
 }
 
-/** Separates the schema of the input from the definition, and validates that. */
-async function checkDefinition(name: string, given: AnyDefinition) {
-  const definition = copyArgument(given);
+/** Separates the schema of the input from the definition. */
+function splitDefinition(definition: AnyDefinition) {
   const { input, ...rest }: AnyDefinition = { ...definition };
   const schema = input?.['~standard'] === undefined ? undefined : input;
-  return { schema, workflow: await checkedWorkflow(name, schema ? rest : definition) };
+  return { schema, rest: schema ? rest : definition };
 }

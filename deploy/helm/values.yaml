@@ -14,6 +14,9 @@ root: /reeve
 tls:
   # A Secret with the keys ca.crt and tls-combined.pem (private key and certificate). Only coordinators mount the latter.
   secretName: ""
+  # A Secret with the keys tls.crt and tls.key, from the same CA, with which workers and consoles serve whole task logs.
+  # Tasks can read it, so give it a name that no other server has, such as logs.reeve.invalid.
+  logsSecretName: ""
 
 roles:
   # A Secret with the keys operator, master, worker and submitter, each "digest:USER:PASSWORD". A Job applies the roles.
@@ -126,6 +129,8 @@ history:
   storage: { size: 16Gi, className: "" }
   # A Secret with the keys tls.crt and tls.key, issued by the CA in `tls.secretName` for the history Service.
   tlsSecretName: ""
+  # Serves plain HTTP although `tls.secretName` is set.
+  plain: false
   # Additional flags of "reeve history", such as [--retain, 90d].
   args: []
   resources:

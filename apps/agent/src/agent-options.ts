@@ -5,8 +5,9 @@ import { memoryLimitBytes } from '@reeve/base/platform';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { type DeviceIds, parseOffer, type ResourceAmounts, type ResourceOffer } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
+import type { ListenSecurity } from './listen-security.ts';
 
-export interface AgentOptions {
+export interface AgentOptions extends Pick<ListenSecurity, 'listenCertificate'> {
   /** `host:port,host:port/chroot` of the coordinators. */
   readonly connect: string;
   /** The root znode. Defaults to `/reeve`. */
@@ -40,7 +41,7 @@ export interface AgentOptions {
   readonly logger?: Logger;
 }
 
-type Optional = 'tls' | 'listenHost' | 'stopWorkersMs';
+type Optional = 'tls' | 'listenCertificate' | 'listenHost' | 'stopWorkersMs';
 
 /** Validated options with defaults applied. */
 export type AgentSettings = Required<Omit<AgentOptions, Optional | keyof ResourceOffer>> &

@@ -2,6 +2,7 @@ import { createReadStream, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from '@reeve/base';
+import type { ListenSecurity } from './listen-security.ts';
 import { lastLines } from './log-file.ts';
 import type { ReleaseStore } from './release-store.ts';
 import { type AuthorizedRequest, sendText, TokenServer, type TokenServerOptions } from './token-server.ts';
@@ -9,7 +10,7 @@ import { type AuthorizedRequest, sendText, TokenServer, type TokenServerOptions 
 const LINES_MAX = 10_000;
 const HEALTH = '/healthz';
 
-export interface AgentServerOptions {
+export interface AgentServerOptions extends ListenSecurity {
   readonly host: string;
   readonly port: number;
   /** The fleet token that requests must present. */
@@ -22,7 +23,7 @@ export interface AgentServerOptions {
   readonly logger: Logger;
 }
 
-/** Serves a host's releases and logs over HTTP to other agents and to the CLI. */
+/** Serves a host's releases and logs to other agents and to the CLI. */
 export class AgentServer {
   readonly #options: AgentServerOptions;
   readonly #server: TokenServer;
@@ -32,7 +33,7 @@ export class AgentServer {
     this.#server = new TokenServer({ ...options, open: [HEALTH], answer: (incoming) => this.#answer(incoming) });
   }
 
-  /** `http://host:port`. Valid after `start`. */
+  /** Valid after `start`. */
   get address(): string {
     return this.#server.address;
   }

@@ -160,6 +160,8 @@ class Agent implements RunningAgent, SessionSubscriber {
     this.#server = new AgentServer({
       host,
       port: listenPort,
+      tls: this.#settings.tls,
+      listenCertificate: this.#settings.listenCertificate,
       token: (options) => this.#store?.token(options),
       problem: () => this.findProblem(),
       releases: this.#releases,
@@ -326,7 +328,7 @@ class Agent implements RunningAgent, SessionSubscriber {
   async #releaseDirectory({ release, url }: FleetSpec): Promise<string> {
     if (release === undefined) return this.#settings.directory;
     const [peers, token = ''] = await Promise.all([this.#peers(), this.#store?.token()]);
-    return this.#releases.releaseDirectory(release, { peers, token, url });
+    return this.#releases.releaseDirectory(release, { peers, token, url, tls: this.#settings.tls });
   }
 
   async #peers(): Promise<readonly string[]> {

@@ -1,8 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { bracketIpv6, type Logger, messageOf } from '@reeve/base';
-import { isSameSecret } from '@reeve/base/http';
+import { followCertificate, isSameSecret } from '@reeve/base/http';
+import { chooseCertificate, type ListenSecurity } from './listen-security.ts';
+
+export type { ListenSecurity };
 
 const TOKEN_BYTES = 32;
 const TOKEN_MS_MAX = 2_500;
@@ -20,7 +24,7 @@ export interface AuthorizedRequest {
   readonly query: URLSearchParams;
 }
 
-export interface TokenServerOptions {
+export interface TokenServerOptions extends ListenSecurity {
   readonly host: string;
   readonly port: number;
   /** The fleet token that requests must present. It is read for each request, because a revocation replaces it. */
@@ -31,23 +35,40 @@ export interface TokenServerOptions {
   readonly logger: Logger;
 }
 
-/** An HTTP server that requires the fleet token, which proves that the client can read the cluster's znodes. */
+/** An HTTP or HTTPS server that requires the fleet token, which proves that the client can read the cluster's znodes. */
 export class TokenServer {
   readonly #options: TokenServerOptions;
   readonly #server: Server;
+  /** The part of the address before the host. */
+  readonly #prefix: string;
 
+  /** @throws AgentError `agent_options_invalid` if it needs a certificate, and has no usable one */
   constructor(options: TokenServerOptions) {
     this.#options = options;
-    this.#server = createServer((request, response) => {
+    const { host, logger } = options;
+    const { certificate, name } = chooseCertificate(host, options) ?? {};
+    const listener = (request: IncomingMessage, response: ServerResponse) => {
       this.#answer(request, response).catch((error: unknown) => this.#failed(response, error));
-    });
+    };
+    this.#prefix = certificate ? `https://${name === undefined ? '' : `${encodeURIComponent(name)}@`}` : 'http://';
+    this.#server = certificate
+      ? followCertificate(createTlsServer({ minVersion: 'TLSv1.2' }, listener), {
+          certificate,
+          onReloaded: () => logger.debug({}, 'Reloaded the certificate for logs and releases'),
+          onUnusable: (error) =>
+            logger.warn(
+              { event: 'listen_certificate_unusable', reason: messageOf(error) },
+              'Cannot use the changed certificate for logs and releases; serving the previous one',
+            ),
+        })
+      : createServer(listener);
   }
 
-  /** `http://host:port`. Valid after `start`. */
+  /** The address for `fetchFromHost`. Valid after `start`. */
   get address(): string {
     const { host } = this.#options;
     const { port } = this.#server.address() as AddressInfo;
-    return `http://${bracketIpv6(host)}:${port}`;
+    return `${this.#prefix}${bracketIpv6(host)}:${port}`;
   }
 
   start(): Promise<void> {

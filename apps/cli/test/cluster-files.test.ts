@@ -76,7 +76,7 @@ describe('updateCluster()', () => {
 
 describe('rotation', () => {
   test('accepts the old and the new passwords until it is finished', () => {
-    const readPassword = (from: ClusterFiles) => from.get('b/agent.env')?.trim().split(':')[2] ?? '';
+    const readPassword = (from: ClusterFiles) => /sasl:worker:(.*)/.exec(from.get('b/agent.env') ?? '')?.[1] ?? '';
     const rotating = rotatePasswords(files);
     const [old, next] = [readPassword(files), readPassword(rotating)];
     expect(rotating.get('c/jaas.conf')).toContain(`user_worker="${next}" previous_worker="${old}"`);

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
@@ -50,7 +51,7 @@ describe('addServeFiles()', () => {
       history: login('master'),
       console: login('operator'),
       backup: { ...login('operator'), to: 's3://b/p' },
-      agent: { ...login('worker'), user: 'reeve-agent' },
+      agent: { ...login('worker'), user: 'reeve-agent', listenCert: expect.stringMatching(/\/a\/agent\.pem$/) },
     });
     expect(listKinds(files, HOSTS)).toEqual(['sqlite', undefined, undefined]);
     expect([...separate].filter(([path, text]) => files.get(path) !== text)).toEqual([]);
@@ -96,7 +97,7 @@ describe('addServeFiles()', () => {
 
   test('writes files that rotations cover', async () => {
     const files = await rotateAuthority(rotatePasswords(generate(placeHistory(HOSTS, {}))));
-    expect(files.get('a/worker.auth')).toBe(files.get('a/agent.env')?.replace('REEVE_AUTH=', ''));
+    expect(files.get('a/worker.auth')).toBe(/^REEVE_AUTH=(.*\n)/m.exec(files.get('a/agent.env') ?? '')?.[1]);
     expect(files.get('a/agent.env')).not.toBe(separate.get('a/agent.env'));
     expect(files.get('prometheus_config/ca.pem')).toBe(files.get('ca.pem'));
   });
@@ -140,6 +141,21 @@ describe('updateCluster() with reeve serve', () => {
     expect(listKinds(after, ['x'])).toEqual(['sqlite']);
     expect(after.get('x/zoo.cfg')).toMatch(/^dataDir=.*\nserver\.4=x:2888:3888\nssl.*Address=x\n/s);
   });
+});
+
+test('updateCluster() gives the agents of an earlier directory a certificate that no server or client can use', async () => {
+  const current = generate(placeHistory(HOSTS, {}));
+  const stripped = editFiles(current, /reeve\.yaml$|agent\.env$/, (text) => text.replace(/^.*agent\.pem\n/m, ''));
+  const after = await updateCluster(new Map([...stripped].filter(([path]) => !path.endsWith('/agent.pem'))), HOSTS);
+  expect((await readConfig(after, 'b')).agent).toMatchObject({ listenCert: expect.stringMatching(/agent\.pem$/) });
+  expect(after.get('b/agent.env')).toBe(current.get('b/agent.env'));
+  const certificate = new X509Certificate(after.get('b/agent.pem') ?? '');
+  expect(certificate.verify(new X509Certificate(after.get('ca.pem') ?? '').publicKey)).toBe(true);
+  expect([certificate.subjectAltName, certificate.keyUsage]).toEqual([
+    'DNS:agent.reeve.invalid',
+    ['1.3.6.1.5.5.7.3.1'],
+  ]);
+  expect(await updateCluster(after, HOSTS)).toEqual(after);
 });
 
 describe('translateUnits()', () => {

@@ -9,6 +9,7 @@ The pod template of every component. It takes a dict:
   scheme           HTTPS if that port serves TLS
   graceSeconds     the time between SIGTERM and SIGKILL
   behindService    whether clients connect through a load-balanced Service
+  servesLogs       whether it serves task logs
   env, volumes, volumeMounts, annotations   additions
 */}}
 {{- define "reeve.pod" -}}
@@ -29,6 +30,12 @@ The pod template of every component. It takes a dict:
     {{- $volumes = append $volumes (dict "name" "tls" "secret" (dict "secretName" . "items" (list (dict "key" "ca.crt" "path" "ca.crt")))) -}}
     {{- $mounts = append $mounts (dict "name" "tls" "mountPath" "/etc/reeve/tls" "readOnly" true) -}}
   {{- end -}}
+{{- end -}}
+{{- if and .servesLogs $global.tls.logsSecretName -}}
+  {{- if not $global.tls.secretName }}{{ fail "tls.logsSecretName requires tls.secretName, whose CA verifies it" }}{{ end -}}
+  {{- $env = concat $env (list (dict "name" "REEVE_LISTEN_CERT" "value" "/etc/reeve/logs/tls.crt") (dict "name" "REEVE_LISTEN_KEY" "value" "/etc/reeve/logs/tls.key")) -}}
+  {{- $volumes = append $volumes (dict "name" "logs-tls" "secret" (dict "secretName" $global.tls.logsSecretName "defaultMode" 0440)) -}}
+  {{- $mounts = append $mounts (dict "name" "logs-tls" "mountPath" "/etc/reeve/logs" "readOnly" true) -}}
 {{- end -}}
 metadata:
   labels:

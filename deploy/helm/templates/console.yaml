@@ -1,6 +1,6 @@
 {{- if .Values.console.enabled }}
 {{- $values := .Values.console }}
-{{- $pod := dict "root" . "component" "console" "values" $values "role" "operator" "replicas" $values.replicas "behindService" true }}
+{{- $pod := dict "root" . "component" "console" "values" $values "role" "operator" "replicas" $values.replicas "behindService" true "servesLogs" true }}
 {{- $url := $values.publicUrl | default (printf "http://%s:7338" (include "reeve.serviceHost" $pod)) }}
 {{- $args := list "console" "--host" "*" "--public-url" $url }}
 {{- with $values.keySecretName }}

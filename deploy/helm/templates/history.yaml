@@ -14,6 +14,9 @@
 {{- $_ = set $pod "scheme" "HTTPS" }}
 {{- $port = "https" }}
 {{- else }}
+{{- if and $.Values.tls.secretName (not $values.plain) }}
+{{- fail "With tls.secretName, history needs a certificate too, or tasks and their logs would be sent unencrypted. Set history.tlsSecretName, or history.plain: true on a trusted network." }}
+{{- end }}
 {{- $args = concat $args (list "--advertise" "$(POD_IP)" "--plain") }}
 {{- end }}
 {{- with $values.databaseSecretName }}

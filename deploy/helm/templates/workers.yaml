@@ -8,7 +8,7 @@
 {{- $args = concat $args (list "--drain" (printf "%ds" (int $values.drainSeconds)) "--metrics-port" 7000 "--metrics-host" "*" "--queues") $values.queues }}
 {{- with $values.handlers }}{{ $args = concat $args (list "--handlers") . }}{{ end }}
 {{- if $values.commands }}{{ $args = append $args "--commands" }}{{ end }}
-{{- $pod := dict "root" $ "component" (printf "worker-%s" $name) "values" $values "role" "worker" "command" $values.command }}
+{{- $pod := dict "root" $ "component" (printf "worker-%s" $name) "values" $values "role" "worker" "servesLogs" true "command" $values.command }}
 {{- $_ := set $pod "args" (concat $args $values.args) }}
 {{- $_ = set $pod "ports" (dict "metrics" 7000) }}
 {{- $_ = set $pod "health" "metrics" }}

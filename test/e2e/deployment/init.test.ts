@@ -20,6 +20,7 @@ test('reeve init writes one directory per machine, with secrets readable only by
   expect(readFileSync(join(directory, '::1/zoo.cfg'), 'utf8')).toContain('server.3=[::1]:2888:3888');
   const open = [
     '10.0.0.2/tls.pem',
+    '10.0.0.2/agent.pem',
     '10.0.0.2/jaas.conf',
     'ca-key.pem',
     'operator.env',

@@ -40,7 +40,7 @@ for host in $a $b $c; do
     cp reeve-*.service /etc/systemd/system
     mkdir -p /etc/reeve /var/lib/reeve'
   scp -r cluster/$host/. root@$host:/etc/reeve
-  ssh root@$host 'cd /etc/reeve && chown reeve tls.pem jaas.conf && cp myid /var/lib/reeve &&
+  ssh root@$host 'cd /etc/reeve && chown reeve tls.pem jaas.conf && chown reeve-agent agent.pem && cp myid /var/lib/reeve &&
     systemctl enable --now reeve-coordinator reeve-master reeve-agent'
 done
 set -a; . cluster/operator.env; set +a

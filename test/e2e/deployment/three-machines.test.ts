@@ -87,7 +87,7 @@ test('the page about three machines has at most 800 words', () => {
       npx reeve fleet apply shell.yaml`);
     const printed = await network.run(`npx reeve submit --queue shell --wait -- sh -c '${script}' 2>/dev/null`);
     expect(printed).toBe(
-      'reeve-agent\nCapEff:\t0000000000000000\n0\n/etc/reeve/ca.pem\n/etc/reeve/myid\n/etc/reeve/zoo.cfg\n',
+      'reeve-agent\nCapEff:\t0000000000000000\n0\n/etc/reeve/agent.pem\n/etc/reeve/ca.pem\n/etc/reeve/myid\n/etc/reeve/zoo.cfg\n',
     );
     await network.run('npx reeve fleet delete shell; npx reeve fleet delete greet');
   });

@@ -15,6 +15,7 @@ if (!canRunPods) process.stderr.write('SKIPPED: local pods need root and Linux, 
 
 const SECURED = {
   tls: { secretName: 'tls' },
+  history: { plain: true },
   roles: { secretName: 'roles' },
   master: { replicas: 1, args: ['--retain', '2s'] },
   console: { replicas: 1 },
@@ -50,6 +51,8 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     [{ prometheus: { podMonitor: { enable: true } } }, /'enable'/],
     [{ master: { image: { tags: '1' } } }, /tags/],
     [{ coordinator: { replicas: 2 } }, /coordinator\/replicas/],
+    [{ tls: { secretName: 'tls' } }, /history.tlsSecretName, or history.plain/],
+    [{ tls: { logsSecretName: 'logs' } }, /requires tls.secretName/],
     [{ history: { tlsSecretName: 'history' } }, /requires tls.secretName/],
     [{ history: { blobs: { caSecretName: 'ca' } } }, /require history.blobs.url/],
     [
@@ -122,7 +125,11 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
 
   test.each([
     [{}, ['login.config', 'ensembleSecretFile'], ['operator', 'master', 'worker', 'submitter', 'ensemble']],
-    [{ tls: { secretName: 'tls' } }, ['login.config', 'sslQuorum'], ['operator', 'master', 'worker', 'submitter']],
+    [
+      { tls: { secretName: 'tls' }, history: { plain: true } },
+      ['login.config', 'sslQuorum'],
+      ['operator', 'master', 'worker', 'submitter'],
+    ],
     [{ roles: {}, allowAnonymous: true }, ['allowAnonymous'], []],
   ])('closes the ports of coordinators with %j by %j', (values, settings, keys) => {
     const manifests = render(values);
@@ -169,6 +176,23 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     expect(listVariables(withRole)).toEqual(['AWS_CA_BUNDLE']);
     const withKeys = render({ history: { blobs: { url: 's3://shop', secretName: 'keys' } } });
     expect(listVariables(withKeys)).toEqual(['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']);
+  });
+
+  test('gives the certificate for task logs to workers and consoles only', () => {
+    const manifests = render({ ...SECURED, tls: { secretName: 'tls', logsSecretName: 'logs' } });
+    const hasCertificate = (name: string) => {
+      const { spec } = find(manifests, 'Deployment', `reeve-${name}`)?.spec?.template ?? {};
+      const isMounted = spec?.volumes.some(({ secret }) => secret?.secretName === 'logs');
+      return [isMounted, spec?.containers[0].env.some(({ name }) => name === 'REEVE_LISTEN_CERT')];
+    };
+    expect(['worker-mail', 'console', 'master'].flatMap(hasCertificate)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      false,
+      false,
+    ]);
   });
 
   test('gives workers a grace period that covers their drain time', () => {

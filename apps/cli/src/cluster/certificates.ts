@@ -13,6 +13,7 @@ const YEARS = 10;
 const KEY_BITS = 2_048;
 /** Certificates are backdated, so that hosts whose clocks are behind accept them. */
 const CLOCK_SKEW_MS = 86_400_000;
+const AGENT_NAME = 'agent.reeve.invalid';
 const DNS = 2;
 const IP = 7;
 
@@ -31,6 +32,16 @@ export function issueCertificate(host: string, authority: Certificate): Promise<
     { name: 'subjectAltName', altNames: [altName] },
   ];
   return createCertificate({ name: host, extensions, authority });
+}
+
+/** Issues the certificate of agents and workers. Tasks can read its key, so it names no machine, and is not for clients. */
+export function issueAgentCertificate(authority: Certificate): Promise<Certificate> {
+  const extensions = [
+    { name: 'basicConstraints', cA: false },
+    { name: 'extKeyUsage', serverAuth: true },
+    { name: 'subjectAltName', altNames: [{ type: DNS, value: AGENT_NAME }] },
+  ];
+  return createCertificate({ name: AGENT_NAME, extensions, authority });
 }
 
 interface CertificateRequest {

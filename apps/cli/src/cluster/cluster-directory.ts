@@ -9,7 +9,7 @@ export const PUBLIC_FILE =
   /(^|\/)(ca\.pem|zoo\.cfg|myid|roles\.json|reeve\.service|prometheus\.yml|reeve\.(rules|targets)\.\w+)$/;
 /** The files that `reeve init` generates. Others, such as the operator's notes, are left alone. */
 const GENERATED =
-  /^(myid|zoo\.cfg|jaas\.conf|roles\.json|(super|master|worker|operator)\.auth|(ca|ca-key|tls)\.pem|[\w-]+\.env|reeve\.(yaml|service|rules\.yaml|targets\.json)|prometheus\.yml|metrics\.token|database\.url|applied\.sha256)$/;
+  /^(myid|zoo\.cfg|jaas\.conf|roles\.json|(super|master|worker|operator)\.auth|(ca|ca-key|tls|agent)\.pem|[\w-]+\.env|reeve\.(yaml|service|rules\.yaml|targets\.json)|prometheus\.yml|metrics\.token|database\.url|applied\.sha256)$/;
 const HOST_FILES = ['myid', 'zoo.cfg', 'jaas.conf', 'ca.pem', 'tls.pem'];
 
 /** Reads a directory that `reeve init` wrote. @throws CliError `usage` */

@@ -3,12 +3,16 @@ import { ROLES } from '@reeve/access';
 import { bracketIpv6 } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
 import { parseEnvFile } from '../input/env-file.ts';
-import { type Certificate, createAuthority, issueCertificate } from './certificates.ts';
+import { type Certificate, createAuthority, issueAgentCertificate, issueCertificate } from './certificates.ts';
 
 /** The TLS client port of the coordinators. */
 const CLIENT_PORT = 2281;
 const PASSWORD_BYTES = 16;
 const HISTORY_TLS = '--cert-file /etc/reeve/tls.pem --key-file /etc/reeve/tls.pem';
+
+/** The key and certificate with which a host's agent and workers serve releases and logs. */
+export const AGENT_CERTIFICATE = 'agent.pem';
+export const AGENT_CERTIFICATE_LINE = `REEVE_LISTEN_CERT=/etc/reeve/${AGENT_CERTIFICATE}\n`;
 
 /** The SASL users: one for each role, and the super user, who can change the members of the ensemble. */
 export const USERS = [...ROLES, 'super'] as const;
@@ -54,12 +58,13 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
     const own: Readonly<Record<string, string>> = {
       'ca.pem': authority.certificate,
       'tls.pem': await createKeyStore(host, authority),
+      [AGENT_CERTIFICATE]: await createAgentKeyStore(authority),
       'jaas.conf': `Server { org.apache.zookeeper.server.auth.DigestLoginModule required${users}; };\n`,
       'zoo.cfg': zooCfg(hosts, host),
       myid: `${at + 1}\n`,
       'reeve.env': settingLines({ REEVE_CONNECT: connect, REEVE_TLS_CA: '/etc/reeve/ca.pem' }),
       'master.env': login('master'),
-      'agent.env': login('worker'),
+      'agent.env': login('worker') + AGENT_CERTIFICATE_LINE,
       'history.env': `${login('master')}${settingLines({ REEVE_HISTORY_OPTIONS: `--host ${host} ${HISTORY_TLS}` })}`,
     };
     for (const [name, text] of Object.entries(own)) files.set(`${host}/${name}`, text);
@@ -91,6 +96,11 @@ export function createPassword(): string {
 /** Returns a new key and its certificate, in one PEM file. */
 export async function createKeyStore(host: string, authority: Certificate): Promise<string> {
   const { certificate, key } = await issueCertificate(host, authority);
+  return `${key}${certificate}`;
+}
+
+export async function createAgentKeyStore(authority: Certificate): Promise<string> {
+  const { certificate, key } = await issueAgentCertificate(authority);
   return `${key}${certificate}`;
 }
 

@@ -1,7 +1,16 @@
 import { createHash, createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { refusal, usageError } from '../cli-error.ts';
 import { type Certificate, createAuthority } from './certificates.ts';
-import { type ClusterFiles, createKeyStore, createPassword, editFiles, listHosts, USERS } from './cluster-files.ts';
+import {
+  AGENT_CERTIFICATE,
+  type ClusterFiles,
+  createAgentKeyStore,
+  createKeyStore,
+  createPassword,
+  editFiles,
+  listHosts,
+  USERS,
+} from './cluster-files.ts';
 import { METRICS_TOKEN_FILE } from './serve-files.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g;
@@ -9,16 +18,19 @@ const TRUST_STORES = /(^|\/)ca\.pem$/;
 const PASSWORD_FILES = /\/jaas\.conf$/;
 const PREVIOUS_PASSWORD = /(?<!\s)\s+previous_[^\s=]+="[^"]*"/g;
 const HOST_TOKENS = /\/metrics\.token$/;
-const HOST_SECRETS = /\/(jaas\.conf|ca\.pem|tls\.pem)$/;
+const HOST_SECRETS = /\/(jaas\.conf|ca\.pem|(tls|agent)\.pem)$/;
 /** Identifies the secrets that all hosts run with. Only a directory that `reeve cluster` operates has it. */
 export const APPLIED_FILE = 'applied.sha256';
 const FINISH_FIRST = 'Complete it with "reeve rotate finish" first.';
 
-/** Issues a new key and certificate to every host. */
+/** Issues new keys and certificates to every host. */
 export async function rotateCertificates(before: ClusterFiles): Promise<ClusterFiles> {
   const authority = readAuthority(before);
   const files = new Map(before);
-  for (const host of listHosts(before)) files.set(`${host}/tls.pem`, await createKeyStore(host, authority));
+  for (const host of listHosts(before)) {
+    files.set(`${host}/tls.pem`, await createKeyStore(host, authority));
+    files.set(`${host}/${AGENT_CERTIFICATE}`, await createAgentKeyStore(authority));
+  }
   return files;
 }
 

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '@reeve/base';
 import { refusal } from '../cli-error.ts';
 import { parseEnvFile } from '../input/env-file.ts';
-import type { ClusterFiles } from './cluster-files.ts';
+import { AGENT_CERTIFICATE, type ClusterFiles } from './cluster-files.ts';
 import type { HostSettings } from './serve-files.ts';
 
 /** The units that `reeve.service` replaces. */
@@ -10,7 +10,7 @@ export const SEPARATE_UNITS = ['reeve-agent', 'reeve-history', 'reeve-master', '
 
 const AGENT_FLAGS = [
   ...['host', 'memory', 'data-dir', 'listen', 'port', 'stop-workers', 'finish-once', 'session-timeout', 'namespace'],
-  ...['label', 'resource', 'devices'],
+  ...['label', 'resource', 'devices', 'listen-cert', 'listen-key'],
 ];
 const HISTORY_FLAGS = [
   ...['data-dir', 'database', 'database-file', 'blobs', 'host', 'port', 'advertise', 'cert-file', 'key-file'],
@@ -19,7 +19,7 @@ const HISTORY_FLAGS = [
 /** Repeatable flags of the form NAME=VALUE, and their keys. */
 const MAPS: Readonly<Record<string, string>> = { label: 'labels', resource: 'resources', devices: 'devices' };
 /** Variables that have a key of their own. */
-const TRANSLATED = /^REEVE_(CONNECT|TLS_CA|AUTH|ROOT|LOG_LEVEL|(AGENT|HISTORY)_OPTIONS|HISTORY_DATABASE)$/;
+const TRANSLATED = /^REEVE_(CONNECT|TLS_CA|AUTH|ROOT|LOG_LEVEL|(AGENT|HISTORY)_OPTIONS|HISTORY_DATABASE|LISTEN_CERT)$/;
 const HOST_CERTIFICATE = '/etc/reeve/tls.pem';
 
 /** A host that runs the separate units. */
@@ -43,7 +43,15 @@ export function translateUnits(files: ClusterFiles, { address, name, separateUni
   const translateAgent = () => {
     const keys = translateFlags(agent.REEVE_AGENT_OPTIONS, AGENT_FLAGS, `REEVE_AGENT_OPTIONS of ${address}`);
     const labels = { host: name, ...(keys.labels as object | undefined) };
-    return { ...keys, labels, ...(keys.stopWorkers !== undefined && { keepWorkers: false }), ...withEnv(agent) };
+    const listenCert = agent.REEVE_LISTEN_CERT;
+    const hasOwnCertificate = listenCert && listenCert !== `/etc/reeve/${AGENT_CERTIFICATE}`;
+    return {
+      ...(hasOwnCertificate && { listenCert }),
+      ...keys,
+      labels,
+      ...(keys.stopWorkers !== undefined && { keepWorkers: false }),
+      ...withEnv(agent),
+    };
   };
   const withAgent = { ...common, agent: separateUnits.includes('reeve-agent') && translateAgent() };
   if (!separateUnits.includes('reeve-history')) return { ...withAgent, history: false };

@@ -2,6 +2,7 @@ import { bracketIpv6 } from '@reeve/base';
 import { type Document, isMap, parseDocument } from 'yaml';
 import { refusal, usageError } from '../cli-error.ts';
 import {
+  AGENT_CERTIFICATE,
   type ClusterFiles,
   createPassword,
   DEFAULT_ROLES,
@@ -140,6 +141,13 @@ export function updateServeFiles(
   return files.set(TARGETS_FILE, formatTargets(files));
 }
 
+/** Gives a host's agent the generated certificate, unless the operator has chosen another. */
+export function useAgentCertificate(files: Map<string, string>, host: string): void {
+  const config = parseHostConfig(files, host);
+  if (isMap(config.get('agent')) && !config.hasIn(['agent', 'listenCert']))
+    editConfig(files, host, (edited) => edited.setIn(['agent', 'listenCert'], AGENT_CERTIFICATE));
+}
+
 /** Parses the configuration of a host. Its secrets are not read, because they may exist only there. @throws CliError `usage` */
 export function parseHostConfig(files: ClusterFiles, host: string): Document {
   const path = `${host}/${SERVE_CONFIG}`;
@@ -244,6 +252,7 @@ agent:
   user: reeve-agent
   dataDir: /var/lib/reeve-agent
   port: ${AGENT_PORT}
+  listenCert: ${AGENT_CERTIFICATE}
   keepWorkers: true
 `;
 

@@ -5,7 +5,10 @@ import { bracketIpv6 } from '@reeve/base';
 import { refusal, usageError } from '../cli-error.ts';
 import { readAddedFiles, writeClusterDirectory } from './cluster-directory.ts';
 import {
+  AGENT_CERTIFICATE,
+  AGENT_CERTIFICATE_LINE,
   type ClusterFiles,
+  createAgentKeyStore,
   createKeyStore,
   createPassword,
   editFiles,
@@ -13,7 +16,7 @@ import {
   MEMBERSHIP_SETTINGS,
 } from './cluster-files.ts';
 import { readAuthority } from './rotate-secrets.ts';
-import { findHistoryKind, updateServeFiles, usesServe } from './serve-files.ts';
+import { findHistoryKind, SERVE_CONFIG, updateServeFiles, useAgentCertificate, usesServe } from './serve-files.ts';
 
 const SERVER_LINES = /^server\.\d+ *=.*\n?/gm;
 
@@ -54,7 +57,9 @@ export async function updateCluster(
     lastId += 1;
     files.set(`${host}/myid`, `${lastId}\n`);
     files.set(`${host}/tls.pem`, await createKeyStore(host, readAuthority(before)));
+    files.delete(`${host}/${AGENT_CERTIFICATE}`);
   }
+  for (const host of hosts) await addAgentCertificate(files, host);
   const model = findModel(before, hosts);
   const after = addSuperUser(addWorkerAsSubmitter(listMembers(files, hosts, { before, model })));
   return usesServe(before) ? updateServeFiles(after, { before, models }) : after;
@@ -124,6 +129,14 @@ function listMembers(
       return name + hosts.map((host) => `${bracketIpv6(host)}:${port}`).join();
     }),
   );
+}
+
+async function addAgentCertificate(files: Map<string, string>, host: string): Promise<void> {
+  const [file, env] = [`${host}/${AGENT_CERTIFICATE}`, `${host}/agent.env`];
+  if (!files.has(file)) files.set(file, await createAgentKeyStore(readAuthority(files)));
+  const lines = files.get(env);
+  if (lines?.includes('REEVE_LISTEN_') === false) files.set(env, `${lines.trimEnd()}\n${AGENT_CERTIFICATE_LINE}`);
+  if (files.has(`${host}/${SERVE_CONFIG}`)) useAgentCertificate(files, host);
 }
 
 function addWorkerAsSubmitter(files: ClusterFiles): ClusterFiles {

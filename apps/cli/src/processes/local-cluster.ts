@@ -47,8 +47,17 @@ export interface LocalClusterOptions {
 
 /** Graceful shutdown timeout for running tasks. */
 const DRAIN = '5s';
+/** Workers exit after `DRAIN`, unless they are finishing an at-most-once task. */
+const TASKS_MS = 3_620_000;
 /** Shutdown grace period for each kind of process. */
-const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, history: 5_000, master: 3_000, coordinator: 5_000 };
+const graceMs = {
+  console: 2_000,
+  worker: TASKS_MS,
+  agent: TASKS_MS,
+  history: 5_000,
+  master: 3_000,
+  coordinator: 5_000,
+};
 
 const CONSOLE_HOST = '127.0.0.1';
 
@@ -223,8 +232,7 @@ export class LocalCluster {
 
   #agentArgs(): readonly string[] {
     const directory = this.#layout.agentDir;
-    const limits = ['--stop-workers', DRAIN, '--finish-once', DRAIN];
-    return ['agent', '--connect', this.connect, '--data-dir', directory, ...limits];
+    return ['agent', '--connect', this.connect, '--data-dir', directory, '--stop-workers', DRAIN];
   }
 
   #workerArgs(name: string): readonly string[] {

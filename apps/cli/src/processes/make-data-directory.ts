@@ -1,6 +1,8 @@
 import { chownSync, lchownSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '@reeve/base';
+import { makeDataPrivate, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@reeve/base/private-files';
+import { isCoordinatorEntry } from '@reeve/storage';
 import type { RunnerUser } from '@reeve/worker';
 import { refusal } from '../cli-error.ts';
 
@@ -16,10 +18,11 @@ const OWN_FILES = [
   'agent/',
   'serve/',
 ];
+const OTHER_ENTRIES = /^(console-key|history|agent|serve)$/;
 const PROJECT_FILES = ['.git', 'package.json'];
 
 /**
- * Creates the data directory of `reeve up` or `reeve serve`, with a `.gitignore` that keeps its secrets out of git.
+ * Creates or repairs the private data directory of `reeve up` or `reeve serve`, with a `.gitignore` that keeps its secrets out of git.
  *
  * @throws CliError `refused`
  */
@@ -28,6 +31,8 @@ export function makeDataDirectory(directory: string, owner?: RunnerUser): void {
   try {
     // With `--data-dir .`, ignoring everything would hide the user's own files.
     const isProject = readdirSync(directory).some((name) => PROJECT_FILES.includes(name));
+    const isOwn = (name: string) => isCoordinatorEntry(name) || OTHER_ENTRIES.test(name);
+    makeDataPrivate(directory, (name) => isOwn(name) || (name === '.gitignore' && !isProject));
     const patterns = isProject ? OWN_FILES.map((name) => `/${name}`) : ['*'];
     createFile(join(directory, '.gitignore'), `# Reeve's data and secrets\n${patterns.join('\n')}\n`, owner);
   } catch {
@@ -39,7 +44,7 @@ export function makeDataDirectory(directory: string, owner?: RunnerUser): void {
 export function makeDirectory(directory: string, owner?: RunnerUser): void {
   try {
     mkdirSync(dirname(directory), { recursive: true });
-    const isNew = mkdirSync(directory, { recursive: true, mode: owner === undefined ? 0o777 : 0o700 }) !== undefined;
+    const isNew = mkdirSync(directory, PRIVATE_DIRECTORY) !== undefined;
     if (isNew && owner !== undefined) chownSync(directory, owner.uid, owner.gid);
   } catch (error) {
     throw refusal(
@@ -52,7 +57,7 @@ export function makeDirectory(directory: string, owner?: RunnerUser): void {
 /** Writes a file that only its owner can read, unless it exists. */
 export function createFile(file: string, text: string, owner?: RunnerUser): void {
   try {
-    writeFileSync(file, text, { flag: 'wx', mode: 0o600 });
+    writeFileSync(file, text, { ...PRIVATE_FILE, flag: 'wx' });
     if (owner !== undefined) lchownSync(file, owner.uid, owner.gid);
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;

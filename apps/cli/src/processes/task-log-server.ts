@@ -1,4 +1,4 @@
-import type { AuthorizedRequest, TokenServer } from '@reeve/agent/token-server';
+import type { AuthorizedRequest, ListenSecurity, TokenServer } from '@reeve/agent/token-server';
 import { type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
@@ -6,23 +6,29 @@ import type { TaskId } from '@reeve/tasks';
 import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
+import {
+  type RawListenCertificate,
+  readListenCertificate,
+  withListenCertificate,
+} from '../input/listen-certificate.ts';
 import { port } from '../input/numbers.ts';
+import { clientTls } from '../input/tls-files.ts';
 
 /** The logs of deleted tasks are never served, and are discarded this often. */
 const SWEEP_INTERVAL_MS = 10 * 60_000;
 const LOOKUP_MS_MAX = 5_000;
 
 /** Parsed options of the task log server. */
-export interface RawTaskLogs {
+export interface RawTaskLogs extends RawListenCertificate {
   readonly logsPort?: number;
   readonly logsHost?: string;
   /** False with `--no-logs`. */
   readonly logs: boolean;
 }
 
-/** Adds `--logs-port`, `--logs-host` and `--no-logs`. */
+/** Adds the options of the task log server. */
 export function withTaskLogs(command: Command): Command {
-  return command
+  return withListenCertificate(command, 'task logs')
     .option('--logs-port <port>', 'Port that serves "reeve tasks logs" (default: a free one)', port)
     .option('--logs-host <address>', 'Address for --logs-port (default: the address used to reach the coordinators)')
     .option('--no-logs', 'Do not keep or serve full task logs; only the tail is stored with each task');
@@ -55,7 +61,10 @@ export class TaskLogServer implements ServedTaskLogs {
     this.logs = logs;
     this.#context = context;
     this.#logger = logger;
-    this.served = this.#serve(raw);
+    this.served = this.#serve(raw, {
+      ...clientTls(context.settings.tls),
+      listenCertificate: readListenCertificate(raw),
+    });
   }
 
   get address(): string | undefined {
@@ -72,7 +81,7 @@ export class TaskLogServer implements ServedTaskLogs {
     await this.#server?.stop();
   }
 
-  async #serve({ logsHost, logsPort = 0 }: RawTaskLogs): Promise<void> {
+  async #serve({ logsHost, logsPort = 0 }: RawTaskLogs, security: ListenSecurity): Promise<void> {
     const logger = this.#logger;
     try {
       const [{ TokenServer }, { localAddress }] = await Promise.all([
@@ -81,7 +90,7 @@ export class TaskLogServer implements ServedTaskLogs {
       ]);
       const host = logsHost ?? (await localAddress(this.#context.settings.connect));
       const parts = { host, port: logsPort, logger, token: (options: RequestOptions) => this.#readToken(options) };
-      const server = new TokenServer({ ...parts, answer: (asked) => this.#answer(asked) });
+      const server = new TokenServer({ ...parts, ...security, answer: (asked) => this.#answer(asked) });
       await server.start();
       this.#server = server;
       this.#address = server.address;

@@ -1,7 +1,9 @@
 import type { RunnerUser } from '@reeve/worker';
+import { toListenEnvironment } from '../input/listen-certificate.ts';
 import { INSTRUCTIONS_VARIABLE } from '../processes/parent.ts';
 import { identityEnvironment } from '../settings.ts';
 import type { LoadedConfig } from './config/load-config.ts';
+import type { ServeConfig } from './config/schema.ts';
 import { findClientTls } from './endpoints.ts';
 import type { ComponentPlan } from './plan-components.ts';
 
@@ -37,6 +39,7 @@ export function buildEnvironment(
     ...Object.fromEntries(hidden.map((name) => [name, undefined])),
     ...(user && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
     ...identityEnvironment({ auth: [], tls: findClientTls(config) }),
+    ...chooseListenCertificate(config, { isIsolated }),
     REEVE_AUTH: plan.stage === 'coordinator' || logins.length === 0 ? undefined : logins.join('\n'),
     REEVE_CONNECT: connect,
     REEVE_ROOT: config.root,
@@ -45,4 +48,10 @@ export function buildEnvironment(
     [INSTRUCTIONS_VARIABLE]: JSON.stringify(plan.instructions ?? {}),
     ...plan.env,
   };
+}
+
+/** The default for serving logs and releases. A component with its own user must not read the server's key. */
+function chooseListenCertificate({ tls, plain }: ServeConfig, { isIsolated }: { readonly isIsolated: boolean }) {
+  if (tls?.cert !== undefined && !isIsolated) return toListenEnvironment({ listenCert: tls.cert, listenKey: tls.key });
+  return plain ? toListenEnvironment({ listenPlain: true }) : {};
 }

@@ -172,13 +172,13 @@ function planAgent(section: Section<'agent'>, config: ServeConfig): ComponentPla
 }
 
 function planHandlers(section: Section<'handlers'>): ComponentPlan {
-  const { auth, env, user, namespace, files, labels, resources, drain = DRAIN, ...flags } = section;
+  const { auth, env, user, namespace, files, labels, resources, drain = DRAIN, finishOnce = true, ...flags } = section;
   const own = { handlers: files, label: labels, resource: resources, drain, nice: flags.nice ?? 5 };
   return {
     ...{ name: 'handlers', auth, env, user, namespace },
-    args: ['worker', ...toFlags({ ...flags, ...own }), ...NO_START_TIMEOUT],
+    args: ['worker', ...toFlags({ ...flags, ...own, noFinishOnce: !finishOnce }), ...NO_START_TIMEOUT],
     stage: 'tasks',
-    graceMs: flags.finishOnce ? Number.POSITIVE_INFINITY : parseDuration(drain) + LAST_WRITES_MS,
+    graceMs: finishOnce ? Number.POSITIVE_INFINITY : parseDuration(drain) + LAST_WRITES_MS,
   };
 }
 

@@ -38,11 +38,11 @@ export class LogFetcher {
   readonly #avoidedUntil = new Map<string, number>();
   #access: Promise<{ readonly servers: readonly LogServer[]; readonly token: string }> | undefined;
 
-  constructor({ client, clock, tls }: Pick<ArchiverContext, 'client' | 'clock' | 'tls'>, layout: Layout) {
+  constructor({ client, clock, connection }: ArchiverContext, layout: Layout) {
     this.#client = client;
     this.#layout = layout;
     this.#clock = clock;
-    this.#tls = tls;
+    this.#tls = connection?.tls;
   }
 
   /** Call before each batch. The workers are read again when a log is needed. */

@@ -6,8 +6,8 @@ import type { HistoryRetention, HistoryWriter } from '../database/history-writer
 /** What the archivers of all namespaces share. */
 export interface ArchiverContext {
   readonly client: Coordination;
-  /** For fetching logs from workers. */
-  readonly tls?: ClientTls | undefined;
+  /** Its CA also verifies the workers that serve logs. */
+  readonly connection?: { readonly tls?: ClientTls | undefined };
   /** The cluster root. */
   readonly root: string;
   /** The elected candidate's znode. Every write to the tree checks that it still exists. */

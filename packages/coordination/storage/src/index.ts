@@ -6,6 +6,7 @@ export { type EpochDisk, type Epochs, nodeEpochDisk, readEpochs, writeEpochs } f
 export {
   DIVERGED_FILE,
   EPOCHS_FILE,
+  isCoordinatorEntry,
   isCoordinatorFile,
   LINEAGE_FILE,
   SESSION_SECRET_FILE,

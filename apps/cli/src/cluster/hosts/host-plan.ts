@@ -3,7 +3,10 @@ import { refusal } from '../../cli-error.ts';
 import { checksum, type DataPaths, ETC, type HostState } from './host-state.ts';
 
 /** Running processes read these files again. Each group goes to all hosts in turn, so that each accepts the others' new secrets. */
-export const RELOADED_GROUPS = [['ca.pem', 'jaas.conf'], ['tls.pem']];
+export const RELOADED_GROUPS = [
+  ['ca.pem', 'jaas.conf'],
+  ['tls.pem', 'agent.pem'],
+];
 export const RELOADED = RELOADED_GROUPS.flat();
 
 /** A host as the cluster's directory describes it. */

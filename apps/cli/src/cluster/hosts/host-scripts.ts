@@ -2,6 +2,7 @@ import { dirname } from 'node:path/posix';
 import { parseEnvFile } from '../../input/env-file.ts';
 import { shellQuote } from '../../output/format.ts';
 import { PUBLIC_FILE } from '../cluster-directory.ts';
+import { AGENT_CERTIFICATE } from '../cluster-files.ts';
 import { SERVE_CONFIG, SERVE_UNIT } from '../serve-files.ts';
 import { type Host, listEdited, type WantedHost } from './host-plan.ts';
 import { checksum, ETC, INSTALLED, NOT_DATA, STARTED, UNITS } from './host-state.ts';
@@ -50,10 +51,12 @@ export function installFiles(host: Host, names: readonly string[]): Script {
     const content = host.files.get(name) ?? Buffer.alloc(0);
     const path = shellQuote(`${name === SERVE_UNIT ? UNITS : ETC}/${name}`);
     const mode = PUBLIC_FILE.test(name) ? 644 : ROOT_ONLY.test(name) ? 600 : 640;
+    const agentGroup = `"$(id -g ${shellQuote(host.agent?.user ?? host.user)})"`;
+    const group = mode !== 640 ? 'root' : name === AGENT_CERTIFICATE ? agentGroup : 'reeve';
     return [
       ...(edited.includes(name) ? [`cp ${path} ${ETC}/.edited/${shellQuote(name)}.$(date +%s)`] : []),
       `${print(content)} > ${path}.new`,
-      `chown root:${mode === 640 ? 'reeve' : 'root'} ${path}.new`,
+      `chown root:${group} ${path}.new`,
       `chmod ${mode} ${path}.new`,
       `sync ${path}.new`,
       `mv ${path}.new ${path}`,

@@ -4,6 +4,13 @@ import { usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
+import {
+  type RawListenCertificate,
+  readListenCertificate,
+  resolveListenCertificate,
+  toListenEnvironment,
+  withListenCertificate,
+} from '../../input/listen-certificate.ts';
 import { parseMemory } from '../../input/memory.ts';
 import { port } from '../../input/numbers.ts';
 import { optionValue } from '../../input/option-value.ts';
@@ -17,7 +24,7 @@ import { type RawStart, startService, withStartTimeout } from '../../processes/s
 import { identityEnvironment, withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-interface RawAgent extends RawStart, RawResources {
+interface RawAgent extends RawStart, RawResources, RawListenCertificate {
   readonly host?: string;
   readonly label?: Pairs;
   readonly memory?: number;
@@ -73,7 +80,7 @@ export function addAgent(program: Command, act: Act): void {
     command,
     'Counted resource to divide among workers, such as cpu=32 (can be repeated; default: all CPUs, and --memory)',
   );
-  withSettings(withStartTimeout(command))
+  withSettings(withStartTimeout(withListenCertificate(command, 'releases and logs')))
     .addHelpText(
       'after',
       examples('reeve agent --label zone=a --memory 8G', 'reeve agent --connect a:2181,b:2181,c:2181'),
@@ -96,7 +103,12 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
     ...clientTls(tls),
     logger,
     command: [process.execPath, fileURLToPath(import.meta.resolve('#reeve'))],
-    env: { ...identityEnvironment(settings), REEVE_LOG_LEVEL: settings.logLevel },
+    listenCertificate: readListenCertificate(raw),
+    env: {
+      ...identityEnvironment(settings),
+      ...toListenEnvironment(resolveListenCertificate(raw)),
+      REEVE_LOG_LEVEL: settings.logLevel,
+    },
     directory: raw.dataDir,
     listenPort: raw.port,
     workerMetrics: instructions !== undefined,

@@ -305,7 +305,7 @@ function checkOutbox({ outbox, console: web, auth, roles, coordinator, tls }: Se
 
 function checkTaskRunners(config: ServeConfig): readonly Rule[] {
   const { files = [], commands, slots, concurrency } = config.handlers || {};
-  const { user = config.user, keepWorkers, stopWorkers, finishOnce } = config.agent || {};
+  const { user = config.user, keepWorkers, stopWorkers, finishOnce, listen, listenCert } = config.agent || {};
   const { dataDir, agentDir } = locateData(config);
   return [
     [
@@ -318,6 +318,15 @@ function checkTaskRunners(config: ServeConfig): readonly Rule[] {
       keepWorkers && (stopWorkers ?? finishOnce),
       'agent.keepWorkers',
       'With agent.keepWorkers, no worker is stopped. Remove stopWorkers and finishOnce.',
+    ],
+    [
+      config.tls &&
+        !config.plain &&
+        user !== config.user &&
+        !listenCert &&
+        !isLoopback(listen ?? locateCoordinator(config).host),
+      'agent.user',
+      'An agent with its own user needs its own certificate, or releases and logs would be sent unencrypted. Set agent.listenCert; "reeve init DIRECTORY --update --hosts …" issues one. On a trusted network, set "plain: true".',
     ],
     [
       user !== config.user && !relative(dataDir, agentDir).startsWith('..'),

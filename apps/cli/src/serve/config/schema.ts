@@ -33,7 +33,7 @@ export function createSchema(surroundings: Surroundings) {
     connect: f.text.describe('Coordinators that the components connect to. Default: `members`, or this server.'),
     root: f.checked('text', checkedRoot).describe('Root znode of the cluster. Default: `/reeve`.'),
     host: f.listenHost.describe('Address to listen on. Default: the host of this member, or 127.0.0.1.'),
-    plain: f.boolean.describe('Allow remote access to history and HTTP without TLS'),
+    plain: f.boolean.describe('Allow remote access to history, logs, releases and HTTP without TLS'),
     allowAnonymous: f.boolean.describe(
       'Give full access to everyone who can reach the coordinator, without a credential',
     ),
@@ -269,6 +269,10 @@ function taskRunner(f: Fields) {
     resources: f.map(f.scalar).describe('Counted resources, such as `cpu: 16`'),
     devices: f.map(f.list(f.scalar)).describe('Devices to allocate, such as `gpu: [0, 1]`'),
     sessionTimeout: f.sessionTimeout.describe('Heartbeat timeout. Default: `10s`.'),
+    listenCert: f.file.describe(
+      'Certificate for serving logs and releases, PEM. Default: `tls.cert`, unless it has its own `user`.',
+    ),
+    listenKey: f.file.describe('Private key, PEM. Default: in the file of `listenCert`.'),
   };
 }
 
@@ -304,7 +308,7 @@ function handlers(f: Fields) {
     nice: f.integer({ min: 0, max: 19 }).describe('CPU priority of tasks. Default: 5.'),
     grace: f.duration.describe('Time between aborting an attempt and killing its process. Default: `2s`.'),
     drain: f.duration.describe('Time that running tasks get to finish on shutdown. Default: `30s`.'),
-    finishOnce: f.boolean.describe('On shutdown, wait for at-most-once tasks without a time limit'),
+    finishOnce: f.boolean.describe('On shutdown, wait for at-most-once tasks without a time limit. Default: `true`.'),
     logsHost: f.host.describe('Address for serving task logs. Default: the one that reaches the coordinators.'),
     logsPort: f.port.describe('Port for serving task logs. Default: a free one.'),
   });

@@ -55,6 +55,7 @@ const ticks = z.object({
   czxid: z.number(),
   rule: z.string(),
   cursor: z.number(),
+  lastSubmitted: z.number().exactOptional(),
   next: z.number().exactOptional(),
   unfinished: z.array(taskId),
   recent: z.array(outcome),

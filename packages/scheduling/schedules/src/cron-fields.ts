@@ -43,6 +43,8 @@ const UNSUPPORTED: readonly (readonly [pattern: RegExp, advice: string])[] = [
   [/#[^#,]*,|,[^#,]*#/, '"#" cannot be part of a list; use two cron expressions'],
   [/[^\dA-Z*?,/#-]/i, 'only digits, names such as MON, and * , - / # L are allowed'],
 ];
+const AWS_ADVICE =
+  'For a schedule of AWS, write only its first five fields, with weekdays as names: "30 6 * * MON" for "cron(30 6 ? * 2 *)". For a rate, use an interval (--every)';
 const STEP = /^(.*)\/(\d+)$/;
 const RANGE = /^([A-Z]+|\d+)-([A-Z]+|\d+)$/;
 const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
@@ -58,19 +60,20 @@ export function normalise(source: string): string {
 }
 
 function normaliseField(word: string): string {
-  // A step of 1 becomes a plain wildcard, or the two day fields would be alternatives. Sunday may end a range.
+  // A step of 1 becomes a plain wildcard, or the two day fields would be alternatives. Sunday may end a range of other days.
   return word
     .toUpperCase()
     .replace(/^\*\/0*1$/, '*')
-    .replace(/-SUN\b/g, '-7');
+    .replace(/(?<!\b(?:SUN|0+))-SUN\b/g, '-7');
 }
 
-/** Throws a `CalendarError` for input that the parser would silently misread. Returns a warning, if there is one. */
-export function checkFields(text: string, source: string): string | undefined {
+/** Throws a `CalendarError` for input that the parser would silently misread. */
+export function checkFields(text: string, source: string): void {
   const refuse = (reason: string): never => {
     throw new CalendarError({ code: 'cron_invalid', text: source, reason });
   };
   if (text.startsWith('@')) refuse(macroAdvice(text));
+  if (/^(CRON|RATE|AT)\(/.test(text)) refuse(AWS_ADVICE);
   const words = text === '' ? [] : text.split(' ');
   if (words.length !== 5 && words.length !== 6) {
     refuse(`expected 5 fields such as "30 2 * * *", or 6 with seconds first; got ${words.length}`);
@@ -86,9 +89,19 @@ export function checkFields(text: string, source: string): string | undefined {
       'cron daemons disagree on whether both day fields must match or only one. To match either, write a range instead of "*", such as "1-31/2" or "0-6/2"',
     );
   }
-  const [second, minute] = words;
-  if (words.length === 6 && second === '*' && minute !== '*')
-    return 'the expression fires 60 times in each matching minute';
+}
+
+/** Explains why a valid, normalized expression may have been written with another meaning, if so. */
+export function findMisreading(text: string): string | undefined {
+  const words = text.split(' ');
+  const [day = '', month = '', weekday = ''] = words.slice(-3);
+  // AWS requires "?" in one day field. With seconds first, its day fields stand where the hour and the month do.
+  if ([...words.slice(0, -3), month].some((word) => word.includes('?')))
+    return `"?" is allowed only in the two day fields. ${AWS_ADVICE}`;
+  if (day === '?' && /(?<![#/\d])\d/.test(weekday))
+    return `day of the week "${weekday}": with "?", 1 is Sunday in Quartz and AWS, but Monday in other tools; write names, such as MON-FRI, FRI#3 or FRIL`;
+  if (words.length === 6 && words[0] === '*' && words[1] !== '*')
+    return 'the first of six fields is the second, so "*" fires 60 times in each matching minute; write "0" to fire once, or "0-59"';
   return undefined;
 }
 

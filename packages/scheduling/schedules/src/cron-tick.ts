@@ -9,10 +9,14 @@ const SINCE_GAP_MS = 26 * HOUR_MS;
 /**
  * Returns the first tick after an instant. An expression for all 24 hours fires whenever the wall clock matches: never
  * in a gap, and in both passes of a repeated hour. Any other expression fires once per matching wall-clock time: in the
- * first pass of a repeated hour, and delayed by the length of the gap if the clock skips it.
+ * first pass of a repeated hour, and delayed by the length of the gap if the clock skips it. An interval within some hours
+ * also fires in the second pass.
  */
 export function nextCronTick(cron: CronExpression, offsetAt: OffsetAt, after: number): number | undefined {
-  return cron.everyHour ? nextInstant(cron, offsetAt, after) : nextWallTime(cron, offsetAt, after);
+  if (cron.everyHour) return nextInstant(cron, offsetAt, after);
+  const once = nextWallTime(cron, offsetAt, after);
+  if (!cron.isInterval || once === undefined) return once;
+  return Math.min(once, nextInstant(cron, offsetAt, after) ?? once);
 }
 
 function nextInstant(cron: CronExpression, offsetAt: OffsetAt, after: number): number | undefined {

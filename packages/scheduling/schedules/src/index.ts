@@ -2,7 +2,7 @@
 export * from './backfill.ts';
 export { CalendarError, type CalendarFacts } from './calendar-error.ts';
 export * from './codec.ts';
-export { type CronExpression, parseCron } from './cron-expression.ts';
+export { type CronExpression, parseCron, parseNewCron } from './cron-expression.ts';
 export { nextCronTick } from './cron-tick.ts';
 export * from './crontab/crontab.ts';
 export { DormantSchedules, type FoundSchedule } from './dormant-schedules.ts';

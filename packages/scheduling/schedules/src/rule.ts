@@ -10,7 +10,10 @@ const ruleCache = new Map<string, NextTick>();
 const CACHED_RULES_MAX = 10_000;
 /** Planning queries two ticks: the one that is due, and the next. */
 const GAPS_MAX = 2;
+const SECOND_MS = 1_000;
 const DAY_MS = 86_400_000;
+/** The rarest day, a fifth Monday in February, takes up to 40 years. */
+const TICK_DISTANCE_MAX_MS = 41 * 366 * DAY_MS;
 
 /** Returns the first tick after a time, or undefined if there is none. */
 export type NextTick = (after: number) => number | undefined;
@@ -23,6 +26,21 @@ export function compileRule(schedule: Schedule): NextTick {
     const tick = next(Math.max(after, from - 1));
     return tick !== undefined && tick < until ? tick : undefined;
   };
+}
+
+/** Returns the rule's last tick before a time, regardless of `from` and `until`. */
+export function findTickBefore({ from: _, until: __, ...schedule }: Schedule, at: number): number | undefined {
+  const next = compileRule(schedule);
+  const hasTick = (withinMs: number) => (next(at - withinMs) ?? at) < at;
+  let [empty, filled] = [0, SECOND_MS];
+  for (; !hasTick(filled); [empty, filled] = [filled, 2 * filled]) if (filled > TICK_DISTANCE_MAX_MS) return undefined;
+  // Ticks are at least a second apart.
+  while (filled - empty > SECOND_MS) {
+    const middle = (empty + filled) / 2;
+    if (hasTick(middle)) filled = middle;
+    else empty = middle;
+  }
+  return next(at - filled);
 }
 
 /** Serializes the rule. When this string changes, ticks are counted from the time of the change. */
@@ -40,9 +58,9 @@ export function hasSameTiming(text: string, rule: ScheduleRule): boolean {
   return toTiming(text) === toTiming(ruleText(rule));
 }
 
-/** Lists the parts of cron expressions that are valid but probably unintended. */
+/** Explains the expressions of a stored schedule that `parseNewCron` would reject. */
 export function listRuleWarnings({ cron }: Pick<ScheduleRule, 'cron'>): readonly string[] {
-  return cron.flatMap((text) => parseCron(text).warning ?? []);
+  return cron.flatMap((text) => parseCron(text).misreading ?? []);
 }
 
 /** The start delay of a schedule's tasks. It is derived from the name, so it never changes. */

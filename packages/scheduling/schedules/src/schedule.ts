@@ -86,6 +86,8 @@ export interface TickRecord {
   readonly rule: string;
   /** All ticks up to this time have been processed. */
   readonly cursor: number;
+  /** The last tick that got a task. */
+  readonly lastSubmitted?: number;
   /** The first tick after the cursor, if any. */
   readonly next?: number;
   /** The schedule's tasks that were unfinished when this record was written. */

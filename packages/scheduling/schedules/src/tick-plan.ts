@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { hasSameTiming, type NextTick, ruleText, spreadDelay } from './rule.ts';
+import { findTickBefore, hasSameTiming, type NextTick, ruleText, spreadDelay } from './rule.ts';
 import { COPIED_CZXID, type Schedule, type TickCounts, type TickOutcome, type TickRecord } from './schedule.ts';
 
 /** Maximum number of tasks that catching up submits. Older ticks count as missed. */
@@ -13,7 +13,7 @@ export const AHEAD_MAX_MS = 3_600_000;
 /** A tick to submit as a task. */
 export interface PlannedTick {
   readonly at: number;
-  /** The time of the previous tick. */
+  /** The start of the period that the task covers; see `findPeriodStart`. */
   readonly previousAt?: number;
   /** The number of missed ticks that are merged into this one. */
   readonly missed: number;
@@ -128,7 +128,7 @@ function decide({ schedule, record: found, now, tasksMax, taken }: TickPlanInput
   // More ticks may be due, and only the newest are submitted.
   if (ticks.length >= TICKS_PER_PLAN)
     return { record: merge(current, inTime.slice(0, -ticksKept(schedule))), made: [] };
-  return { record: current, made: choose(schedule, inTime, Math.min(room, tasksMax)) };
+  return { record: current, made: choose({ schedule, record }, inTime, Math.min(room, tasksMax)) };
 }
 
 /** Finds the task that blocks the ticks, and whether they are skipped or wait for it. */
@@ -157,15 +157,29 @@ function merge(record: TickRecord, ticks: readonly number[]): TickRecord {
 }
 
 /** Chooses the ticks to submit. Earlier ticks are merged into the first. */
-function choose(schedule: Schedule, ticks: readonly number[], room: number): readonly PlannedTick[] {
+function choose(
+  { schedule, record }: Pick<TickPlanInput, 'schedule' | 'record'>,
+  ticks: readonly number[],
+  room: number,
+): readonly PlannedTick[] {
   const isOneByOne = schedule.overlap !== 'allow';
   const kept = ticks.slice(-ticksKept(schedule));
   const dropped = ticks.length - kept.length;
   const made = kept.slice(0, Math.min(room, isOneByOne ? 1 : kept.length));
   return made.map((at, index) => {
-    const previousAt = ticks[dropped + index - 1];
+    const previousAt = made[index - 1] ?? findPeriodStart(schedule, record, ticks[0] as number);
     return { at, missed: index === 0 ? dropped : 0, ...(previousAt !== undefined && { previousAt }) };
   });
+}
+
+/**
+ * Returns the time of the last tick that got a task, so that the periods of consecutive tasks leave no gap where ticks
+ * were merged or skipped. The first task starts at the rule's previous tick.
+ */
+export function findPeriodStart(schedule: Schedule, record: TickRecord | undefined, at: number): number | undefined {
+  const last = record?.lastSubmitted ?? record?.recent.find(({ taskId }) => taskId !== undefined)?.at;
+  // A wrong clock may have submitted a later tick.
+  return last !== undefined && last < at ? last : findTickBefore(schedule, at);
 }
 
 /** Updates the progress with the submitted ticks. */
@@ -180,6 +194,7 @@ export function afterSubmitting(
   return {
     ...record,
     cursor: last.at,
+    lastSubmitted: last.at,
     unfinished: [...record.unfinished, ...made.map(({ taskId }) => taskId)],
     recent: [...outcomes.reverse(), ...record.recent].slice(0, RECENT_MAX),
     counts: add(record.counts, { submitted: made.length, missed }),

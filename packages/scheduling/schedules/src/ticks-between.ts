@@ -1,4 +1,4 @@
-import { type CronExpression, parseCron } from './cron-expression.ts';
+import { type CronExpression, parseNewCron } from './cron-expression.ts';
 import { nextCronTick } from './cron-tick.ts';
 import { parseTime } from './parse-time.ts';
 import { timeZone } from './time-zone.ts';
@@ -31,7 +31,7 @@ export function ticksBetween({
   countMax = COUNT_MAX,
 }: TicksRequest): Date[] {
   const offsetAt = timeZone(zone);
-  const expressions = (typeof cron === 'string' ? [cron] : cron).map(parseCron);
+  const expressions = (typeof cron === 'string' ? [cron] : cron).map(parseNewCron);
   const next = (after: number) => nextOfAny(expressions, (expression) => nextCronTick(expression, offsetAt, after));
   const end = parseTime(until, offsetAt);
   const ticks: Date[] = [];

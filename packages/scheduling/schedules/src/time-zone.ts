@@ -7,18 +7,7 @@ export type OffsetAt = (instant: number) => number;
 const NAME = /^(UTC|[A-Za-z]+(\/[A-Za-z0-9_+-]+)+)$/;
 const ADVICE =
   'use an IANA name such as Europe/Berlin or UTC; abbreviations and fixed offsets ignore daylight saving time';
-const FORMAT = {
-  hourCycle: 'h23',
-  year: 'numeric',
-  month: 'numeric',
-  day: 'numeric',
-  hour: 'numeric',
-  minute: 'numeric',
-  second: 'numeric',
-} as const;
 const DAY_MS = 86_400_000;
-/** Since 1972, offsets change only on a quarter of an hour. */
-const QUARTER_MS = 900_000;
 const CACHED_OFFSETS_MAX = 4_096;
 
 /** Caches the zones in use. */
@@ -30,7 +19,7 @@ export function timeZone(name: string): OffsetAt {
   if (known !== undefined) return known;
   if (!NAME.test(name))
     throw new CalendarError({ code: 'time_zone_unknown', text: name, reason: suggestZone(name) ?? ADVICE });
-  const found = name === 'UTC' ? () => 0 : offsets(createFormat(name));
+  const found = name === 'UTC' ? () => 0 : offsets(name);
   zones.set(name, found);
   return found;
 }
@@ -49,9 +38,9 @@ function suggestZone(text: string): string | undefined {
   return zone === undefined ? undefined : `did you mean ${zone}?`;
 }
 
-function createFormat(name: string): Intl.DateTimeFormat {
+function readOffset(name: string, instant: number): number {
   try {
-    return new Intl.DateTimeFormat('en-US', { ...FORMAT, timeZone: name });
+    return Temporal.Instant.fromEpochMilliseconds(Math.floor(instant)).toZonedDateTimeISO(name).offsetNanoseconds / 1e6;
   } catch (cause) {
     throw new CalendarError(
       { code: 'time_zone_unknown', text: name, reason: `unknown time zone; ${ADVICE}` },
@@ -60,27 +49,17 @@ function createFormat(name: string): Intl.DateTimeFormat {
   }
 }
 
-/** Caches offsets, because the formatter is by far the slowest part. */
-function offsets(format: Intl.DateTimeFormat): OffsetAt {
-  const cache = new Map<number, number>();
-  const exactly = (instant: number): number => {
-    const known = cache.get(instant);
-    if (known !== undefined) return known;
+/** Caches the offset at each midnight, because reading one is by far the slowest part of finding a tick. */
+function offsets(name: string): OffsetAt {
+  const cache = new Map([[0, readOffset(name, 0)]]);
+  const atMidnight = (day: number): number => {
     if (cache.size >= CACHED_OFFSETS_MAX) cache.clear();
-    const offset = toWallTime(format, instant) - instant;
-    cache.set(instant, offset);
-    return offset;
+    return cache.getOrInsertComputed(day, () => readOffset(name, day * DAY_MS));
   };
   return (instant) => {
-    const day = Math.floor(instant / DAY_MS) * DAY_MS;
-    const offset = exactly(day);
+    const day = Math.floor(instant / DAY_MS);
+    const offset = atMidnight(day);
     // No zone changes its offset and changes it back within one day.
-    return offset === exactly(day + DAY_MS) ? offset : exactly(Math.floor(instant / QUARTER_MS) * QUARTER_MS);
+    return offset === atMidnight(day + 1) ? offset : readOffset(name, instant);
   };
-}
-
-function toWallTime(format: Intl.DateTimeFormat, instant: number): number {
-  const parts = new Map(format.formatToParts(instant).map(({ type, value }) => [type, Number(value)]));
-  const part = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
-  return Date.UTC(part('year'), part('month') - 1, part('day'), part('hour'), part('minute'), part('second'));
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { compileRule, parseCron, parseTime, ticksBetween, timeZone, zoneName } from '@reeve/schedules';
+import { compileRule, parseCron, parseNewCron, parseTime, ticksBetween, timeZone, zoneName } from '@reeve/schedules';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
 /** Returns the first ticks after a time, to the minute. */
@@ -24,7 +24,10 @@ describe('parseCron() rejects with advice', () => {
     ['0 0 L-3 * *', 'use "L"'],
     ['0 0 15W * *', 'nearest weekday'],
     ['0 0 * * 1#1,3#2', 'two cron expressions'],
-    ['0 0 * * SUN,7', 'the same day'],
+    ['cron(30 6 * * ? *)', 'first five fields'],
+    ['rate(5 minutes)', '--every'],
+    ['0 0 ? * L', ''],
+    ['1,,2 * * * *', 'list'],
     ['H 2 * * *', 'spread'],
     ['@reboot', 'no meaning in a cluster'],
     ['@every 10m', '--every 10m'],
@@ -45,9 +48,41 @@ test.each([
   expect(parseCron(text).text).toBe(read);
 });
 
-test('parseCron() warns about a wildcard in the seconds field', () => {
-  expect(parseCron('* 30 2 * * *').warning).toContain('60 times');
-  expect(parseCron('*/10 * * * * *').warning).toBeUndefined();
+test.each([
+  ['30 6 * * ? *', 'AWS'],
+  ['0 10 ? * * *', 'AWS'],
+  ['0/15 * * * ? *', 'AWS'],
+  ['0 0 12 ? * 2-6', 'Quartz'],
+  ['0 0 12 ? * 6#3', 'Quartz'],
+  ['0 0 12 ? * 6L', 'Quartz'],
+  ['30 6 ? * 2', 'Quartz'],
+  ['* 30 2 * * *', '60 times'],
+])('%s is rejected as input, but still runs if it is stored', (cron, advice) => {
+  expect(() => parseNewCron(cron)).toThrow(advice);
+  expect(compileRule(new TrackedSchedule({ cron: [cron] }, 0).schedule)(0)).toBeGreaterThan(0);
+});
+
+test.each([
+  ['0 0 12 ? * MON-FRI', '0 12 * * 1-5'],
+  ['0 0 12 ? * FRI#3', '0 12 * * 5#3'],
+  ['0 0 12 ? * FRIL', '0 12 * * 5L'],
+  ['0 0 12 1 * ?', '0 12 1 * *'],
+  ['0-59 30 2 * * *', '0-29,30-59 30 2 * * *'],
+  ['0 0 * * SUN-SUN', '0 0 * * 0'],
+  ['0 0 * * 0-SUN', '0 0 * * 0'],
+  ['0 0 * * SUN,7', '0 0 * * 0'],
+  ['0 0 * * 5-7,SUN,FRI', '0 0 * * 0,5,6'],
+  ['0 0 1,1-2,L * *', '0 0 1,2,L * *'],
+  ['*/20,*/30 * * * *', '0,20,30,40 * * * *'],
+])('%s fires like %s', (cron, plain) => {
+  const ticksOf = (text: string) => firstTicks(text, 'UTC', '2026-01-01T00:00Z', 20);
+  expect(ticksOf(cron)).toEqual(ticksOf(plain));
+});
+
+test('an interval within some hours fires in both passes of a repeated hour', () => {
+  expect(firstTicks('*/30 1 * * *', 'Europe/London', '2035-10-27T23:00Z', 5)).toEqual(
+    ['28T00:00', '28T00:30', '28T01:00', '28T01:30', '29T01:00'].map((time) => `2035-10-${time}Z`),
+  );
 });
 
 describe('a fixed time of day fires once across daylight saving changes', () => {

@@ -5,6 +5,7 @@ import {
   currentProgress,
   decodeTicks,
   encodeTicks,
+  findTickBefore,
   initialProgress,
   pauseAfter,
   planTicks,
@@ -18,12 +19,38 @@ import { TrackedSchedule } from './tracked-schedule.ts';
 const MINUTE = 60_000;
 const at = (time: string) => Date.parse(`2026-03-02T${time}Z`);
 
+describe('previousAt', () => {
+  test('of a punctual tick is the tick before, also for the first one', () => {
+    const tracked = new TrackedSchedule({ from: at('02:10') }, at('02:05'));
+    expect(tracked.plan(at('02:15'))).toEqual([{ at: at('02:15'), previousAt: at('02:00'), missed: 0 }]);
+    expect(tracked.plan(at('02:30'))).toEqual([{ at: at('02:30'), previousAt: at('02:15'), missed: 0 }]);
+  });
+
+  test('comes from the recent outcomes if the record has no lastSubmitted', () => {
+    const tracked = new TrackedSchedule({ overlap: 'skip' }, at('02:05'));
+    tracked.plan(at('02:15'));
+    tracked.plan(at('02:30'));
+    const { lastSubmitted: _, ...record } = tracked.record;
+    tracked.record = { ...record, unfinished: [] };
+    expect(tracked.plan(at('02:45'))).toMatchObject([{ previousAt: at('02:15') }]);
+  });
+
+  test.each([
+    [{ cron: ['* * * * * *'] }, '2026-03-02T01:59:59Z'],
+    [{ cron: ['0 0 29 2 *'] }, '2024-02-29T00:00Z'],
+    [{ cron: ['0 1,2 * * *'], except: ['2026-03-02'] }, '2026-03-01T02:00Z'],
+    [{ cron: [], everyMs: 1_500, phaseMs: 1 }, '2026-03-02T01:59:58.501Z'],
+  ])('of the first tick is found for %j', (rule, before) => {
+    expect(findTickBefore(new TrackedSchedule(rule, 0).schedule, at('02:00'))).toBe(Date.parse(before));
+  });
+});
+
 describe('after six hours without a primary, a 15-minute schedule', () => {
   const [since, back] = [at('02:00'), at('08:07')];
 
   test('merges the missed ticks into the newest', () => {
     expect(new TrackedSchedule({}, since).plan(back)).toEqual([
-      { at: at('08:00'), previousAt: at('07:45'), missed: 23 },
+      { at: at('08:00'), previousAt: at('02:00'), missed: 23 },
     ]);
   });
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type Schedule, ticksBetween } from '@reeve/schedules';
+import { type PlannedTick, type Schedule, ticksBetween } from '@reeve/schedules';
 import * as fc from 'fast-check';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
@@ -30,17 +30,18 @@ test('each tick has exactly one outcome over a year of failovers and clock jumps
   await fc.assert(
     fc.property(run, ({ rule, overlap, events }) => {
       const tracked = new TrackedSchedule({ ...rule, overlap }, BEGIN);
-      const made: number[] = [];
+      const made: PlannedTick[] = [];
       let now = BEGIN;
       for (const { awayMs, backMs, ends } of events) {
         now += awayMs;
         if (ends) tracked.finishAll();
-        made.push(...tracked.plan(now).map((tick) => tick.at));
-        made.push(...tracked.plan(now - backMs).map((tick) => tick.at));
+        made.push(...tracked.plan(now));
+        made.push(...tracked.plan(now - backMs));
       }
       const { counts, cursor } = tracked.record;
       const all = ticksBetween({ ...rule, from: BEGIN + 1, until: cursor + 1, countMax: 100_000 });
-      expect(new Set(made).size).toBe(made.length);
+      expect(new Set(made.map(({ at }) => at)).size).toBe(made.length);
+      expect(made.slice(1).map(({ previousAt }) => previousAt)).toEqual(made.slice(0, -1).map(({ at }) => at));
       expect(counts.submitted).toBe(made.length);
       expect(counts.submitted + counts.missed + counts.overlap).toBe(all.length);
     }),

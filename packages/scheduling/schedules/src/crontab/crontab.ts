@@ -1,10 +1,9 @@
 import { messageOf } from '@reeve/base';
 import { CalendarError } from '../calendar-error.ts';
-import { parseCron } from '../cron-expression.ts';
+import { parseNewCron } from '../cron-expression.ts';
 import { timeZone, zoneName } from '../time-zone.ts';
 import { type CrontabWork, readCrontabCommand, toWork } from './crontab-command.ts';
 import { type CrontabLine, readCrontabLine } from './crontab-line.ts';
-import { withoutRepeats } from './crontab-times.ts';
 import { nameFromCommand, nameFromComment } from './schedule-name.ts';
 
 export interface CrontabOptions {
@@ -122,16 +121,15 @@ class CrontabReader {
   }
 
   #takeEntry(entry: Numbered<'entry'>): void {
-    const { line } = entry;
-    const times = withoutRepeats(entry.times);
+    const { line, times } = entry;
     if (times.toLowerCase() === '@reboot') {
-      const reason = catchProblem(() => parseCron(times)) ?? '';
+      const reason = catchProblem(() => parseNewCron(times)) ?? '';
       this.#leftOut.push({ line, text: times, reason });
       return;
     }
     const problem =
       findExtraField(entry) ??
-      catchProblem(() => parseCron(times)) ??
+      catchProblem(() => parseNewCron(times)) ??
       stepProblem(times) ??
       this.#findFormProblem(entry);
     const { user, rest } = this.#splitUser(entry);
@@ -196,7 +194,9 @@ class CrontabReader {
 /** Whether a comment is a disabled entry or variable. */
 function isCommentedOut(comment: string): boolean {
   const line = readCrontabLine(comment);
-  return line.kind === 'variable' || (line.kind === 'entry' && catchProblem(() => parseCron(line.times)) === undefined);
+  return (
+    line.kind === 'variable' || (line.kind === 'entry' && catchProblem(() => parseNewCron(line.times)) === undefined)
+  );
 }
 
 /** Detects a system crontab by its header comment, or by common user names before the commands. */

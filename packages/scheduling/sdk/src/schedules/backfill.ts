@@ -150,7 +150,7 @@ function listTicks(schedule: Schedule, { from, until }: Range, library: Library)
       );
     if (ticks.length >= TICKS_MAX)
       throw invalidArgument(`The range has more than ${TICKS_MAX} runs.`, 'Choose a shorter range.');
-    const previousAt = ticks.at(-1)?.at;
+    const previousAt = ticks.at(-1)?.at ?? library.findTickBefore(schedule, at);
     ticks.push({ at, ...(previousAt !== undefined && { previousAt }), missed: 0 });
   }
   return ticks;

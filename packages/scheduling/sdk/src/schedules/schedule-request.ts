@@ -141,7 +141,7 @@ export async function buildSchedule(name: string, given: AnyScheduleRequest): Pr
   if (schedule.from !== undefined && schedule.until !== undefined && schedule.until <= schedule.from) {
     throw invalid('"until" must be after "from".');
   }
-  asInvalidSchedule(() => library.compileRule(schedule));
+  asInvalidSchedule(() => [schedule.cron.map(library.parseNewCron), library.timeZone(timeZone)]);
   return schedule;
 }
 

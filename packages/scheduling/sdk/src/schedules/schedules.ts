@@ -134,11 +134,13 @@ export class Schedules {
     const { newTaskId, taskIdOf } = await import('../submit/task-id.ts');
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
     return this.#audited({ action: 'schedule.run', call: 'schedules.run()', object: `schedule:${name}` }, () =>
-      this.#run(options, async (store, { buildTickSpec }) => {
+      this.#run(options, async (store, { buildTickSpec, findOwnProgress, findPeriodStart }) => {
         const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
-        const takenBy = await submitExtraTasks(store, { name }, ({ schedule }) => [
-          { taskId, spec: buildTickSpec(schedule, tick, at) },
-        ]);
+        const takenBy = await submitExtraTasks(store, { name }, ({ schedule, ticks, czxid }) => {
+          const previousAt = findPeriodStart(schedule, findOwnProgress(ticks?.record, czxid), at);
+          const spec = buildTickSpec(schedule, { ...tick, ...(previousAt !== undefined && { previousAt }) }, at);
+          return [{ taskId, spec }];
+        });
         return takenBy === undefined ? { taskId } : { taskId: takenBy, joined: true };
       }),
     );

@@ -60,7 +60,7 @@ export interface ScheduleTick {
   readonly name: string;
   /** The scheduled time in milliseconds since the epoch, not the actual start time. */
   readonly at: number;
-  /** The scheduled time of the previous tick. */
+  /** The `at` of the schedule's previous task. For the first task and in a backfill, the preceding scheduled time. */
   readonly previousAt?: number;
   /** How long after the scheduled time it was submitted. */
   readonly lateMs: number;

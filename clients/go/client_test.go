@@ -197,3 +197,12 @@ func TestADrainFinishesAnAtMostOnceTask(t *testing.T) {
 		t.Fatalf("got %d results, %v", results.Load(), err)
 	}
 }
+
+func TestSaveStoresNothingAfterAStop(t *testing.T) {
+	ctx, stop := context.WithCancel(context.Background())
+	task := &Task{worker: &Worker{}, stopped: ctx.Done()}
+	stop()
+	if err := task.Save(1); !errors.Is(err, context.Canceled) || task.state != nil {
+		t.Fatalf("got %v and the state %v", err, task.state)
+	}
+}

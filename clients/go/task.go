@@ -68,16 +68,25 @@ func (t *Task) Progress(fraction float64, note string) {
 //
 // A state that is too large or not JSON cancels the handler's context. When the handler returns, its task fails with
 // that reason and without a retry. Other tasks are not affected.
-func (t *Task) Save(state any) {
+//
+// Once the handler's context is done, Save stores nothing and returns context.Canceled, because an interrupted call may
+// have returned partial output.
+func (t *Task) Save(state any) error {
+	select {
+	case <-t.stopped:
+		return context.Canceled
+	default:
+	}
 	text, err := toJSON(state, "state", stateBytesMax)
 	if err != nil {
 		t.worker.withLock(func() { t.saveErr = err })
 		t.stop()
-		return
+		return err
 	}
 	saved := newPart("checkpoint", map[string]any{"save": text})
 	t.worker.withLock(func() { t.state = saved })
 	t.worker.notify()
+	return nil
 }
 
 // Write appends a JSON value to a stream of the task. It waits while many chunks are not stored yet.

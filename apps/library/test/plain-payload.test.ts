@@ -85,8 +85,13 @@ describe('the retry of a plain handler', () => {
   });
 });
 
-test('a checkpoint that is saved after a timeout is kept, with a warning', async () => {
-  const run = (_: null, { signal, save }: RunContext) => once(signal, 'abort').then(() => save('partial'));
-  const ended = await runHandler(run, null, { timeoutMs: 1 });
-  expect(ended).toMatchObject({ saved: 'partial', log: expect.stringContaining('throwIfAborted') });
+test('save() rejects after a timeout, and keeps the checkpoint from before', async () => {
+  let refusal: unknown;
+  const run = async (_: null, { signal, save }: RunContext) => {
+    void save('whole');
+    await once(signal, 'abort');
+    refusal = await save('partial').catch((error: unknown) => error);
+  };
+  expect(await runHandler(run, null, { timeoutMs: 20 })).toMatchObject({ saved: 'whole' });
+  expect(refusal).toMatchObject({ code: 'aborted' });
 });

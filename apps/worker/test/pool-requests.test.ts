@@ -83,12 +83,12 @@ describe.each(['own', 'shared'] as const)('the context of a handler in %s proces
     expect(error).toMatchObject({ message: expect.stringMatching(/no longer owns the task/) });
   });
 
-  test('save() still works while the worker drains', async () => {
+  test('save() stores nothing once a drain has aborted the attempt', async () => {
     const spec = harness.handle('leave');
     await eventually(() => requests.progressOf(spec).length > 0, { what: 'the attempt starts' });
     harness.pool.abort(spec, 'draining');
     await harness.end(spec);
-    expect(requests.statesOf(spec)).toEqual(['what was done']);
+    expect(requests.statesOf(spec)).toEqual([]);
   });
 
   test('progress() is throttled, and the last update arrives', async () => {

@@ -218,12 +218,12 @@ def test_large_inputs_are_downloaded(served: MemoryConsole) -> None:
     assert served.run("describe", savedReference="state")["result"]["saved"] == "page 7"
 
 
-def test_a_coroutine_is_cancelled_and_can_still_save(served: MemoryConsole) -> None:
+def test_a_coroutine_is_cancelled_and_cannot_save(served: MemoryConsole) -> None:
     task = served.add("patient")
     served.progress(task)
     served.stop(task, "timed_out")
-    assert served.outcome(task)["log"] == "INFO shop: waiting\n"
-    assert served.saves[task] == "timed_out"
+    assert served.outcome(task)["log"] == "INFO shop: waiting\nINFO shop: timed_out\n"
+    assert task not in served.saves
 
 
 def test_the_registration_has_the_options_and_the_defaults(console: MemoryConsole) -> None:
@@ -426,7 +426,7 @@ def test_the_end_of_a_drain_hands_back_all_but_at_most_once_tasks(console: Memor
         for task in tasks:
             console.progress(task)
     assert {task: one.get("returned") for task, one in console.finished.items()} == {tasks[0]: True}
-    assert console.saves == dict.fromkeys(tasks, "draining")
+    assert console.saves == {}
 
 
 def test_a_retry_after_at_the_end_of_a_drain_defers_its_task(console: MemoryConsole) -> None:
@@ -537,7 +537,8 @@ def test_a_signal_drains_and_a_second_hands_back(console: MemoryConsole) -> None
         assert list(console.running) == [task]
         process.send_signal(signal.SIGINT)
         assert process.wait(WAIT_SECONDS) == 0
-    assert (console.finished[task]["returned"], console.saves[task]) == (True, "draining")
+    assert console.finished[task]["returned"] is True
+    assert "draining" in console.finished[task]["log"]
 
 
 @pytest.mark.parametrize(

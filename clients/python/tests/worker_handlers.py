@@ -99,7 +99,8 @@ async def patient(_: Any, context: Context) -> None:
     try:
         await asyncio.Event().wait()
     finally:
-        await context.save(context.stop_reason)
+        logger.info("%s", context.stop_reason)
+        await context.save("partial")
 
 
 @handler

@@ -199,9 +199,11 @@ class Context(TaskContext):
     def save(self, state: object) -> Stored:
         """Saves up to 32 MiB of JSON for the next attempt, and waits until that is durable.
 
-        Raises `attempt_over` if this attempt no longer owns the task. It still saves shortly after a stop, so call
-        `raise_if_stopped()` first if an interrupted call may have returned partial output.
+        Raises `aborted` once the handler has to stop, because an interrupted call may have returned partial output, and
+        `attempt_over` if this attempt no longer owns the task.
         """
+        if not self._run.is_closed:
+            self.raise_if_stopped()
         text = serialize(state, what="state", code="state_invalid", bytes_max=VALUE_BYTES_MAX)
         return Stored(self._run, self._run.save(text))
 

@@ -34,9 +34,6 @@ import { createTaskLogger, type LogRecord } from './task-logger.ts';
 /** A durable handler has at least this long to record the steps that the timeout has cut off. */
 const RECORD_MS_MIN = 2_000;
 
-const LATE_SAVE =
-  'The handler saved a checkpoint after its signal had fired. If it may contain partial output, call signal.throwIfAborted() before save().';
-
 /** `blocked`: the attempt waits for another task, and lends its slot. `resuming`: it needs a slot again. */
 export type WaitState = 'blocked' | 'resuming';
 
@@ -129,7 +126,6 @@ export class RunningAttempt {
   #waits = 0;
   #isBlocked = false;
   #resuming: Deferred<void> | undefined;
-  #hasSavedLate = false;
   #buildPayloadRecord: (() => RecordedPayload) | undefined;
   #payloadRecorded: Promise<void> | undefined;
 
@@ -169,13 +165,7 @@ export class RunningAttempt {
 
   save(state: unknown): Promise<void> {
     this.warnIfEmptied(state, 'state');
-    // No attempt follows a cancellation, and the save is refused after a lost session.
-    const code = this.#abortError?.code;
-    if ((code === 'worker_stopped' || code === 'timed_out') && !this.#hasSavedLate && !this.ended) {
-      this.#hasSavedLate = true;
-      this.logger.warn(LATE_SAVE);
-    }
-    return this.#stateSaver.save(state);
+    return this.isAborted ? this.#stateSaver.refuse() : this.#stateSaver.save(state);
   }
 
   /** Records the payload of a plain handler that has not started, so a slow write does not count towards its timeout. */
@@ -394,7 +384,7 @@ export class RunningAttempt {
     else this.#children?.onReply(reply.call, reply.answer);
   }
 
-  /** Aborts the attempt. Unless the session is lost, the handler can still save a checkpoint. */
+  /** Aborts the attempt. Unless the session is lost, a checkpoint that was saved before is still written. */
   stop(reason: AbortReason): void {
     if (reason === 'session_lost') {
       this.#stateSaver.close();

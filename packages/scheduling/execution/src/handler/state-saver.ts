@@ -5,8 +5,11 @@ import { encodeValue } from '../attempt/attempt-result.ts';
 import type { HandlerMessage, RunMessage, SaveAnswer } from '../attempt/messages.ts';
 
 interface SaveFacts {
-  /** `state_invalid`: not JSON-serializable, or too large. `attempt_over`: the attempt no longer owns the task. */
-  readonly code: 'state_invalid' | 'attempt_over';
+  /**
+   * `state_invalid`: not JSON-serializable, or too large. `aborted`: the attempt's signal has fired. `attempt_over`: the
+   * attempt no longer owns the task.
+   */
+  readonly code: 'state_invalid' | 'aborted' | 'attempt_over';
 }
 
 /** The rejection of `context.save()`. */
@@ -47,6 +50,14 @@ export class StateSaver {
     }
     // A copy, because the handler may mutate its object.
     return this.#enqueue(JSON.parse(encoded.json ?? 'null'));
+  }
+
+  /** Rejects a save of an aborted attempt. An interrupted call may have returned partial output, which the state would skip. */
+  refuse(): Promise<void> {
+    const message = 'The state was not saved: the attempt was aborted';
+    const refused = Promise.reject(this.#isClosed ? attemptOver() : new SaveError({ code: 'aborted' }, message));
+    refused.catch(() => {});
+    return refused;
   }
 
   /** Adds the record of the payload to the checkpoint, and keeps its state. */

@@ -83,13 +83,12 @@ export interface AttemptContext extends TaskContext {
   readonly logger?: TaskLogger;
   /**
    * Saves a checkpoint for the next attempt: at most 32 MiB of JSON, replacing the previous one. It is durable once the
-   * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.
-   * It also saves after `signal` has fired, so check the signal if an interrupted call may have returned partial output.
+   * promise resolves. Rejects with `state_invalid`, with `aborted` once `signal` has fired, or with `attempt_over` if this
+   * attempt no longer owns the task.
    *
    * @example
    * for (let page = Number(saved ?? 0); page < pages; page += 1) {
    *   await index(page, { signal });
-   *   signal.throwIfAborted();
    *   await save(page + 1);
    * }
    */

@@ -407,6 +407,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'reruns',
     rules: ['retry'],
   },
+  'cascade-lost-to-finish': {
+    bug: 'an accepted cascade misses the children of a task that finishes first',
+    patches: [{ find: 'return request?.cascade === true ? request : undefined;', replace: 'return undefined;' }],
+    plan: 'cascade-meets-finish.plan',
+    rules: ['cancel-late'],
+  },
   'leftover-cancel-request': {
     bug: 'the cancel request of one run cancels the next',
     patches: [

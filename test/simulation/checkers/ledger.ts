@@ -1,5 +1,5 @@
 import type { TaskStatus } from '@reeve/sdk';
-import type { DeletionRequest } from '@reeve/tasks';
+import type { Cancellation, DeletionRequest } from '@reeve/tasks';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
 import { Journals } from './journals.ts';
@@ -35,6 +35,8 @@ export class Ledger {
   readonly unfinished = new Set<Task>();
   /** Paths that the cluster still has to delete. */
   readonly transient = new Set<string>();
+  /** The paths of the cancellation requests with `cascade`, by task id. */
+  readonly #cascades = new Map<string, string>();
   readonly #report: (violation: Violation) => void;
   /** All batches that ever existed, by path. */
   readonly #batches = new Map<string, { readonly fence: number; readonly taskIds: readonly string[] }>();
@@ -53,7 +55,10 @@ export class Ledger {
     this.sessions.apply(commit);
     for (const change of commit.changes) {
       const [, , folder = '', group = '', name] = change.path.split('/');
-      if (change.op !== 'check' && name !== undefined) this.#applyWrite({ ...change, commit, folder, group, name });
+      if (change.op === 'check' || name === undefined) continue;
+      const write = { ...change, commit, folder, group, name };
+      this.#applyWrite(write);
+      this.#trackCascade(write);
     }
     this.#forgetNeeded();
     for (const task of this.#assigned) violations.push(...checkAssigned(task, this.unfinished));
@@ -62,6 +67,18 @@ export class Ledger {
     for (const violation of violations) this.#report(violation);
     this.#assigned.clear();
     this.#opened.clear();
+  }
+
+  /** The request of a finished task has to stay if only it records a cascade. */
+  #trackCascade({ op, path, folder, name, data }: Write): void {
+    if (folder === 'cancels' && op === 'delete') this.#cascades.delete(name);
+    else if (folder === 'cancels' && (data as Cancellation | undefined)?.cascade) this.#cascades.set(name, path);
+    const request = this.#cascades.get(name);
+    if (request === undefined) return;
+    const { status, removed } = this.tasks.get(name)?.runs.at(-1) ?? {};
+    const isRecorded = status?.outcome === 'cancelled' && status.cancellation?.cascade === true;
+    if (status !== undefined && removed === undefined && !isRecorded) this.transient.delete(request);
+    else this.transient.add(request);
   }
 
   #applyWrite(write: Write): void {

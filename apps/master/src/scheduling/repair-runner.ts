@@ -127,11 +127,11 @@ export class RepairRunner {
     const retries = new Map((await store.readRetries(retried)).map((record, i) => [retried[i], record]));
     const finishedAt = clock.now();
     const ends = repairs.map(({ view }, i): WaitingCompletion => {
-      const cancellation = cancellations[i];
+      const { request: cancellation, version: requestVersion } = cancellations[i] ?? {};
       if (cancellation?.replacedBy !== undefined) {
         // It was never assigned to a worker.
         const status = replacedStatus(cancellation.replacedBy, finishedAt);
-        return { taskId: view.taskId, status, hasCancelRequest: true };
+        return { taskId: view.taskId, status, hasCancelRequest: true, requestVersion };
       }
       const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
       const {
@@ -155,6 +155,7 @@ export class RepairRunner {
         taskId: view.taskId,
         status: { outcome: 'cancelled', error, attempts, finishedAt, ...known },
         hasCancelRequest: true,
+        requestVersion,
       };
     });
     await this.#end(ends, repairs);
@@ -235,7 +236,9 @@ export class RepairRunner {
   }
 
   async #tidy(repairs: readonly RepairOfKind<'tidy'>[]): Promise<void> {
-    if (repairs.length > 0) await this.#options.store.tidy(repairs.map(({ view }) => view));
+    if (repairs.length === 0) return;
+    const kept = await this.#options.store.tidy(repairs.map(({ view }) => view));
+    for (const view of kept) view.setFlag('keepsCancellation', 'there');
   }
 
   async #move(repairs: readonly RepairOfKind<'move'>[]): Promise<void> {

@@ -111,7 +111,7 @@ export class PendingRepairs {
         return workerId === undefined ? undefined : this.#findAssignedRepair(view, workerId);
       case 'finished':
       case 'absent':
-        return view.cancelRequested ||
+        return (view.cancelRequested && !(view.finished && view.keepsCancellation)) ||
           view.retried ||
           view.hasCheckpoint ||
           workerId !== undefined ||

@@ -1,10 +1,13 @@
-import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   buildCancellation,
   type Cancellation,
   decodeCancellation,
   decodeCanceller,
+  decodeStatus,
   encodeCancellation,
+  findStandingCancellation,
+  findValue,
   isStopRequest,
   isWorkflow,
   type Layout,
@@ -12,6 +15,7 @@ import {
   type TaskSpec,
   toCascadeReason,
 } from '@reeve/tasks';
+import { readOutlines } from './read-pages.ts';
 import { readAll, toRecordResult } from './read-records.ts';
 
 /** Reads a task's cancellation request. Returns undefined if there is none. */
@@ -29,6 +33,28 @@ export function toCancellation(result: ReadResult | undefined): Cancellation | u
   const found = toRecordResult('cancellation', result, decodeCancellation);
   // A request without details has no data.
   return found.kind === 'found' ? found.value : {};
+}
+
+/**
+ * Reads the requests that finished tasks have left. One `isNeeded` if only it records a cascade, because the task finished
+ * before its worker received it. It then stays until the task is deleted or retried.
+ */
+export async function readFinishedRequests(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  taskIds: readonly TaskId[],
+  options?: RequestOptions,
+): Promise<ReadonlyMap<TaskId, { readonly isNeeded: boolean; readonly version: number }>> {
+  const paths = taskIds.flatMap((taskId) => [layout.cancel(taskId), layout.status(taskId)]);
+  const results = await readOutlines(client, paths, options);
+  return new Map(
+    taskIds.map((taskId, at) => {
+      const request = results[2 * at];
+      const status = findValue(toRecordResult('status', results[2 * at + 1], decodeStatus));
+      const isRecorded = status !== undefined && findStandingCancellation(status, undefined)?.cascade === true;
+      const isNeeded = toCancellation(request)?.cascade === true && !isRecorded;
+      return [taskId, { isNeeded, version: request !== undefined && 'stat' in request ? request.stat.version : 0 }];
+    }),
+  );
 }
 
 /**

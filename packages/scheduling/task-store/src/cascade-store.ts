@@ -3,6 +3,7 @@ import type { FinishedLink } from '@reeve/scheduler';
 import {
   type Cancellation,
   decodeStatus,
+  findStandingCancellation,
   type HandlerCall,
   hasCleanUpSteps,
   type Layout,
@@ -75,8 +76,8 @@ export class CascadeStore {
       }
       // Only a worker records the parent in a status.
       if (status.value.parent !== undefined || status.value.outcome !== 'succeeded') finishedChildren.push(taskId);
-      if (status.value.outcome !== 'cancelled') return [];
-      const cancellation = { ...status.value.cancellation, ...request };
+      const cancellation = findStandingCancellation(status.value, request);
+      if (cancellation === undefined) return [];
       return [{ taskId, cancellation, proof: layout.status(taskId), finishedZxid: status.czxid }];
     });
     return { cancelled, finishedChildren };
@@ -148,14 +149,18 @@ export async function readAncestors(
 ): Promise<readonly TaskId[]> {
   if (parent === undefined || attached === false) return [];
   const line = [taskId, parent, ...ancestors];
-  const paths = line.flatMap((id) => [layout.task(id), layout.status(id)]);
+  const paths = line.flatMap((id) => [layout.task(id), layout.cancel(id), layout.status(id)]);
   const results = await readOutlines(client, paths, options);
   let retriedZxid = 0;
   const kept = line.filter((_, at) => {
-    const task = results[2 * at];
-    const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
+    const task = results[3 * at];
+    const request = toCancellation(results[3 * at + 1]);
+    const status = toRecordResult('status', results[3 * at + 2], decodeStatus);
     // A cancellation spares a task that an operator has retried since, and its descendants.
-    const isCancelling = status.kind === 'found' && status.value.outcome === 'cancelled' && status.czxid > retriedZxid;
+    const isCancelling =
+      status.kind === 'found' &&
+      findStandingCancellation(status.value, request) !== undefined &&
+      status.czxid > retriedZxid;
     retriedZxid = Math.max(retriedZxid, findRetriedZxid(task));
     return at > 0 && task?.ok === true && (status.kind === 'missing' || isCancelling);
   });

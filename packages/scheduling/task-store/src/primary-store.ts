@@ -33,6 +33,7 @@ import {
   type UniqueRecord,
   type WorkerRecord,
 } from '@reeve/tasks';
+import { readFinishedRequests } from './cancel-requests.ts';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
 import { findFormerReaders, type ReadTask } from './families/former-readers.ts';
 import { listRecordZnodes, toFamiliesSince } from './families/record-pages.ts';
@@ -72,6 +73,8 @@ export interface WaitingCompletion {
   readonly status: TaskStatus;
   /** Whether the task has a cancellation request, which is deleted with the write. */
   readonly hasCancelRequest: boolean;
+  /** The version of the request that the status records. A repeated request may add `cascade`. */
+  readonly requestVersion?: number | undefined;
 }
 
 /** Maximum concurrent single reads. */
@@ -198,9 +201,11 @@ export class PrimaryStore {
   /** Finishes waiting tasks, such as cancelled ones, and deletes their cancellation requests. */
   endWaiting(tasks: readonly WaitingCompletion[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
-    const toParts = ({ taskId, status, hasCancelRequest }: WaitingCompletion): TransactionPart[] => [
+    const toParts = ({ taskId, status, hasCancelRequest, requestVersion }: WaitingCompletion): TransactionPart[] => [
       { op: 'create', path: layout.status(taskId), data: encodeStatus(status) },
-      ...(hasCancelRequest ? [{ op: 'delete' as const, path: layout.cancel(taskId) }] : []),
+      ...(hasCancelRequest
+        ? [{ op: 'delete' as const, path: layout.cancel(taskId), version: requestVersion ?? -1 }]
+        : []),
     ];
     return this.write({ items: tasks, toParts }, options);
   }
@@ -223,7 +228,7 @@ export class PrimaryStore {
     for (const [i, key] of keys.entries()) {
       const read = found[i];
       if (read?.kind !== 'found' || read.value.cancel === 'requested') continue;
-      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(requests[i]) });
+      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(requests[i]?.request) });
       open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
     }
     const toParts = ({ key, path, data, version }: Relay): TransactionPart[] => [
@@ -235,14 +240,27 @@ export class PrimaryStore {
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
-  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted, and the journals, family records and requests of deleted ones. */
-  async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
+  /**
+   * Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted, and
+   * the journals, family records and requests of deleted ones. Returns the tasks whose cancellation request stays.
+   */
+  async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<readonly TaskView[]> {
     const layout = this.#layout;
+    const cancelled = views.filter(({ finished, cancelRequested }) => finished && cancelRequested);
+    const requests = await readFinishedRequests(
+      { client: this.#client, layout },
+      cancelled.map(({ taskId }) => taskId),
+      options,
+    );
     const items = views.flatMap((view): TransactionPart[][] => {
       if (view.phase !== 'finished' && view.phase !== 'absent') return [];
       // Once a manual retry has deleted the status, these paths belong to the new run.
       const guard = view.finished ? [{ op: 'check' as const, path: layout.status(view.taskId) }] : [];
-      return leftovers(layout, view).map((path) => [...guard, { op: 'delete', path }]);
+      const request = requests.get(view.taskId);
+      return leftovers(layout, view).flatMap((path): TransactionPart[][] => {
+        if (request === undefined || path !== layout.cancel(view.taskId)) return [[...guard, { op: 'delete', path }]];
+        return request.isNeeded ? [] : [[...guard, { op: 'delete', path, version: request.version }]];
+      });
     });
     await this.write({ items, toParts: (parts) => parts }, options);
     const journals = await this.#planJournalDeletes(
@@ -253,6 +271,7 @@ export class PrimaryStore {
     const orphans = views.filter(({ taskId, phase }) => phase === 'absent' && journals.has(taskId));
     await this.write({ items: orphans, toParts: ({ taskId }) => journals.get(taskId) ?? [] }, options);
     await this.#deleteFamilyZnodes(views, options);
+    return cancelled.filter(({ taskId }) => requests.get(taskId)?.isNeeded);
   }
 
   async #deleteFamilyZnodes(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
@@ -404,15 +423,16 @@ export class PrimaryStore {
     );
   }
 
-  /** Reads each task's cancellation request; undefined if it is missing or unreadable. */
+  /** Reads each task's cancellation request. `request` is undefined if it is missing, empty or unreadable. */
   async readCancellations(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
-  ): Promise<readonly (CancellationRequest | undefined)[]> {
+  ): Promise<readonly { readonly request: CancellationRequest | undefined; readonly version: number | undefined }[]> {
     const paths = taskIds.map((taskId) => this.#layout.cancel(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) =>
-      findValue(toRecordResult('cancellation', result, decodeCancellation)),
-    );
+    return (await readAll(this.#client, paths, options)).map((result) => ({
+      request: findValue(toRecordResult('cancellation', result, decodeCancellation)),
+      version: 'stat' in result ? result.stat.version : undefined,
+    }));
   }
 
   /** Reads the statuses of tasks, including their parents, but without large results. */

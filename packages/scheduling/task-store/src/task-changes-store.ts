@@ -168,7 +168,9 @@ export class TaskChangesStore {
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
         const { taskId, znode } = run;
-        if (existing.has(layout.status(taskId)) || isQueuedAfter(run, queuedUntil)) return [];
+        // A request with a lost reply counts as accepted, so its cascade has to be stored even if the task has finished.
+        const isOwed = cascade === true && options.guard?.inDoubt.has(taskId) === true;
+        if ((existing.has(layout.status(taskId)) && !isOwed) || isQueuedAfter(run, queuedUntil)) return [];
         const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));

@@ -275,7 +275,10 @@ function findRequestedCascade({ calls, parent, job, run, task }: Subject): Perio
   const isOnly =
     task.runs.length === 1 && !job.args.deadlineMs && calls.every((one) => one.method !== 'cancel' || one === call);
   const passesThrough = call === undefined && run.status?.outcome === 'succeeded' && run.removed === undefined;
-  return isOnly && (passesThrough || run.status?.error?.code === 'cancelled') ? cascade : { ...cascade, to: NEVER };
+  const isAccepted = call?.end !== undefined && call.error === undefined && !call.isReplayed;
+  return isOnly && (passesThrough || isAccepted || run.status?.error?.code === 'cancelled')
+    ? cascade
+    : { ...cascade, to: NEVER };
 }
 
 /** A task that has outlived one run of an ancestor is still its descendant when a later run is cancelled with `cascade`. */

@@ -19,6 +19,7 @@ const BITS = {
   hasStreams: 256,
   hasLinks: 512,
   hasRequest: 1024,
+  keepsCancellation: 2048,
 } as const;
 
 /** The name under which a view reports that one of the task's znodes exists. */
@@ -98,9 +99,14 @@ export class TaskView {
     return (this.#flags & BITS.isForced) !== 0;
   }
 
+  /** Whether the primary has found that its cancellation request has to outlast its run. */
+  get keepsCancellation(): boolean {
+    return (this.#flags & BITS.keepsCancellation) !== 0;
+  }
+
   setFlag(flag: Flag, now: 'there' | 'gone'): void {
     this.#flags = now === 'there' ? this.#flags | BITS[flag] : this.#flags & ~BITS[flag];
-    if (!this.cancelRequested) this.#flags &= ~BITS.isForced;
+    if (!this.cancelRequested) this.#flags &= ~(BITS.isForced | BITS.keepsCancellation);
   }
 
   get phase(): Phase {

@@ -48,7 +48,7 @@ export class DeletionStore {
   }
 
   /**
-   * Passes a parent's cancellation on to its children before the parent is deleted, because only its status records
+   * Passes a parent's cancellation on to its children before the parent is deleted, because only its znodes record
    * that cancellation. Returns whether it has reached all children.
    */
   async #completeCascade(parent: FamilyTask, options?: RequestOptions): Promise<boolean> {
@@ -67,8 +67,8 @@ export function hasRelatives(task: FamilyTask): boolean {
   return task.spec.parent !== undefined || task.kind !== 'plain' || cancelsChildren(task);
 }
 
-function cancelsChildren({ kind, status, pendingStop }: FamilyTask): boolean {
-  if (pendingStop !== undefined) return true;
+function cancelsChildren({ kind, status, cancelRequest, pendingStop }: FamilyTask): boolean {
+  if (pendingStop !== undefined || cancelRequest !== undefined) return true;
   return status?.outcome === 'cancelled' && (kind !== 'plain' || status.cancellation?.cascade === true);
 }
 

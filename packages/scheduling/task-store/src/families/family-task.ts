@@ -1,5 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
 import {
+  type Cancellation,
   decodeEarlierOutcomes,
   decodePendingStop,
   decodeRetried,
@@ -14,6 +15,7 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
+import { toCancellation } from '../cancel-requests.ts';
 import { readOutlines } from '../read-pages.ts';
 import { readAll, toRecordResult } from '../read-records.ts';
 import { runNumber } from '../run-guard.ts';
@@ -41,6 +43,8 @@ export interface FamilyTask {
   readonly status: TaskStatus | undefined;
   /** The czxid of its status. */
   readonly finishedZxid: number | undefined;
+  /** Its cancellation request, if that has `cascade`. The status may not record it. */
+  readonly cancelRequest?: Cancellation | undefined;
   /**
    * The earlier run's descendants that still have to stop. Set if a retry ended before it started, while it waited for
    * them.
@@ -65,7 +69,7 @@ export async function readFamilyOutlines(
 ): Promise<readonly FamilyTask[]> {
   const paths = taskIds.flatMap((taskId) => toPaths(layout, taskId));
   const results = await readOutlines(client, paths, options);
-  return taskIds.flatMap((taskId, at) => toFamilyTask(taskId, results.slice(3 * at, 3 * at + 3)) ?? []);
+  return taskIds.flatMap((taskId, at) => toFamilyTask(taskId, results.slice(4 * at, 4 * at + 4)) ?? []);
 }
 
 /** Whether a task may have recorded children. A fresh retry deletes the journal, but leaves the children to stop. */
@@ -75,12 +79,13 @@ export function mayBeParent({ kind, pendingStop }: FamilyTask): boolean {
 
 /** The spec comes first, so that a retry between the reads cannot give the new run the status of the old one. */
 function toPaths(layout: Layout, taskId: TaskId): readonly string[] {
-  return [layout.task(taskId), layout.status(taskId), layout.stepsOf(taskId)];
+  return [layout.task(taskId), layout.status(taskId), layout.stepsOf(taskId), layout.cancel(taskId)];
 }
 
-function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult[]): FamilyTask | undefined {
+function toFamilyTask(taskId: TaskId, [znode, end, journal, cancel]: readonly ReadResult[]): FamilyTask | undefined {
   const spec = findValue(toRecordResult('spec', znode, decodeSpec));
   if (spec === undefined || znode === undefined || !('data' in znode)) return undefined;
+  const request = toCancellation(cancel);
   const journalZxid = findCzxid(journal);
   const status = findValue(toRecordResult('status', end, decodeStatus));
   const { wasHarmless, leftovers } = znode.stat.version === 0 ? {} : decodeEarlierOutcomes(znode.data);
@@ -97,6 +102,7 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal]: readonly ReadResult
     journalZxid,
     status,
     finishedZxid: findCzxid(end),
+    cancelRequest: request?.cascade === true ? request : undefined,
     pendingStop: znode.stat.version === 0 ? undefined : decodePendingStop(znode.data, status),
   };
 }

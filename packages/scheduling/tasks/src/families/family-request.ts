@@ -143,12 +143,26 @@ export function decodeDeletionRequest(data: Uint8Array | null): DeletionRequest 
   return deletion.safeParse(tryParseJson(data)).data as DeletionRequest | undefined;
 }
 
+/**
+ * Returns the cancellation that a finished run passes on to its children. An accepted `cascade` stands whatever the outcome.
+ *
+ * @param request the cancellation request that the run has left, if any
+ */
+export function findStandingCancellation(
+  status: TaskStatus,
+  request: Cancellation | undefined,
+): Cancellation | undefined {
+  if (status.outcome === 'cancelled') return { ...status.cancellation, ...request };
+  return request?.cascade === true ? request : undefined;
+}
+
 /** The last run of a task. */
 interface LastRun {
   readonly run: number;
   readonly status: TaskStatus | undefined;
   /** The czxid of its status. */
   readonly finishedZxid: number | undefined;
+  readonly cancelRequest?: Cancellation | undefined;
   /** From `decodePendingStop`. */
   readonly pendingStop: Stop | undefined;
 }
@@ -159,13 +173,14 @@ interface LastRun {
  * takes over the children that are still running.
  */
 export function decideStop(
-  { run, status, finishedZxid = 0, pendingStop }: LastRun,
+  { run, status, finishedZxid = 0, cancelRequest, pendingStop }: LastRun,
   options: { readonly fresh?: boolean | undefined } = {},
 ): Stop | undefined {
   if (status === undefined) return undefined;
-  const isCancelled = status.outcome === 'cancelled';
+  const standing = findStandingCancellation(status, cancelRequest);
+  const isCancelled = standing !== undefined;
   if (!isCancelled && options.fresh !== true) return pendingStop;
-  const { reason: _, ...cancellation } = status.cancellation ?? {};
+  const { reason: _, ...cancellation } = standing ?? {};
   const fresh = options.fresh || pendingStop?.fresh;
   return { run, finishedZxid, ...(isCancelled && { cancellation }), ...(fresh && { fresh }) };
 }

@@ -34,3 +34,29 @@ test('NoticeController notifies the webhook of a task and of each submit that jo
   );
   expect(urls.toSorted()).toEqual(['a', 'b', 'c'].map((name) => `example.com https://example.com/${name}`));
 });
+
+test('a join of a finished task has its webhook even if the task is deleted before a primary sees the join', async () => {
+  const coordinator = new RestartableCoordinator();
+  await coordinator.start();
+  atTestEnd(() => coordinator.stop());
+  const stage = await Stage.open(coordinator, '/late-join');
+  const master = await stage.master('m');
+  const worker = await stage.worker('w');
+  const holder = await stage.submit();
+  await worker.has(holder);
+  await worker.end(holder);
+  await master.stop();
+
+  const { client, layout } = stage;
+  const join = { holder, subscription: { url: 'https://example.com/a', hash: 'a'.repeat(SUBSCRIPTION_HASH_DIGITS) } };
+  expect(await new UniqueStore(client, layout).join([join, { ...join }])).toEqual(['stored', 'stored']);
+  await client.multi([layout.task(holder), layout.status(holder)].map((path) => ({ op: 'delete', path })));
+
+  const listings = await client.multiRead(
+    buckets.map((bucket) => ({ op: 'getChildren', path: `${layout.tasks}/${bucket}` })),
+  );
+  const taskIds = listings.flatMap((result) => ('children' in result ? (result.children as TaskId[]) : []));
+  expect(await stage.store.readSpecs(taskIds)).toMatchObject([
+    { value: { queue: NOTICE_QUEUE, work: { payload: { to: 'https://example.com/a' } } } },
+  ]);
+});

@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import { failedMultiPart } from '@reeve/task-store';
-import { type TaskId, toOutboxPaths } from '@reeve/tasks';
+import { decodeSpec, NOTICE_QUEUE, type TaskId, toOutboxPaths } from '@reeve/tasks';
 import { OutboxError } from './outbox-error.ts';
 import type { RowKey } from './outbox-table.ts';
 import { readFacts } from './page.ts';
@@ -74,6 +74,8 @@ export class FencedWriter {
       const effect = isSignalSubmit ? 'signal' : `${isAudit ? 'signal' : 'task'}:${taskId}`;
       const row = this.#expected.get(effect);
       this.#expected.delete(effect);
+      // A row that joins a finished task creates the notification for its webhook.
+      if (row === undefined && !isAudit && decodeSpec(part.data ?? null).queue === NOTICE_QUEUE) continue;
       if (row === undefined) this.#break('A failed submit has continued to write');
       else {
         const joined = isSignalSubmit && taskId !== toTaskId(row.id) ? taskId : undefined;

@@ -8,12 +8,14 @@ import {
   type NewTask,
   newTaskParts,
   parseMarkName,
+  type Subscription,
+  subscriptionMark,
   type TaskId,
 } from '@reeve/tasks';
 import { listFolders } from './journal-folders.ts';
 import type { WriteItems } from './multi-write.ts';
-import { readPages } from './read-pages.ts';
-import { existAll, readAll, toRecordResult } from './read-records.ts';
+import { readOutlines, readPages } from './read-pages.ts';
+import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { TaskRun } from './run-guard.ts';
 
 /**
@@ -90,4 +92,35 @@ export async function notifyJoiners(
     // A refusal means that the primary or another caller was first.
     await write({ items, toParts: (parts) => parts }, options);
   }
+}
+
+/**
+ * Plans the webhook of each submit that joins a task. For an unfinished task that is a marker, which the primary acts on.
+ * For a finished one it is the notification itself, because the task could be deleted before the primary sees a marker.
+ */
+export async function planSubscriptions(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  joins: readonly { readonly holder: TaskId; readonly subscription: Subscription }[],
+  options?: RequestOptions,
+): Promise<readonly (readonly TransactionPart[])[]> {
+  const holders = [...new Set(joins.map(({ holder }) => holder))];
+  const paths = holders.map((holder) => layout.task(holder));
+  const specs = (await readOutlines(client, paths, options)).map((result) => findValue(toSpecResult(result)));
+  const planned = joins.map(({ holder, subscription }): readonly TransactionPart[] => [
+    subscriptionMark(layout, holder, subscription),
+  ]);
+  const statusPaths = holders.map((holder) => layout.status(holder));
+  for await (const { start, results } of readPages(client, statusPaths, options)) {
+    for (const [at, result] of results.entries()) {
+      const [taskId, spec] = [holders[start + at] as TaskId, specs[start + at]];
+      const status = findValue(toRecordResult('status', result, decodeStatus));
+      if (spec === undefined || status === undefined) continue;
+      for (const [index, { holder, subscription }] of joins.entries()) {
+        const notice =
+          holder === taskId && buildCompletionNotice({ taskId, spec }, { status, now: Date.now(), subscription });
+        if (notice) planned[index] = newTaskParts(layout, notice);
+      }
+    }
+  }
+  return planned;
 }

@@ -17,7 +17,6 @@ import {
   newTaskParts,
   type Refusal,
   type Subscription,
-  subscriptionMark,
   type TaskId,
   type TaskSpec,
   toPagePart,
@@ -26,6 +25,7 @@ import {
 import { toFenceParts } from './families/record-pages.ts';
 import { readKeys } from './key-holders.ts';
 import { type MultiWrite, writeMulti } from './multi-write.ts';
+import { planSubscriptions } from './owed-notices.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { type Receipt, readReceipts, toReceiptParts } from './receipts.ts';
@@ -141,13 +141,20 @@ export class UniqueStore {
   /** Stores the receipt and the webhook of each join in one transaction. After a conflict, call `submit` again. */
   async join(joins: readonly KeyJoin[], options?: RequestOptions): Promise<readonly JoinOutcome[]> {
     const layout = this.#layout;
-    const toParts = ({ holder, receipt, subscription }: KeyJoin): readonly TransactionPart[] => [
+    const subscribing = joins.filter(
+      (join): join is KeyJoin & { subscription: Subscription } => join.subscription !== undefined,
+    );
+    const planned = await planSubscriptions({ client: this.#client, layout }, subscribing, options);
+    const webhooks = new Map<KeyJoin, readonly TransactionPart[] | undefined>(
+      subscribing.map((join, at) => [join, planned[at]]),
+    );
+    const toReceipt = ({ holder, receipt }: KeyJoin): readonly TransactionPart[] => [
       { op: 'check', path: layout.task(holder) },
       ...toReceiptParts(receipt, holder),
-      ...(subscription ? [subscriptionMark(layout, holder, subscription)] : []),
     ];
+    const toParts = (join: KeyJoin) => [...toReceipt(join), ...(webhooks.get(join) ?? [])];
     const refused = new Map<KeyJoin, JoinOutcome>();
-    const write = async (items: readonly KeyJoin[], parts: typeof toParts) => {
+    const write = async (items: readonly KeyJoin[], parts: typeof toReceipt) => {
       const refusals = await writeMulti(this.#client, { items, toParts: parts }, options);
       return items.filter((join, at) => {
         const { part, code } = refusals[at] ?? {};
@@ -162,7 +169,7 @@ export class UniqueStore {
       joins.filter(({ receipt, subscription }) => receipt ?? subscription),
       toParts,
     );
-    await write(subscribed, (join) => toParts({ ...join, subscription: undefined }));
+    await write(subscribed, toReceipt);
     return joins.map((join) => refused.get(join) ?? 'stored');
   }
 

@@ -206,9 +206,13 @@ test('a bulk retry runs only the newest payload of a debounce key', async () => 
   const newest = await run('a', 2);
   isDown = false;
   await run('b', 2);
-  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 1, skipped: 2, failed: 0 });
+  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({
+    done: 1,
+    leftOut: { superseded: 2 },
+    failed: 0,
+  });
   await newest.result();
-  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 0, skipped: 2 });
+  expect(await reeve.tasks.retry({ handler: 'index' })).toMatchObject({ done: 0, leftOut: { superseded: 2 } });
   expect(ran).toEqual(['b2', 'a2']);
 });
 

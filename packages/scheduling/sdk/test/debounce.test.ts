@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { buildTickSpec } from '@reeve/schedules';
-import { decodeSpec, encodeSpec } from '@reeve/tasks';
+import { decodeSpec, encodeSpec, isSuperseded, type UniqueKey } from '@reeve/tasks';
 import { buildTask, chooseTagNames } from '@reeve/workflows';
 import { newTaskId } from '../src/index.ts';
 import { mergeDefaults } from '../src/options/handler-defaults.ts';
@@ -11,6 +11,8 @@ import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
 import { Stage } from './stage.ts';
 
 const debounce = { key: 'k', wait: '5s', maxWait: '20s' };
+// biome-ignore lint/suspicious/noThenProperty: the option has this name, and is never a function.
+const replacing = { key: 'k', then: 'replace' };
 const build = (options: object) => buildSpec({ handler: 'h', ...options } as TaskRequest, 1_000);
 
 describe('debounce', () => {
@@ -21,6 +23,16 @@ describe('debounce', () => {
       ({ unique }) => unique?.hash,
     );
     expect(new Set(hashes).size).toBe(3);
+  });
+
+  test.each([
+    [{ debounce }, true],
+    [{ unique: replacing }, true],
+    [{ unique: { ...replacing, latestOnly: false } }, false],
+    [{ unique: 'k' }, false],
+  ])('%j is superseded by a newer task: %s', (options, expected) => {
+    const unique = build(options).unique as UniqueKey;
+    expect(isSuperseded(newTaskId(), unique, { taskId: newTaskId() })).toBe(expected);
   });
 
   test.each([

@@ -194,10 +194,13 @@ function* checkDebounce(subject: Subject, rivals: readonly Subject[], evidence: 
     yield ['debounce-order', `was stored before ${swapped.task.id}, which its client had submitted first`];
 }
 
-/** A retry is refused only while another task holds its key. */
+/** A retry is refused only while another task holds its key, or once a later one has superseded it. */
 function* checkKeyTaken({ task }: Subject, rivals: readonly Subject[], { calls }: Evidence): Generator<Finding> {
   for (const { taskId, error, start, end } of calls) {
     if (taskId !== task.id || error !== 'key_taken') continue;
+    const submitted = task.runs[0]?.start.position ?? NEVER;
+    const isSuperseded = rivals.some(({ run, from }) => run.start.position > submitted && from <= timeOf(end));
+    if (task.spec.unique?.latestOnly && isSuperseded) continue;
     if (!rivals.some(({ from, to }) => from <= timeOf(end) && (task.spec.unique?.forMs || start.atMs <= to + SLACK_MS)))
       yield ['unique', 'its retry was refused, although no other task held its key'];
   }

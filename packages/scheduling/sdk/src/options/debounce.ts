@@ -10,7 +10,7 @@ const EXAMPLE = "Example: debounce: { key: 'user-42', wait: '5s', maxWait: '1m' 
 
 /**
  * Makes a task debounced. Its deduplication key replaces the task that still waits, and its serial key keeps it from
- * starting during an earlier run.
+ * starting during an earlier run. It cannot be retried once a newer task exists, or its older payload would run last.
  *
  * @throws ReeveError `invalid_task`
  */
@@ -25,7 +25,7 @@ export function withDebounce(spec: TaskSpec, options: TaskOptions): TaskSpec {
     ...spec,
     notBefore: waitMs === 0 ? 0 : submittedAt + waitMs,
     keys: [...keys, debounceLimitKey(hash)],
-    unique: { key, hash, while: 'waiting', ifTaken: 'replace', ...limit, debounceMs: waitMs },
+    unique: { key, hash, while: 'waiting', ifTaken: 'replace', latestOnly: true, ...limit, debounceMs: waitMs },
   };
 }
 

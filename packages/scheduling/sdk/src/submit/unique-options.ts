@@ -36,7 +36,7 @@ export interface UniqueOptions {
   readonly replaceWithinMs?: number;
   /**
    * Once a later task has taken the key, this one is superseded, and cannot be retried. Use it if each task of a key builds
-   * on the one before, like the turns of a chat. Defaults to false.
+   * on the one before, like the turns of a chat. Defaults to true with `then: 'replace'`, and otherwise to false.
    */
   readonly latestOnly?: boolean;
   /**
@@ -78,7 +78,7 @@ export function parseUnique(given: UniqueOptions | string | undefined, work: Wor
     while: until = 'unfinished',
     forMs = 0,
     replaceWithinMs,
-    latestOnly = false,
+    latestOnly = parseUniqueThen(given) === 'replace',
     expectLatest,
   } = normalize(given);
   if (typeof given === 'object') requireKnownOptions(given, UNIQUE_OPTIONS);

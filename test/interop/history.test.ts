@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { connect, type Reeve, type TaskId } from '@reeve/sdk';
+import { connect, newTaskId, type Reeve, type TaskId } from '@reeve/sdk';
+import { taskIdTime } from '@reeve/tasks';
 import {
   atTestEnd,
   eventually,
@@ -31,7 +32,7 @@ async function startCluster(address: string, dataDir: string) {
     await Promise.all([sdk.close(), ...members.map((member) => member.stop())]);
     await history.stop(20_000);
   };
-  return { sdk, stop };
+  return { sdk, history, stop };
 }
 
 /** Runs tasks that print their number. They stay below twice the retention, beyond which history may have a gap. */
@@ -76,4 +77,32 @@ test('history archives on Apache ZooKeeper, and continues in the same database a
   const status = new TestProcess(reeve('history', 'status', '--connect', address, '--json'), {});
   await status.exited;
   expect(JSON.parse(status.stdout)).toMatchObject({ gaps: [] });
+}, 180_000);
+
+test('a submit and a backfill do not repeat tasks that only history has', async () => {
+  const { sdk, history } = await startCluster(`127.0.0.1:${(await startCoordinator()).port}`, temporaryDirectory());
+  const id = newTaskId();
+  await (await sdk.submitCommand(['echo', 'once'], { id })).result();
+  await sdk.schedules.put('report', { cron: '0 0 1 1 *', task: { argv: ['echo', 'report'] } });
+  const range = { from: '2026-01-01', until: '2026-01-02' };
+  const [tick] = await sdk.schedules.backfill('report', range);
+  const { taskId: runId } = await sdk.schedules.run('report');
+  await sdk.task(runId).result();
+  await runTasks(sdk, [0, 1, 2, 3, 4]);
+  for (const taskId of [id, tick?.taskId, runId]) await waitUntilOnlyArchived(sdk, taskId);
+
+  expect(await (await sdk.submitCommand(['echo', 'once'], { id })).describe()).toMatchObject({ archived: true });
+  await expect(sdk.submitCommand(['echo', 'other'], { id })).rejects.toMatchObject({ code: 'task_exists' });
+  expect(await sdk.schedules.backfill('report', range)).toEqual([{ ...tick, skipped: 'succeeded' }]);
+  await sdk.schedules.run('report', { id: runId });
+  expect(await sdk.task(runId).describe()).toMatchObject({
+    archived: true,
+    spec: { schedule: { previousAt: expect.any(Number) } },
+  });
+
+  const unused = newTaskId();
+  await history.stop(20_000);
+  await expect(sdk.submitCommand(['echo', 'once'], { id })).rejects.toMatchObject({ code: 'history_unavailable' });
+  await eventually(() => Date.now() - taskIdTime(unused) > 1_000, { what: 'the unused id is not new' });
+  expect(await (await sdk.submitCommand(['echo', 'later'], { id: unused })).result()).toMatchObject({ exitCode: 0 });
 }, 180_000);

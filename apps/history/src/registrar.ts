@@ -92,6 +92,7 @@ export class Registrar {
     const own = `${paths.servers}/${client.sessionId}`;
     const folders = [
       paths.cursor,
+      paths.horizon,
       paths.gaps,
       paths.erasures,
       ...(name === NAMESPACE_DEFAULT ? [paths.archivers] : []),

@@ -16,6 +16,7 @@ export const REQUEST = { timeoutMs: 10_000 } as const;
 const OUTAGES: ReadonlySet<string | undefined> = new Set([
   ...['deposed', 'deadline_exceeded', 'aborted', 'closed', 'unreachable', 'no_auth', 'auth_failed', 'task_contended'],
   ...[
+    'history_unavailable',
     'not_initialised',
     'not_initialisable',
     'namespace_unknown',

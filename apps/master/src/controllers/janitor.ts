@@ -161,6 +161,11 @@ export class Janitor {
       overdue.push(task.view);
     }
     await this.#recordGap(lost);
+    if (archivedZxid !== undefined && overdue.length > 0)
+      await store.raiseHorizon(
+        overdue.map(({ taskId }) => taskId),
+        context.now,
+      );
     if (undone.length > 0) await this.#options.keys.markUndone(undone);
     const refused = await this.#delete(overdue);
     for (const task of tasks) if (refused.has(task.view)) state.finishedTasks.putBack(task);

@@ -136,6 +136,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     // History processes run with the master role. Only operators request erasures.
     history: { master: 'c' },
     'history/cursor': { master: 'w' },
+    'history/horizon': { master: 'w' },
     'history/gaps': { master: 'w' },
     'history/servers': { master: 'cd' },
     'history/archivers': { master: 'cd' },

@@ -113,7 +113,7 @@ export class HistoryStore {
    * erasures are still collected for it.
    */
   async disable(options?: RequestOptions): Promise<'disabled' | 'running'> {
-    const { servers, token, auditToken, cursor, gaps, archivers, standby } = this.#layout;
+    const { servers, token, auditToken, cursor, horizon, gaps, archivers, standby } = this.#layout;
     const remove = (path: string) => this.#client.delete(path, options).catch(ignoreCodes('no_node'));
     try {
       await remove(servers);
@@ -121,7 +121,7 @@ export class HistoryStore {
       if (codeOf(error) === 'not_empty') return 'running';
       throw error;
     }
-    for (const path of [cursor, token, auditToken, gaps, archivers, standby]) await remove(path);
+    for (const path of [cursor, horizon, token, auditToken, gaps, archivers, standby]) await remove(path);
     return 'disabled';
   }
 

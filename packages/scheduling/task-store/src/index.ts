@@ -25,6 +25,7 @@ export { type PageWriter, readStoredRecord, writePages } from './families/record
 export { type RequestProgress, RetryStore, toPrepareRequest } from './families/retry-store.ts';
 export { findBlocked, listRewinds, planRewind, type Rewind } from './families/rewind-plan.ts';
 export { readHandlerFailures } from './handler-failures.ts';
+export { listHorizonPaths, mayBeArchived, toHorizon } from './history-horizon.ts';
 export { countMissingProcesses, countRunning, findMissingStandby } from './history-standby.ts';
 export * from './history-store.ts';
 export { toHistoryTlsOptions } from './history-tls.ts';

@@ -37,6 +37,7 @@ import { readFinishedRequests } from './cancel-requests.ts';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
 import { findFormerReaders, type ReadTask } from './families/former-readers.ts';
 import { listRecordZnodes, toFamiliesSince } from './families/record-pages.ts';
+import { planHorizon } from './history-horizon.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
@@ -359,6 +360,12 @@ export class PrimaryStore {
   async readArchivedZxid(): Promise<number | undefined> {
     const [cursor] = await readAll(this.#client, [new HistoryLayout(this.#layout.root).cursor]);
     return cursor !== undefined && 'data' in cursor ? toArchivedZxid(cursor) : undefined;
+  }
+
+  /** Call before deleting tasks that history keeps, so that a submit with one of their ids asks history. */
+  async raiseHorizon(taskIds: readonly TaskId[], now: number): Promise<void> {
+    const items = await planHorizon(this.#client, { root: this.#layout.root, taskIds, now });
+    await this.write({ items, toParts: (part) => [part] });
   }
 
   /** Records runs that are about to be deleted without being archived. */

@@ -22,7 +22,8 @@ const isAlone = ({ task }: Subject, { subjects }: Evidence) =>
 export function* checkRetention(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { task, run, args, parent, to } = subject;
   const { masters, calm, subjects, retainMax, tasks } = evidence;
-  if ((args.retain === undefined) !== (task.spec.retainMs === undefined))
+  const hasRetain = args.retain !== undefined || parent?.task.spec.retainMs !== undefined;
+  if (hasRetain !== (task.spec.retainMs !== undefined))
     yield ['retain', `is stored with the retention ${JSON.stringify(task.spec.retainMs)}`];
   const removedMs = timeOf(run.removed);
   if (run.status?.outcome === 'succeeded' && subjects.length > retainMax && isAlone(subject, evidence)) {

@@ -122,7 +122,9 @@ export function summarizeBackfill(
   const lines = [`${count(ticks.length - skipped.length, 'task')} ${isDryRun ? 'would be submitted' : 'submitted'}`];
   if (repeated > 0) lines.push(`${repeated} of them ran before.`);
   if (uncertain > 0)
-    lines.push(`${uncertain} of them may have run before: the schedule was active then, but no task is retained.`);
+    lines.push(
+      `${uncertain} of them may have run before: the schedule was active then, but no task is retained or archived.`,
+    );
   if (skipped.length > 0) {
     const states = [...new Set(skipped)].map((state) => `${skipped.filter((one) => one === state).length} ${state}`);
     lines.push(

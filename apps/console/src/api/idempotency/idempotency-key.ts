@@ -21,7 +21,7 @@ export const KEY_HEADER = {
 
 /** OpenAPI description of the header of a submit. */
 export const SUBMIT_KEY_HEADER = {
-  'Idempotency-Key': `${KEY_HEADER['Idempotency-Key']} For a single task, a UUIDv7 becomes the task id instead, and lasts as long as the task is retained.`,
+  'Idempotency-Key': `${KEY_HEADER['Idempotency-Key']} For a single task, a UUIDv7 becomes the task id instead, and lasts as long as the task is retained or in history.`,
 };
 
 /** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */

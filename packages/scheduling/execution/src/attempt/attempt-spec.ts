@@ -34,6 +34,7 @@ export interface AttemptSpec {
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;
+  readonly retainMs?: TaskSpec['retainMs'] | undefined;
   readonly pinnedTo?: string | undefined;
   /** Set if the task has a parent. */
   readonly isChild?: true | undefined;

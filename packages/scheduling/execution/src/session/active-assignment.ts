@@ -144,6 +144,7 @@ function toAttemptSpec(
     trace,
     tags,
     fairnessKey: spec.value.fairnessKey,
+    retainMs: spec.value.retainMs,
     isChild: spec.value.parent === undefined ? undefined : true,
     pinnedTo: spec.value.pinnedTo,
     retriesLeft: retriesLeft(assignment, retry),

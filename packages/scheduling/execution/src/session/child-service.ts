@@ -26,7 +26,7 @@ export class ChildService {
   /** Never rejects. @param run the run from which the ids of children derive */
   answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
     const { ended, interrupted } = this.#attempts.get(spec) ?? this.#track(spec);
-    const { taskId, tags, fairnessKey, pinnedTo, attempt, isChild, workerId, batch } = spec;
+    const { taskId, tags, fairnessKey, retainMs, pinnedTo, attempt, isChild, workerId, batch } = spec;
     const holder = { workerId, batch };
     const parent = {
       taskId,
@@ -34,6 +34,7 @@ export class ChildService {
       restarts: spec.restarts,
       tags,
       fairnessKey,
+      retainMs,
       pinnedTo,
       attempt,
       isChild,

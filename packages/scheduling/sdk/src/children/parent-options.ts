@@ -1,5 +1,5 @@
 import { readAncestors, TaskStore } from '@reeve/task-store';
-import type { Layout, Tags, TaskId } from '@reeve/tasks';
+import type { Layout, Tags, TaskId, TaskSpec } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
@@ -10,6 +10,7 @@ const PARENTS_MAX = 100;
 export interface InheritedOptions {
   readonly tags?: Tags | undefined;
   readonly fairnessKey?: string | undefined;
+  readonly retainMs?: TaskSpec['retainMs'] | undefined;
   /** Applies only to the children that this release serves. */
   readonly pinnedTo?: string | undefined;
   /** See `TaskSpec.ancestors`. */
@@ -46,7 +47,13 @@ export class ParentOptions {
       if (found?.kind !== 'found') return undefined;
       const spec = found.value;
       const ancestors = await readAncestors({ client, layout }, { taskId: parent, spec }, request);
-      return { tags: spec.tags, fairnessKey: spec.fairnessKey, pinnedTo: spec.pinnedTo, ancestors };
+      return {
+        tags: spec.tags,
+        fairnessKey: spec.fairnessKey,
+        retainMs: spec.retainMs,
+        pinnedTo: spec.pinnedTo,
+        ancestors,
+      };
     }, options);
     // Do not cache a miss, because this server may be lagging.
     if (inherited === undefined) return {};

@@ -1,8 +1,9 @@
 import type { Coordination } from '@reeve/client';
 import type { PastTask, PlannedTick, Schedule, StoredSchedule } from '@reeve/schedules';
 import { existAll, TaskStore } from '@reeve/task-store';
-import type { NewTask, Outcome, TaskId } from '@reeve/tasks';
+import { findValue, type NewTask, type Outcome, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { UsedIdFinder } from '../history/used-ids.ts';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { asInvalidSchedule } from './schedule-request.ts';
@@ -34,7 +35,7 @@ export interface BackfilledTick {
   readonly skipped?: 'unfinished' | Outcome;
   /** Set if the tick runs again: the id of its previous task. */
   readonly repeats?: TaskId;
-  /** Set if the schedule may have run this tick before, but no task of it is retained. */
+  /** Set if the schedule may have run this tick before, but neither the coordinators nor history have a task of it. */
   readonly mayRepeat?: true;
 }
 
@@ -51,6 +52,13 @@ interface TickHistory {
   backfills: number;
 }
 
+/** Where the earlier tasks are looked up. */
+interface Lookup {
+  readonly scan: Scan;
+  readonly usedIds: UsedIdFinder;
+  readonly options: CallOptions;
+}
+
 interface Range {
   readonly from: number;
   readonly until: number;
@@ -63,8 +71,9 @@ const PARALLEL_MAX = 100;
 export async function planBackfill(
   stored: StoredSchedule,
   options: BackfillOptions,
-  { library, scan }: { readonly library: Library; readonly scan: Scan },
+  { library, scan, usedIds }: Omit<Lookup, 'options'> & { readonly library: Library },
 ): Promise<readonly PlannedBackfill[]> {
+  const lookup = { scan, usedIds, options };
   const { schedule, czxid } = stored;
   const parse = (time: BackfillOptions['from']) =>
     asInvalidSchedule(() => library.parseTime(time, library.timeZone(schedule.timeZone)));
@@ -73,12 +82,12 @@ export async function planBackfill(
   const histories = listTicks(schedule, range, library).map((tick): TickHistory => ({ tick, tasks: [], backfills: 0 }));
   const identify = ({ tick }: TickHistory) => ({ name: schedule.name, czxid, at: tick.at });
   const nextId = (history: TickHistory) => library.backfillTaskId(identify(history), history.backfills);
-  await addTasks(histories, { scan, isBackfill: false }, (history) => library.tickTaskId(identify(history)));
-  await addTasks(histories, { scan, isBackfill: true }, (history, index) =>
+  await addTasks(histories, { ...lookup, isBackfill: false }, (history) => library.tickTaskId(identify(history)));
+  await addTasks(histories, { ...lookup, isBackfill: true }, (history, index) =>
     library.rangeBackfillTaskId(identify(history), { ...range, index }),
   );
   for (let open: readonly TickHistory[] = histories; open.length > 0;) {
-    open = await addTasks(open, { scan, isBackfill: true }, nextId);
+    open = await addTasks(open, { ...lookup, isBackfill: true }, nextId);
     for (const history of open) history.backfills += 1;
   }
   return histories.map((history) => {
@@ -112,27 +121,35 @@ export function buildBackfillTasks(
   });
 }
 
-/** Looks up one candidate id per tick, and records the tasks that exist. Returns the ticks that had one. */
+/** Looks up one candidate id per tick, and records the tasks that exist or are archived. Returns the ticks that had one. */
 async function addTasks(
   histories: readonly TickHistory[],
-  { scan: { client, layout, request }, isBackfill }: { readonly scan: Scan; readonly isBackfill: boolean },
+  { scan: { client, layout, request }, usedIds, options, isBackfill }: Lookup & { readonly isBackfill: boolean },
   candidateId: (history: TickHistory, index: number) => TaskId,
 ): Promise<readonly TickHistory[]> {
   const candidates = histories.map((history, index) => ({ history, taskId: candidateId(history, index) }));
+  const taskIds = candidates.map(({ taskId }) => taskId);
   const exists = await existAll(
     client,
-    candidates.map(({ taskId }) => layout.task(taskId)),
+    taskIds.map((taskId) => layout.task(taskId)),
     request,
   );
-  const found = candidates.filter((_, index) => exists[index] === true);
-  const statuses = await new TaskStore(client, layout).readStatusOutlines(
-    found.map(({ taskId }) => taskId),
-    request,
+  const live = taskIds.filter((_, index) => exists[index]);
+  const statuses = await new TaskStore(client, layout).readStatusOutlines(live, request);
+  const states = new Map<TaskId, PastTask['state']>(
+    live.map((taskId, index) => [taskId, findValue(statuses[index])?.outcome ?? 'unfinished']),
   );
-  return found.map(({ history, taskId }, index) => {
-    const status = statuses[index];
-    history.tasks.push({ taskId, isBackfill, state: status?.kind === 'found' ? status.value.outcome : 'unfinished' });
-    return history;
+  const used = await usedIds.find(
+    taskIds.filter((taskId) => !states.has(taskId)),
+    options,
+  );
+  for (const taskId of used?.live ?? []) states.set(taskId, 'unfinished');
+  for (const [taskId, { status }] of used?.archived ?? []) states.set(taskId, status.outcome);
+  return candidates.flatMap(({ history, taskId }) => {
+    const state = states.get(taskId);
+    if (state === undefined) return [];
+    history.tasks.push({ taskId, isBackfill, state });
+    return [history];
   });
 }
 

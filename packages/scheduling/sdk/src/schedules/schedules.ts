@@ -6,6 +6,7 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import { type AuditedCall, audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { UsedIdFinder } from '../history/used-ids.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { readTaskFates } from '../results/task-fates.ts';
 import {
@@ -58,10 +59,12 @@ type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T
 export class Schedules {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
+  readonly #usedIds: UsedIdFinder;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
     this.#layout = layout;
+    this.#usedIds = new UsedIdFinder(connection, layout);
   }
 
   /**
@@ -135,6 +138,7 @@ export class Schedules {
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
     return this.#audited({ action: 'schedule.run', call: 'schedules.run()', object: `schedule:${name}` }, () =>
       this.#run(options, async (store, { buildTickSpec, findOwnProgress, findPeriodStart }) => {
+        if (id !== undefined && (await this.#usedIds.find([taskId], options))?.archived.has(taskId)) return { taskId };
         const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
         const takenBy = await submitExtraTasks(store, { name }, ({ schedule, ticks, czxid }) => {
           const previousAt = findPeriodStart(schedule, findOwnProgress(ticks?.record, czxid), at);
@@ -164,7 +168,11 @@ export class Schedules {
       () =>
         this.#run(options, async (store, library, scan) => {
           // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
-          plan ??= await planBackfill(await readExisting(store, name), backfill, { library, scan });
+          plan ??= await planBackfill(await readExisting(store, name), backfill, {
+            library,
+            scan,
+            usedIds: this.#usedIds,
+          });
           const ticks = plan;
           if (mode !== 'dry')
             await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>

@@ -25,7 +25,7 @@ export interface SubmitSignal {
 }
 
 interface OwnTask extends NewTask {
-  readonly id: 'given' | 'made';
+  readonly id: 'given' | 'derived' | 'made';
   readonly ifTaken: UniqueThen;
 }
 

@@ -19,6 +19,7 @@ import { ChildPins } from '../children/child-pins.ts';
 import { type InheritedOptions, ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { isNewId, UsedIdFinder, type UsedIds } from '../history/used-ids.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { LargeValues } from '../values/large-values.ts';
 import {
@@ -109,6 +110,7 @@ export class Submitter {
   readonly #childPins: ChildPins;
   readonly #writer: TaskWriter;
   readonly #uploader: PayloadUploader;
+  readonly #usedIds: UsedIdFinder;
   readonly #retryMarkers: RetryMarkers;
   readonly #replacementOrder = new ReplacementOrder();
   readonly #serialOrder: SerialOrder;
@@ -123,6 +125,7 @@ export class Submitter {
     this.#childPins = new ChildPins(connection, layout);
     this.#writer = new TaskWriter(connection, layout);
     this.#uploader = new PayloadUploader(connection, layout);
+    this.#usedIds = new UsedIdFinder(connection, layout);
     this.#retryMarkers = new RetryMarkers(connection, layout);
     this.#serialOrder = new SerialOrder(connection);
     this.#parent = parent;
@@ -185,7 +188,7 @@ export class Submitter {
     if (shard !== undefined) spec.shard = shard;
     if (plan.childKey !== undefined) spec.childKey = plan.childKey.slice(0, CHILD_KEY_STORED_MAX);
     const task: OwnTask =
-      child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' };
+      child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'derived' };
     const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
     const options = isUnwanted === undefined ? {} : { beforeWrite: () => requireWanted(isUnwanted) };
     const submit = () => this.#submitNow(tasks, options, inherited.isChild ? parent : undefined);
@@ -272,22 +275,48 @@ export class Submitter {
     // The tasks of one call have the same parent.
     const tasks = own[0]?.spec.pinnedTo === undefined ? own : await this.#childPins.confirm(own);
     try {
-      const admitting = this.#admission.check(tasks, options);
-      if (admitting !== undefined) await admitting;
-      const [first] = tasks;
-      if (first?.sent !== undefined) {
-        const session = { connection: this.#connection, layout: this.#layout };
-        return [await submitSignalled(session, { taskId: first.taskId, spec: first.spec, ...first.sent }, options)];
-      }
-      if (tasks.some(isOnceChild)) await this.#retryMarkers.markAncestors(tasks);
-      const placed = await this.#uploader.run(tasks, options, (ready, limits) =>
-        ready.length > 1 ? this.#placeMany(ready, limits) : this.#place(ready, limits),
-      );
+      const given = listOldGivenIds(tasks);
+      const used = given.length === 0 ? undefined : await this.#usedIds.find(given, options);
+      const placed = await (used === undefined ? this.#write(tasks, options) : this.#writeUnused(tasks, used, options));
       if (tasks.some(isRerun)) await this.#retryMarkers.markOriginals(tasks, placed, options);
       return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
     }
+  }
+
+  /** A task that is in the tree is not written either, because retention could delete it just before the write. */
+  async #writeUnused(
+    tasks: readonly OwnTask[],
+    { live, archived }: UsedIds,
+    options: OrderedCallOptions,
+  ): Promise<readonly Placed[]> {
+    // The signal of a repeated submit may not have been stored yet.
+    const stored = tasks.filter(({ taskId, sent }) => live.has(taskId) && sent === undefined);
+    const used = new Set([...stored.map(({ taskId }) => taskId), ...archived.keys()]);
+    const unused = tasks.filter(({ taskId }) => !used.has(taskId));
+    const placed = (unused.length === 0 ? [] : await this.#write(unused, options)).values();
+    if (stored.length > 0) await this.#checkSame(stored, NO_DUPLICATES, options);
+    const values = LargeValues.of({ connection: this.#connection, layout: this.#layout });
+    for (const { taskId, spec } of tasks) {
+      const run = archived.get(taskId);
+      if (run !== undefined && !(await isSameTask([run.spec, spec], values, options))) throw idTakenError(taskId);
+    }
+    return tasks.map(({ taskId }) => (used.has(taskId) ? { taskId, how: 'found' } : (placed.next().value as Placed)));
+  }
+
+  async #write(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
+    const admitting = this.#admission.check(tasks, options);
+    if (admitting !== undefined) await admitting;
+    const [first] = tasks;
+    if (first?.sent !== undefined) {
+      const session = { connection: this.#connection, layout: this.#layout };
+      return [await submitSignalled(session, { taskId: first.taskId, spec: first.spec, ...first.sent }, options)];
+    }
+    if (tasks.some(isOnceChild)) await this.#retryMarkers.markAncestors(tasks);
+    return await this.#uploader.run(tasks, options, (ready, limits) =>
+      ready.length > 1 ? this.#placeMany(ready, limits) : this.#place(ready, limits),
+    );
   }
 
   async #placeMany(tasks: readonly OwnTask[], options: OrderedCallOptions): Promise<readonly Placed[]> {
@@ -312,7 +341,7 @@ export class Submitter {
     const found = unique.length === 0 ? [] : await submitUnique(places, unique, options);
     const joined = new Map(unique.flatMap(({ taskId }, i) => (found[i]?.how === 'joined' ? [[taskId, found[i]]] : [])));
     const isOld = (task: OwnTask) => (isUnique(task) ? !joined.has(task.taskId) : existing.has(task.taskId));
-    const named = tasks.filter((task) => task.id === 'given' && isOld(task));
+    const named = tasks.filter((task) => task.id !== 'made' && isOld(task));
     const old = named.length === 0 ? new Set<TaskId>() : await this.#checkSame(named, existing, options);
     const unlinked = new Set(found.flatMap(({ taskId, how }) => (how === 'found' ? taskId : [])));
     const isFound = ({ taskId, page }: OwnTask) =>
@@ -395,9 +424,12 @@ function isEncodable(task: NewTask): boolean {
   }
 }
 
-/** A task to submit. A `made` id is generated, so no other task can have it. */
+/**
+ * A task to submit. A `made` id is generated, so no other task can have it. A `derived` one is that of a child, which is
+ * retained while its parent may submit it again.
+ */
 interface OwnTask extends MarkedTask, LinkedTask, Applicant, Pick<UniqueTask, 'needsReceipt'> {
-  readonly id: 'given' | 'made';
+  readonly id: 'given' | 'derived' | 'made';
   readonly ifTaken: UniqueThen;
   /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
   readonly abandoned?: AbortSignal;
@@ -408,6 +440,11 @@ interface OwnTask extends MarkedTask, LinkedTask, Applicant, Pick<UniqueTask, 'n
 }
 
 type WritableSpec = { -readonly [K in keyof TaskSpec]: TaskSpec[K] };
+
+/** Lists the callers' ids whose task may have been deleted from the tree. */
+function listOldGivenIds(tasks: readonly OwnTask[]): readonly TaskId[] {
+  return tasks.filter(({ id, taskId }) => id === 'given' && !isNewId(taskId, Date.now())).map(({ taskId }) => taskId);
+}
 
 function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
   return task.spec.unique !== undefined;
@@ -457,10 +494,11 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
 }
 
 function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): OwnTask {
-  const { tags, fairnessKey, ancestors, pinnedTo } = inherited;
+  const { tags, fairnessKey, retainMs, ancestors, pinnedTo } = inherited;
   const spec: WritableSpec = { parent, ...task.spec };
   if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
+  if (retainMs !== undefined && spec.retainMs === undefined) Object.assign(spec, { retainMs, inheritsRetain: true });
   if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
   if (pinnedTo !== undefined) spec.pinnedTo = pinnedTo;
   return { ...task, spec };
@@ -473,7 +511,13 @@ function requireWanted(isUnwanted: () => boolean): void {
 
 /** A full coordinator throttles children, so their writes time out. A worker that is cut off loses its session. */
 function mayLackRoom(error: unknown): boolean {
-  return codeOf(error) === 'deadline_exceeded' || codeOf(error) === 'blob_store_unavailable' || lacksRoom(error);
+  const code = codeOf(error);
+  return (
+    code === 'deadline_exceeded' ||
+    code === 'blob_store_unavailable' ||
+    code === 'history_unavailable' ||
+    lacksRoom(error)
+  );
 }
 
 /** Whether the coordinator has refused a write that may fit later. */
@@ -595,7 +639,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};
   // The primary has applied the `once` of the handler.
   const once = (a.handlerOnce ?? b.handlerOnce) && { handlerOnce: undefined, repeat: undefined, retry: undefined };
-  const ignored = { ...given, ...inherited, ...moved, ...unretried, ...once };
+  const retain = (a.inheritsRetain ?? b.inheritsRetain) && { retainMs: undefined, inheritsRetain: undefined };
+  const ignored = { ...given, ...retain, ...inherited, ...moved, ...unretried, ...once };
   const hasBlob = (findPayloadBlob(a.work) ?? findPayloadBlob(b.work)) !== undefined;
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.
@@ -605,6 +650,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
       due: undefined,
       follows: undefined,
       after: undefined,
+      // A stored task that replaces others may lack it.
+      ...(spec.unique.ifTaken === 'replace' && { latestOnly: undefined }),
     };
     // A restart has replaced the submitted payload.
     const own = (a.restarted ?? b.restarted) === undefined ? spec.work : withInput(spec.work, null);

@@ -31,7 +31,7 @@ const OPTIONS_BYTES_MAX = 64 * 1024;
 const LATE_FIELDS_BYTES = 256;
 
 interface Task extends NewTask {
-  readonly id: 'given' | 'made';
+  readonly id: 'given' | 'derived' | 'made';
   /** Ends the upload of a child, whose submit has no signal of its own. */
   readonly abandoned?: AbortSignal;
 }

@@ -40,6 +40,8 @@ export function applyHandlerDefaults(spec: TaskSpec, defaults: AttemptOptions): 
   const repeat = defaults.repeat === undefined || isTurnedOff(spec, 'repeat') ? spec.repeat : defaults.repeat;
   const retry = { attemptsMax: repeat === 'once' ? 1 : retries + 1, backoffMs, backoffMaxMs };
   const keepOrder = defaults.keepOrder === true && canKeepOrder(spec) && !isTurnedOff(spec, 'keepOrder');
-  const retainMs = spec.retainMs ?? defaults.retainMs;
+  const retainMs = spec.inheritsRetain
+    ? { ...spec.retainMs, ...defaults.retainMs }
+    : (spec.retainMs ?? defaults.retainMs);
   return { ...spec, repeat, retry, timeoutMs, ...(retainMs && { retainMs }), ...(keepOrder && { keepOrder }) };
 }

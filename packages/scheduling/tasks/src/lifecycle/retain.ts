@@ -6,7 +6,7 @@ import type { TaskSpec, TaskStatus } from '../records/task.ts';
  */
 export const RETAIN_GRACE_MS = 30_000;
 
-/** Returns how long a finished task is kept at most, or undefined if only the cluster's retention applies. */
+/** Returns how long a finished task is kept at most, or undefined if only the cluster's retention applies. The status has the handler's default applied. */
 export function findRetainMs({ retainMs }: Pick<TaskSpec, 'retainMs'>, status: TaskStatus): number | undefined {
-  return retainMs?.[status.outcome] ?? status.retainMs;
+  return status.retainMs ?? retainMs?.[status.outcome];
 }

@@ -104,6 +104,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     startWithinMs: spec.startWithinMs,
     deadlineMs: spec.deadlineMs,
     retainMs: spec.retainMs,
+    inheritsRetain: spec.inheritsRetain,
     shard: spec.shard,
     fairnessKey: spec.fairnessKey,
     tags,

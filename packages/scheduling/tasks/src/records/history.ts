@@ -16,6 +16,8 @@ export class HistoryLayout {
   readonly auditToken: string;
   /** A `HistoryCursor`. While it exists, the primary retains tasks that are not archived. */
   readonly cursor: string;
+  /** Bounds the times of the task ids that retention has deleted. The primary writes it. */
+  readonly horizon: string;
   /** The latest `HistoryGap` records. */
   readonly gaps: string;
   /** Holds sequential `HistoryErasure` requests. The archiver deletes each one after erasing its rows. */
@@ -32,6 +34,7 @@ export class HistoryLayout {
     this.token = `${this.folder}/token`;
     this.auditToken = `${this.folder}/audit-token`;
     this.cursor = `${this.folder}/cursor`;
+    this.horizon = `${this.folder}/horizon`;
     this.gaps = `${this.folder}/gaps`;
     this.erasures = `${this.folder}/erasures`;
     this.erased = `${root}/history-erased`;
@@ -172,6 +175,7 @@ export interface HistoryRecords {
   readonly cursor: HistoryCursor;
   readonly blobs: BlobStoreRecord;
   readonly gaps: { readonly gaps: readonly HistoryGap[] };
+  readonly horizon: { readonly idTime: number };
   readonly erasure: HistoryErasure;
   /** The `restored` znode, which the primary writes. */
   readonly restore: { readonly zxid: number; readonly at: number };
@@ -224,6 +228,7 @@ function buildSchemas(): { readonly [Name in keyof HistoryRecords]: z.ZodType<Hi
       accepted: z.enum(['blobs', 'store']).optional().catch(undefined),
     }),
     restore: z.object({ zxid: number, at: number }),
+    horizon: z.object({ idTime: number }),
     gaps: z.object({ gaps: z.array(gap) }),
     erasure: z.union([
       z.object({ taskIds, finishedUntil: number.optional() }),

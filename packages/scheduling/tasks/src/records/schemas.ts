@@ -119,6 +119,7 @@ const spec = z.object({
   fairnessKey: z.string().exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
+  inheritsRetain: z.literal(true).exactOptional(),
   retainMs: z
     .object({ succeeded: retainMs, failed: retainMs, cancelled: retainMs, lost: retainMs, expired: retainMs })
     .exactOptional(),

@@ -152,6 +152,8 @@ export interface TaskSpec {
   readonly deadlineMs?: number;
   /** How long it is kept after it finishes, unless the cluster's retention is shorter. */
   readonly retainMs?: RetainTimes;
+  /** Set if `retainMs` is that of its parent. The default of its own handler then comes first. */
+  readonly inheritsRetain?: true;
   /** Its part of a sharded task. */
   readonly shard?: Shard;
   /** The tenant that it belongs to. Tenants with waiting tasks share the slots by weight. */

@@ -74,7 +74,7 @@ describe.each(engineKinds)('on $name, no reply is much larger than 256 KiB', ({ 
     for (const folder of [
       layout.signalAuditInbox('claimed'),
       layout.auditLog.inbox('claimed'),
-      layout.auditLog.earlierLog,
+      `${layout.root}/audit`,
     ]) {
       await ensurePath(client, folder);
       for (const at of numbers) await client.create(`${folder}/${at}`, LARGE);

@@ -113,6 +113,12 @@ describe('data written by 2a66ed6, before a master runs', () => {
     expect(await query('token', 'audit')).toMatchObject(expected.audit as Line);
   });
 
+  test('retries and deletions wait for the migration', async () => {
+    const refusal = { code: 'not_initialised', facts: { reason: 'data_not_migrated' } };
+    await expect(task('family').retry()).rejects.toMatchObject(refusal);
+    await expect(client.tasks.delete({ parent: idOf('family') })).rejects.toMatchObject(refusal);
+  });
+
   test('large values are whole', async () => {
     expect(await query('history', 'verify')).toMatchObject(expected.blobs as Line);
     const values = [
@@ -129,6 +135,10 @@ describe('data written by 2a66ed6, before a master runs', () => {
 
 describe('data written by 2a66ed6, before a worker runs', () => {
   beforeAll(() => start('master', ...RETAIN_ALL));
+
+  test.each(factsOf('workflow'))('the workflow %s keeps its steps after the migration', async (name, steps) => {
+    expect((await client.workflows.get(idOf(name))).steps).toMatchObject(steps);
+  });
 
   test('the API key keeps its rights', async () => {
     const [{ port } = {}] = parseLines((await start('console', '--port', '0')).stdout);

@@ -121,6 +121,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   log_close_failed: 'The next start repairs the log. If it repeats, check the disk.',
   log_end_removed: NO_ACTION,
   master_incompatible: 'Stop that master, or start it with the major version of the others.',
+  migration_blocked: 'Do what `reason` says. The session of a process that has stopped expires by itself.',
   master_session_failed: CHECK_COORDINATOR,
   divergence_unwritten: 'Stop this member, and replace its data before you start it again.',
   replica_diverged: REPAIR_MEMBER,

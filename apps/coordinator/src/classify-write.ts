@@ -2,7 +2,7 @@ import type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from 
 
 /*
  * The coordinator itself tells new work from the writes that finish work, so that back-pressure also holds for
- * producers of earlier releases and for other ZooKeeper clients. It needs only the folder names of a namespace
+ * producers that ignore it and for other ZooKeeper clients. It needs only the folder names of a namespace
  * (docs/internals/storage.md), and does not load the task model for them.
  */
 
@@ -13,6 +13,7 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...[
     'blobs',
     'counts',
+    'data-version',
     'full',
     'full-queues',
     'masters',

@@ -138,7 +138,7 @@ export class HistorySession {
     const layout = new Layout(root);
     await createRoot(client, layout);
     await this.#access.follow(client, root);
-    if ((await client.exists(layout.primary)) === undefined) await initialise(client, layout);
+    await initialise(client, layout);
     for (const folder of [paths.servers, paths.archivers]) await this.#checkOthers(folder);
     await this.#checkFirst();
     await client.watch(namespacesFolder(root), 'persistent', () => this.#reconcileSoon());

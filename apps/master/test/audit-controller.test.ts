@@ -3,11 +3,8 @@ import { silent } from '@reeve/base';
 import { addPlainFolders, initialise, type PrimaryStore, SignalStore, writeMulti } from '@reeve/task-store';
 import { AuditLogStore, ConsoleMarks } from '@reeve/task-store/audit';
 import {
-  decodeSignalAuditLog,
-  encodeSignalAuditLog,
   encodeSignalAuditRequest,
   SIGNAL_AUDIT_BACKLOG_MAX,
-  SIGNAL_AUDIT_ENTRIES_MAX,
   SIGNAL_AUDIT_INBOXES,
   type SignalAuditInbox,
 } from '@reeve/tasks';
@@ -63,7 +60,7 @@ test('a signal has one audit entry before and after the primary moves it, and a 
   expect(await read()).toMatchObject([first, { ...first, by: 'bob' }]);
 });
 
-test('a flood of signals is logged whole, cannot pass for verified, and evicts only its own source from the list of 1.2', async () => {
+test('a flood of signals is logged whole, and cannot pass for verified', async () => {
   const { stage, read, untilMoved } = await openStage('/audit-flood');
   const { client, layout } = stage;
   await addPlainFolders(client, layout.signalAuditFolders);
@@ -83,10 +80,6 @@ test('a flood of signals is logged whole, cannot pass for verified, and evicts o
 
   const logged = await read();
   expect([logged.length, logged.filter(({ unverified }) => !unverified).length]).toEqual([702, 1]);
-  const entries = decodeSignalAuditLog((await client.getData(layout.signalAudit)).data);
-  const newest = Array.from({ length: SIGNAL_AUDIT_ENTRIES_MAX }, (_, at) => String(699 - at));
-  expect(entries.map(({ by }) => by).toSorted()).toEqual([...newest, 'claimed', 'verified'].toSorted());
-  expect(entries.filter(({ isVerified }) => isVerified)).toMatchObject([{ by: 'verified' }]);
 });
 
 test('a signal is rejected while the inbox is full', async () => {
@@ -98,46 +91,6 @@ test('a signal is rejected while the inbox is full', async () => {
   for (let count = 0; count < SIGNAL_AUDIT_BACKLOG_MAX; count += parts.length) await client.multi(parts);
   const signal = { name: 'go', id: 'a', sender: { source: 'sdk' } } as const;
   expect(await new SignalStore(client, layout).send(await stage.submit(), signal)).toBe('audit_full');
-});
-
-test('the entries of version 1.2 are copied once, with their later counts, and those that it has dropped are a gap', async () => {
-  const { stage, log } = await openStage('/audit-earlier');
-  const { client, layout } = stage;
-  const run = createController(stage);
-  const { earlierLog } = layout.auditLog;
-  const entry = (name: string, at: number) => ({
-    by: 'ada',
-    call: 'POST /tokens',
-    about: { name },
-    firstAt: at,
-    lastAt: at,
-    times: 1,
-  });
-  const encode = (value: object) => Buffer.from(JSON.stringify(value));
-  const readStored = async () => {
-    const pages = Object.values((await log.readIndex()).index?.sections ?? {}).flatMap((section) => section.pages);
-    const entries = (await log.readPages(pages)).flatMap((some) => some ?? []);
-    return entries.map(({ object, reason, times }) => `${object ?? reason} ${times}`).toSorted();
-  };
-  await client.create(earlierLog, encode({ v: 1, last: {}, entries: [entry('a', 1)] }));
-  const signal = { source: 'cli', taskId: 't', name: 'go', at: 5, isVerified: false } as const;
-  await client.setData(layout.signalAudit, encodeSignalAuditLog([signal, signal]));
-  for (const _ of [1, 2]) await run();
-  expect(await readStored()).toEqual(['key:a 1', 'task:t 1', 'task:t 1']);
-
-  await client.create(
-    `${earlierLog}/batch-1`,
-    encode({ console: 'c', number: 1, entries: [entry('b', 3), entry('a', 2)] }),
-  );
-  await run();
-  const compacted = [entry('b', 3), { ...entry('a', 1), lastAt: 2, times: 2 }];
-  await client.setData(earlierLog, encode({ v: 1, last: { c: 1 }, entries: compacted }));
-  await run();
-  expect(await readStored()).toEqual(['key:a 1', 'key:a 2', 'key:b 1', 'task:t 1', 'task:t 1']);
-
-  await client.setData(earlierLog, encode({ v: 1, last: { c: 9 }, entries: [entry('z', 9)] }));
-  await run();
-  expect(await readStored()).toEqual(expect.arrayContaining(['earlier_release_overflow 1', 'key:z 1']));
 });
 
 test('a console that stays away becomes a gap, and one that returns does not', async () => {

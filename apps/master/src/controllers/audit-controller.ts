@@ -13,7 +13,6 @@ const STALLED_INTERVAL_MS = 60_000;
 const CONSOLE_GRACE_MS = 120_000;
 /** A console's oldest unwritten count is younger than this when it confirms its mark. */
 const CONSOLE_LAG_MS = 60_000;
-const PARTIAL_MOVES_MAX = 20;
 const NO_BACKLOG: AuditBacklog = { items: [], entries: [], signals: [] };
 
 export interface AuditControllerOptions {
@@ -40,7 +39,7 @@ export class AuditController implements Controller {
     this.#options = options;
     this.#log = new AuditLogStore(options.client, options.layout);
     const { auditLog, signalAudit } = options.layout;
-    this.#sources = [`${signalAudit}/`, `${auditLog.folder}/`, `${auditLog.earlierLog}/`];
+    this.#sources = [`${signalAudit}/`, `${auditLog.folder}/`];
   }
 
   get dueAt(): number | undefined {
@@ -51,8 +50,8 @@ export class AuditController implements Controller {
   }
 
   changed(path: string, type: EventType): void {
-    const { consoles, earlierLog } = this.#options.layout.auditLog;
-    const isNews = type === 'created' ? this.#sources.some((source) => path.startsWith(source)) : path === earlierLog;
+    const { consoles } = this.#options.layout.auditLog;
+    const isNews = type === 'created' && this.#sources.some((source) => path.startsWith(source));
     if (isNews || (type !== 'data_changed' && path.startsWith(consoles))) this.#hasChanges = true;
   }
 
@@ -76,27 +75,20 @@ export class AuditController implements Controller {
   /** Returns the reason if entries remain. */
   async #run(): Promise<string | undefined> {
     let items = await this.#log.listInboxes();
-    let problem: string | undefined;
     do {
       const backlog = await this.#log.readMovable(items);
-      problem ??= await this.#move(backlog).catch(toProblem);
-      // Signals are rejected once their inbox is full, so they must leave it even while the log cannot be written.
-      if (problem === undefined || (await this.#write(await this.#log.planSignalMove(backlog))) === undefined)
-        for (const { name, ...facts } of backlog.signals)
-          this.#options.logger.info({ event: 'signal_sent', signal: name, ...facts }, 'a signal was sent to a task');
+      const problem = await this.#move(backlog);
+      if (problem !== undefined) return problem;
+      for (const { name, ...facts } of backlog.signals)
+        this.#options.logger.info({ event: 'signal_sent', signal: name, ...facts }, 'a signal was sent to a task');
       items = items.slice(Math.max(1, backlog.items.length));
     } while (items.length > 0);
-    return problem ?? this.#reportLostConsoles();
+    return this.#reportLostConsoles();
   }
 
   async #move(backlog: AuditBacklog, extra: readonly TransactionPart[] = []): Promise<string | undefined> {
-    const { store } = this.#options;
-    for (let tries = 0; tries < PARTIAL_MOVES_MAX; tries += 1) {
-      const { parts, isPartial } = await this.#log.planMove(backlog, `${store.since}-${store.epoch}`);
-      const problem = await this.#write(isPartial ? parts : [...parts, ...extra]);
-      if (problem !== undefined || !isPartial) return problem;
-    }
-    return 'consoles of version 1.2 write faster than their entries are copied';
+    const { since, epoch } = this.#options.store;
+    return this.#write([...(await this.#log.planMove(backlog, `${since}-${epoch}`)), ...extra]);
   }
 
   async #write(parts: readonly TransactionPart[]): Promise<string | undefined> {

@@ -21,6 +21,7 @@ import {
   SpecCache,
 } from '@reeve/task-store';
 import { FleetStore, readWorkerRestrictions } from '@reeve/task-store/fleets';
+import { prepareMigration } from '@reeve/task-store/migration';
 import {
   coordinatorClock,
   encodePrimary,
@@ -61,6 +62,7 @@ import { inspectServer } from '../scheduling/server-capacity.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
+import { Migrator } from './migrator.ts';
 import { STABLE_TERM_MS, TermHealth } from './term-health.ts';
 
 /** `primary` schedules tasks, `backup` is on standby, and `away` is disconnected. */
@@ -119,6 +121,7 @@ export class MasterSession {
   readonly #specs: SpecCache;
   readonly #reader: SpecReader;
   readonly #limits: LimitsFollower;
+  readonly #migrator: Migrator;
   readonly #rebalancer: LeaderRebalancer;
   readonly #onRole: (role: MasterRole) => void;
   readonly #onCount: (count: PrimaryCount) => void;
@@ -160,6 +163,7 @@ export class MasterSession {
       if (kind === 'status' || (kind === 'task' && type === 'deleted')) this.#reader.forget(path);
       this.#term?.changed(path, type, kind);
     };
+    this.#migrator = new Migrator({ client, layout: this.#layout, ...settings });
     this.#specs = new SpecCache(this.#layout);
     this.#reader = new SpecReader(client, this.#layout);
     this.#watcher = new ClusterWatcher({
@@ -224,6 +228,7 @@ export class MasterSession {
     await createRoot(this.#client, this.#layout);
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
+    await prepareMigration({ client: this.#client, layout: this.#layout });
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
     await addPlainFolders(this.#client, [
       ...new FleetPaths(this.#settings.root).folders,
@@ -287,7 +292,15 @@ export class MasterSession {
     if (this.#isStopped) return;
     if (this.#election === undefined) await this.#joinElection();
     if (this.#election?.state !== 'leading') return this.#standBy();
-    if (this.#term === undefined) await this.#beginTerm();
+    if (this.#term !== undefined) return;
+    try {
+      await this.#beginTerm();
+    } catch (error) {
+      const waitMs = this.#migrator.findWaitMs(error);
+      if (waitMs === undefined) throw error;
+      this.#become('backup');
+      if (!this.#isStopped) this.#retry = setTimeout(() => this.#reconcile(), waitMs);
+    }
   }
 
   #standBy(): void {
@@ -351,8 +364,10 @@ export class MasterSession {
       record: { ...this.#record(), ...(failing && { failing }) },
       candidatePath,
     };
+    const isOutdated = await this.#migrator.check();
     const store = await PrimaryStore.takeOver(this.#client, takeOver);
     const takenOverAt = this.#settings.clock.now();
+    if (isOutdated) await this.#migrator.run(store);
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;

@@ -38,6 +38,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     // roles.
     '': { master: 'c' },
     counts: { master: 'w' },
+    'data-version': { master: 'w' },
     full: { master: 'w' },
     'full-queues': { master: 'w' },
     primary: { master: 'w' },
@@ -69,10 +70,9 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'steps/*': { master: 'd', worker: 'c' },
     'steps/*/*': { master: 'd', worker: 'cdw' },
     'steps/*/*/*': { worker: 'w' },
-    links: { worker: 'c' },
-    'links/*': { master: 'd', worker: 'c' },
-    // Masters mark a record as incomplete before a worker of version 1.2 gets its task, and add the children that a retry
-    // leaves to the worker.
+    links: { master: 'c', worker: 'c' },
+    'links/*': { master: 'cd', worker: 'c' },
+    // Masters create records in a migration, and add the children that a retry leaves to the worker.
     'links/*/*': { master: 'cdw', worker: 'cdw' },
     // The primary accepts a worker's request only for a child of a running workflow or durable task.
     requests: { master: 'c', worker: 'c' },
@@ -89,8 +89,10 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'signals/*': { master: 'cd', submitter: 'c' },
     // Senders raise the folder's version, which makes the limit on pending signals exact.
     'signals/*/*': { master: 'cd', submitter: 'cw', worker: 'd' },
+    // A migration rewrites signals.
+    'signals/*/*/*': { master: 'w' },
     // Senders can only add entries, and only operators can add verified ones.
-    'signal-audit': { master: 'cw' },
+    'signal-audit': { master: 'c' },
     'signal-audit/claimed': { master: 'd', submitter: 'c' },
     'signal-audit/verified': { master: 'd' },
     // As with signals, only the primary writes the log. History runs with the same role.

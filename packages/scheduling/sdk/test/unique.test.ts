@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { Client } from '@reeve/client';
-import { initialise, TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
-import { type HandlerCall, Layout, NOTICE_QUEUE, type Notice, type TaskId, type UniqueKey } from '@reeve/tasks';
+import { TaskChangesStore, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import { type HandlerCall, NOTICE_QUEUE, type Notice, type TaskId, type UniqueKey } from '@reeve/tasks';
 import {
   newTaskId,
   type Reeve,
@@ -434,23 +434,6 @@ test('a task that is retried just before its key is taken over keeps the key', a
   const store = new UniqueStore(client, layout);
   expect(await store.submit([task])).toEqual([{ kind: 'taken', by: first.taskId }]);
   expect(await store.submit([task])).toEqual([{ kind: 'taken', by: first.taskId }]);
-});
-
-test('with older masters, only deduplicated submits are rejected, until a master is upgraded', async () => {
-  const { client, layout } = stage;
-  const old = await stage.reeve({ root: '/old' });
-  await client.create('/old', null);
-  await client.create('/old/tasks', null);
-  await client.create('/old/primary', null);
-  const buckets = await client.getChildren(layout.tasks);
-  await client.multi(buckets.map((bucket) => ({ op: 'create', path: `/old/tasks/${bucket}`, data: null })));
-  await expect(old.submit('sync', null, { unique: { key: 'a' } })).rejects.toMatchObject({
-    code: 'refused',
-    facts: { reason: 'uniques_missing' },
-  });
-  expect((await old.submit('sync')).joined).toBe(false);
-  await Promise.all([1, 2, 3].map(() => initialise(client, new Layout('/old'))));
-  expect((await old.submit('sync', null, { unique: { key: 'a' } })).joined).toBe(false);
 });
 
 describe('concurrent submits of one key, while its tasks finish and are retried,', () => {

@@ -1,6 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
+import { DATA_VERSION, encodeDataRecord, readDataRecord, requireCurrentData } from './migration/data-version.ts';
 import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
@@ -16,18 +17,14 @@ export async function createRoot(client: Coordination, layout: Layout): Promise<
 }
 
 /**
- * Creates the missing folders below the root. Idempotent, and safe for concurrent masters.
+ * Creates the folders of a new root, and its data version. Idempotent, and safe for concurrent masters.
  *
- * @throws TaskStoreError `roles_required` until an operator has created a root that must not be open
+ * @throws TaskStoreError `roles_required` until an operator has created a root that must not be open; `data_newer`
  */
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
-  // This znode is created last, so all others exist, except those that older releases did not create.
-  if ((await client.exists(layout.primary, options)) !== undefined) {
-    await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices, layout.holds, layout.throttles]);
-    const { progress, batches, outboxes, sensitive } = layout;
-    return addPlainFolders(client, [progress, batches, outboxes, sensitive, ...listFamilyFolders(layout)]);
-  }
-  await createWithRoot(client, layout, listRequiredFolders(layout), options);
+  // This znode is created last, so all others exist, or the migration adds them.
+  if ((await client.exists(layout.primary, options)) !== undefined) await readDataRecord(client, layout, options);
+  else await createWithRoot(client, layout, listRequiredFolders(layout).toSpliced(-1, 0, layout.dataVersion), options);
 }
 
 async function createWithRoot(
@@ -38,7 +35,10 @@ async function createWithRoot(
 ): Promise<void> {
   await refuseLostNamespace(client, layout, options);
   try {
-    await createMissing(client, [...ancestors(layout.root), ...folders], options);
+    await createMissing(client, [...ancestors(layout.root), ...folders], {
+      ...options,
+      versionPath: layout.dataVersion,
+    });
   } catch (error) {
     const facts = error instanceof TaskStoreError ? error.facts : undefined;
     if (facts?.code !== 'not_initialisable' || facts.reason !== 'invalid_acl' || facts.path !== layout.root)
@@ -50,7 +50,7 @@ async function createWithRoot(
 /**
  * Like `initialise`. Under roles, a worker may not create the folders.
  *
- * @throws TaskStoreError `not_initialised` until a master has created them
+ * @throws TaskStoreError `not_initialised` until a master has created them, and `data_not_migrated` until it has migrated them
  */
 export async function initialiseForWorker(client: Coordination, layout: Layout): Promise<void> {
   try {
@@ -60,9 +60,10 @@ export async function initialiseForWorker(client: Coordination, layout: Layout):
     const isDenied = facts?.code === 'not_initialisable' && facts.reason === 'no_auth';
     // Roles protect only the znodes below the root.
     if (!isDenied || !facts.path.startsWith(`${layout.root}/`)) throw error;
-    if ((await client.exists(layout.primary)) !== undefined) return initialise(client, layout);
-    throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
+    if ((await client.exists(layout.primary)) === undefined)
+      throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
   }
+  await requireCurrentData(client, layout);
 }
 
 /** Lists the folders of a new root, parents first. */
@@ -70,7 +71,7 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress, layout.sensitive];
   // A submitter may not create these, and can send a signal as soon as it can submit.
   const ofSubmitters = [layout.signals, ...layout.signalAuditFolders, ...layout.auditLog.folders, layout.outboxes];
-  const plain = [layout.masters, ...ofWorkers, ...ofSubmitters, ...listFamilyFolders(layout)];
+  const plain = [layout.masters, ...ofWorkers, ...ofSubmitters, layout.links, layout.requests, layout.deletions];
   const filled = [
     ...BUCKET_FOLDERS.map((name) => layout[name]),
     layout.uniques,
@@ -81,10 +82,6 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
   return [...plain, ...filled, layout.primary];
 }
 
-function listFamilyFolders({ links, requests, deletions }: Layout): readonly string[] {
-  return [links, requests, deletions];
-}
-
 /** Namespaces are created explicitly, never by a client that still uses a deleted one. */
 async function refuseLostNamespace(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
   const location = namespaceAt(layout.root);
@@ -92,7 +89,7 @@ async function refuseLostNamespace(client: Coordination, layout: Layout, options
   throw new TaskStoreError({ code: 'namespace_unknown', namespace: location.namespace });
 }
 
-/** Creates missing bucketed folders, which installations of earlier releases lack. */
+/** Creates missing bucketed folders. */
 export async function addFolders(client: Coordination, folders: readonly string[]): Promise<void> {
   for (const folder of folders) {
     // The last bucket is created last, so all others exist.
@@ -117,10 +114,14 @@ function withBuckets(folder: string): readonly string[] {
 async function createMissing(
   client: Coordination,
   paths: readonly string[],
-  options: RequestOptions | undefined = undefined,
+  { versionPath, ...options }: RequestOptions & { readonly versionPath?: string } = {},
 ): Promise<void> {
   for (let missing = paths; missing.length > 0; missing = await findMissing(client, missing, options)) {
-    const creates = missing.map((path) => ({ op: 'create' as const, path, data: null }));
+    const creates = missing.map((path) => ({
+      op: 'create' as const,
+      path,
+      data: path === versionPath ? encodeDataRecord({ version: DATA_VERSION }) : null,
+    }));
     const parts = takeFitting(client, creates);
     try {
       await client.multi(parts, options);
@@ -147,6 +148,7 @@ async function findMissing(
     paths.map((path) => ({ op: 'getData', path })),
     options,
   );
+
   return paths.filter((_, at) => {
     const result = found[at];
     return result?.ok === false && result.code === 'no_node';

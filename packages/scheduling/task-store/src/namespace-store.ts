@@ -11,6 +11,7 @@ import {
   namespacesFolder,
 } from '@reeve/tasks';
 import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
+import { DATA_VERSION, encodeDataRecord } from './migration/data-version.ts';
 import { failedMultiPart } from './multi-write.ts';
 import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
@@ -112,6 +113,7 @@ export class NamespaceStore {
       listRequiredFolders(layout).filter((folder) => folder !== primary),
     );
     const isCreated = await this.#createUnlessExists(primary, [
+      { op: 'create', path: layout.dataVersion, data: encodeDataRecord({ version: DATA_VERSION }) },
       { op: 'setData', path: root, data: encodeNamespace(IN_USE) },
       // Masters and history watch this folder for new namespaces.
       { op: 'setData', path: namespacesFolder(this.#root), data: null },

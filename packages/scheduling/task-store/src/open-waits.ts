@@ -4,7 +4,6 @@ import {
   acceptsSignal,
   type ChildLink,
   FamilyRecord,
-  hasNestedReceivers,
   isOpenWait,
   isWorkflow,
   type Layout,
@@ -17,9 +16,7 @@ import {
   WAIT_PATH_SEPARATOR,
 } from '@reeve/tasks';
 import { hashEntryName } from './entry-hash.ts';
-import { FamilyStore } from './families/family-store.ts';
 import { type FamilyTask, readFamilyTask } from './families/family-task.ts';
-import { IdScan, listAllTasks } from './families/id-scan.ts';
 import { readStoredRecord } from './families/record-pages.ts';
 import { listFolders, toChildren } from './journal-folders.ts';
 import { type EntryZnode, readJournalZnodes } from './read-journal.ts';
@@ -67,14 +64,11 @@ export class WaitFinder {
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly #options: RequestOptions | undefined;
-  readonly #families: FamilyStore;
 
   constructor(client: Coordination, layout: Layout, options?: RequestOptions) {
     this.#client = client;
     this.#layout = layout;
     this.#options = options;
-    const scan = new IdScan((request) => listAllTasks({ client, layout }, request));
-    this.#families = new FamilyStore({ client, layout, scan });
   }
 
   /** Returns undefined if the task has finished or is gone. @throws RecordError */
@@ -155,14 +149,9 @@ export class WaitFinder {
     return { task, open, decided, closed, now };
   }
 
-  /** A workflow that version 1.2 has suspended has no complete record until a worker resumes it. */
   async #readRecord(task: FamilyTask): Promise<FamilyRecord> {
     const [client, layout, options] = [this.#client, this.#layout, this.#options];
     const stored = await readStoredRecord({ client, layout }, task, options);
-    if (stored?.isComplete !== true && hasNestedReceivers(task.spec.work)) {
-      const [hasRun] = await existAll(client, [layout.retry(task.taskId)], options);
-      if (hasRun) return (await this.#families.read(task, options)).record;
-    }
     return new FamilyRecord({ run: task.run, freshRun: task.retried?.freshRun }, stored?.entries);
   }
 

@@ -36,7 +36,7 @@ import {
 import { readFinishedRequests } from './cancel-requests.ts';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
 import { findFormerReaders, type ReadTask } from './families/former-readers.ts';
-import { listRecordZnodes, toFamiliesSince } from './families/record-pages.ts';
+import { listRecordZnodes } from './families/record-pages.ts';
 import { planHorizon } from './history-horizon.ts';
 import { appendGap, toArchivedZxid } from './history-store.ts';
 import { JoinStore } from './join-store.ts';
@@ -115,8 +115,7 @@ export class PrimaryStore {
     client: Coordination,
     { layout, record, candidatePath }: TakeOverOptions,
   ): Promise<PrimaryStore> {
-    const familiesSince = toFamiliesSince((await readAll(client, [layout.primary]))[0]) ?? 0;
-    const data = encodePrimary(familiesSince === 0 ? record : { ...record, familiesSince });
+    const data = encodePrimary(record);
     const results = await client.multi([
       { op: 'check', path: candidatePath },
       { op: 'setData', path: layout.primary, data },
@@ -281,7 +280,7 @@ export class PrimaryStore {
       views.flatMap((view) => (view.phase === 'absent' && view[flag] ? view.taskId : []));
     const records = await listRecordZnodes({ client: this.#client, layout }, select('hasLinks'), options);
     const items = [...records, ...select('hasRequest').map((taskId) => layout.request(taskId))];
-    // A CLI of version 1.2 that applies roles makes these znodes read-only. They stay until the roles are applied again.
+    // A wrong ACL must not end the term. The znodes stay until the roles are applied again.
     await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true, skipsDenied: true }, options);
   }
 

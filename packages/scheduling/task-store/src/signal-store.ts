@@ -32,6 +32,7 @@ import { hashEntryName } from './entry-hash.ts';
 import type { FamilyTask } from './families/family-task.ts';
 import { addPlainFolders } from './initialise.ts';
 import { addBucket, listFolders, toChildren } from './journal-folders.ts';
+import { requireMigrated, toDataRecord } from './migration/data-version.ts';
 import { writeOne } from './multi-write.ts';
 import { WaitFinder, type WaitTarget } from './open-waits.ts';
 import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
@@ -184,13 +185,14 @@ export class SignalStore {
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
-    const [task, status, stored, listing, backlog] = await this.#client.multiRead(
+    const [task, status, stored, listing, backlog, dataVersion] = await this.#client.multiRead(
       [
         { op: 'getData', path: layout.task(taskId) },
         { op: 'getChildren', path: layout.status(taskId) },
         { op: 'getData', path: folder },
         { op: 'getChildren', path: folder },
         { op: 'getData', path: inboxPath },
+        { op: 'getData', path: layout.dataVersion },
       ],
       options,
     );
@@ -208,6 +210,8 @@ export class SignalStore {
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
+    // The record of a workflow decides where the signal goes.
+    if (isWorkflow(spec)) requireMigrated(layout, toDataRecord(layout, dataVersion));
     const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
     const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0 }, sending, options);
     if (isRefusal(route)) {
@@ -376,7 +380,7 @@ export class SignalStore {
     const isOwn = (signal: StoredSignal): signal is ReadableSignal =>
       signal.record?.submittedAt === submittedAt &&
       (signal.record.run ?? run) === run &&
-      (self === undefined || findSendingRun(self, signal as ReadableSignal) >= (sinceRun ?? 0));
+      (self === undefined || findSendingRun(signal.record) >= (sinceRun ?? 0));
     const own = read.filter(isOwn);
     const signals = [
       ...own.filter(({ record }) => record.wait === undefined),

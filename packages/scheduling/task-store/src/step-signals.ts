@@ -28,9 +28,9 @@ export async function readEnclosing(target: Target, taskId: TaskId): Promise<rea
   return chain;
 }
 
-/** Returns the run in which a task was sent a signal. For a sender of version 1.2, any earlier run counts as the first. */
-export function findSendingRun({ run, znode }: FamilyTask, { record, czxid }: Sent): number {
-  return record.run ?? record.sentIn ?? (czxid > znode.stat.mzxid ? run : 0);
+/** Returns the run in which a workflow was sent a signal. */
+export function findSendingRun({ run, sentIn }: SignalRecord): number {
+  return run ?? sentIn ?? 0;
 }
 
 /**
@@ -46,14 +46,14 @@ export async function selectCurrent<Signal extends Sent>(
 ): Promise<readonly Signal[]> {
   const holder = chain.at(-1) as FamilyTask;
   const own = signals.filter((signal) => isOwn(chain, signal));
-  if (own.every((signal) => findSendingRun(holder, signal) === holder.run)) return own;
+  if (own.every((signal) => findSendingRun(signal.record) === holder.run)) return own;
   let since = sinceRun;
   for (const [at, outer] of chain.slice(1).entries()) {
     const stored = await readStoredRecord(target, outer);
     const record = new FamilyRecord({ run: outer.run, freshRun: outer.retried?.freshRun }, stored?.entries);
     since = toOuterRun(record, { taskId: (chain[at] as FamilyTask).taskId, sinceRun: since });
   }
-  return own.filter((signal) => findSendingRun(holder, signal) >= since);
+  return own.filter((signal) => findSendingRun(signal.record) >= since);
 }
 
 /** Translates the earliest run of a nested workflow whose signals a step takes into a run of the workflow around it. */

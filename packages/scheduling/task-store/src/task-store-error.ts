@@ -10,6 +10,17 @@ const BOUND_NAMES = { tasks: 'unfinished tasks', bytes: 'bytes', workers: 'worke
 export type TaskStoreFacts =
   /** No master has initialized this root. */
   | { readonly code: 'not_initialised'; readonly root: string }
+  /** The data has an earlier version, and no primary has migrated it yet. */
+  | { readonly code: 'data_not_migrated'; readonly root: string }
+  /** A later release has written the data. `version` is undefined if it cannot be read. */
+  | {
+      readonly code: 'data_newer';
+      readonly root: string;
+      readonly version: number | undefined;
+      readonly supported: number;
+    }
+  /** The migration cannot go on yet. `reason` says what has to happen. */
+  | { readonly code: 'migration_blocked'; readonly root: string; readonly reason: string }
   /** The coordinators refuse to create this root with an open ACL, so an operator must create it with its roles. */
   | { readonly code: 'roles_required'; readonly root: string }
   /** The coordinator refused to create a folder. `reason` is the protocol's error name. */
@@ -28,7 +39,7 @@ export type TaskStoreFacts =
   | { readonly code: 'spec_too_large'; readonly taskId: TaskId; readonly bytes: number; readonly bytesMax: number }
   /** The spec cannot be encoded as portable JSON. */
   | { readonly code: 'spec_invalid'; readonly taskId: TaskId; readonly reason: string }
-  /** Older masters initialized this root, so it has no folder for deduplication keys. */
+  /** The data is not migrated yet, and has no folder for deduplication keys. */
   | { readonly code: 'uniques_missing'; readonly root: string }
   /** Likewise for notification markers. */
   | { readonly code: 'notices_missing'; readonly root: string }
@@ -63,6 +74,12 @@ function formatMessage(facts: TaskStoreFacts): string {
   switch (facts.code) {
     case 'not_initialised':
       return `No cluster is initialized at ${facts.root}. Start a master first, or check the root path. If one is running, its log says what it waits for.`;
+    case 'data_not_migrated':
+      return `The data at ${facts.root} is not migrated to this version of Reeve yet. Start a master of this version, and try again. If one is running, its log says what it waits for.`;
+    case 'data_newer':
+      return `The data at ${facts.root} has ${facts.version === undefined ? 'an unknown version' : `version ${facts.version}`}, and this release supports ${facts.supported}. Run the release that wrote it, or restore a backup from before that release.`;
+    case 'migration_blocked':
+      return `Cannot migrate the data at ${facts.root} yet. ${facts.reason}`;
     case 'roles_required':
       return `The cluster at ${facts.root} does not exist yet, because its roles have not been applied. As an operator, run "reeve access apply --roles FILE".`;
     case 'not_initialisable':
@@ -84,9 +101,9 @@ function formatMessage(facts: TaskStoreFacts): string {
     case 'spec_invalid':
       return `Task ${facts.taskId} cannot be stored: ${facts.reason}`;
     case 'uniques_missing':
-      return `Unique tasks need ${facts.root}/uniques, which does not exist. Start a master of this release or newer.`;
+      return `Unique tasks need ${facts.root}/uniques, which does not exist. Start a master, which creates it.`;
     case 'notices_missing':
-      return `"notify" needs ${facts.root}/notices, which does not exist. Start a master of this release or newer.`;
+      return `"notify" needs ${facts.root}/notices, which does not exist. Start a master, which creates it.`;
     case 'key_taken':
       return `The unique key ${JSON.stringify(facts.key)} is held by unfinished task ${facts.taskId}.`;
     case 'task_superseded':

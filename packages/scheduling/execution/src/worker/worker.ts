@@ -117,7 +117,7 @@ class Worker implements RunningWorker {
       await this.#check?.run(this.#pool);
       await retryStart(() => this.#open(), {
         timeoutMs: this.#settings.startTimeoutMs,
-        transientCodes: ['not_initialised', 'roles_required'],
+        transientCodes: ['not_initialised', 'data_not_migrated', 'roles_required'],
         onRetry: (error, waitMs) => this.#logRegistrationFailure(error, waitMs),
       });
     } catch (error) {

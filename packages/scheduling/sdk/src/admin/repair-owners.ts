@@ -1,6 +1,6 @@
 import { eachLimited } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import { type AdoptionTarget, FamilyStore, planRewind, readFamilyOutlines } from '@reeve/task-store';
+import { FamilyStore, type FamilyTarget, planRewind, readFamilyOutlines } from '@reeve/task-store';
 import { listOwnTasks, type TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { shareScan } from '../families/family-session.ts';
@@ -59,7 +59,7 @@ function findOwner(
 }
 
 async function readFates(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { taskId, release }: { readonly taskId: TaskId; readonly release: string },
   request: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, Fate> | undefined> {

@@ -1,9 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { AccessStore } from '@reeve/access';
 import { chunk, ignoreCodes } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { addPlainFolders, type FamilyTask, readFamilyOutlines, TaskChangesStore, writeMulti } from '@reeve/task-store';
-import { DeletionStore, hasRelatives, toMarkerFolders, type WriteItems } from '@reeve/task-store/families';
+import {
+  addPlainFolders,
+  type FamilyTask,
+  readFamilyOutlines,
+  requireCurrentData,
+  TaskChangesStore,
+  writeMulti,
+} from '@reeve/task-store';
+import { DeletionStore, hasRelatives, type WriteItems } from '@reeve/task-store/families';
 import { encodeDeletionRequest, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { awaitPrimary } from '../families/await-primary.ts';
@@ -11,8 +16,6 @@ import { type FamilySession, shareScan } from '../families/family-session.ts';
 
 /** A request takes about 100 bytes per task. */
 const TASKS_PER_REQUEST = 1_000;
-/** A task that submits its successor forms an endless chain. */
-const ANCESTORS_MAX = 100;
 
 interface DeleteOptions extends CallOptions {
   /** Keeps a task that has finished later. */
@@ -34,6 +37,8 @@ export class TaskDeleter {
 
   /** Returns the tasks that it has deleted, once they are gone. */
   async delete(taskIds: readonly TaskId[], options: DeleteOptions): Promise<readonly TaskId[]> {
+    const { connection, layout } = this.#session;
+    await connection.run((client, request) => requireCurrentData(client, layout, request), options);
     const deleted = new Set<TaskId>();
     for (const some of chunk(taskIds, TASKS_PER_REQUEST))
       for (const taskId of await this.#deleteSome(some, options)) deleted.add(taskId);
@@ -78,7 +83,6 @@ export class TaskDeleter {
     const runs = tasks.map(({ taskId, run, spec: { submittedAt } }) => ({ taskId, run, submittedAt }));
     await connection.run(async (client, request, call) => {
       await addPlainFolders(client, [layout.requests, layout.deletions]);
-      await this.#admitMasters(client, tasks, request);
       await client.create(path, encodeDeletionRequest({ runs }), request).catch(ignoreCodes('node_exists'));
       const what = 'the deletion is accepted, but the primary has not completed it yet';
       if ((await awaitPrimary(client, { layout, path, what }, call)) === 'done') return;
@@ -89,23 +93,6 @@ export class TaskDeleter {
     const taskIds = tasks.map(({ taskId }) => taskId);
     const left = new Map((await this.#read(taskIds, options)).map(({ taskId, znode }) => [taskId, znode.stat.czxid]));
     return tasks.flatMap(({ taskId, znode }) => (left.get(taskId) === znode.stat.czxid ? [] : taskId));
-  }
-
-  /** With roles, the ACLs that a process of version 1.2 sets let the primary neither mark an ancestor nor delete a request. */
-  async #admitMasters(client: Coordination, tasks: readonly FamilyTask[], request: RequestOptions): Promise<void> {
-    const { layout } = this.#session;
-    const access = new AccessStore(client, layout.root);
-    if ((await access.read(request)).state !== 'in effect') return;
-    const ancestors = new Set<TaskId>();
-    for (let children = tasks, depth = 0; children.length > 0 && depth < ANCESTORS_MAX; depth += 1) {
-      const parents = new Set(
-        children.flatMap(({ spec: { parent } }) => (parent && !ancestors.has(parent) ? parent : [])),
-      );
-      for (const parent of parents) ancestors.add(parent);
-      children = await readFamilyOutlines({ client, layout }, [...parents], request);
-    }
-    const folders = [...ancestors].flatMap((taskId) => toMarkerFolders(layout, taskId));
-    await access.update([layout.deletions, ...new Set(folders)], request);
   }
 
   #read(taskIds: readonly TaskId[], options: CallOptions): Promise<readonly FamilyTask[]> {

@@ -6,7 +6,6 @@ import { unknownTaskError } from '../results/task-result.ts';
 
 interface Attempt {
   readonly taskId: TaskId;
-  readonly attempt?: number | undefined;
   /** Aborted when the attempt ends. */
   readonly signal: AbortSignal;
 }
@@ -31,7 +30,7 @@ export class AttemptRecord {
   }
 
   /** Creates the record if there is none. @throws ReeveError */
-  static async open(session: FamilySession, { taskId, attempt = 1, signal }: Attempt): Promise<AttemptRecord> {
+  static async open(session: FamilySession, { taskId, signal }: Attempt): Promise<AttemptRecord> {
     const toTarget = shareScan(session);
     const open = async (client: Coordination, request: RequestOptions) => {
       // This worker's server may not have seen the last writes of the previous attempt.
@@ -40,7 +39,7 @@ export class AttemptRecord {
         readFamilyTask(toTarget(client), taskId, request),
       ]);
       if (parent === undefined) throw unknownTaskError(taskId);
-      return new FamilyStore(toTarget(client)).open(parent, { ...request, isFirstAttempt: attempt === 1 });
+      return new FamilyStore(toTarget(client)).open(parent, request);
     };
     const opened = await session.connection.run(open, { signal, timeoutMs: Number.POSITIVE_INFINITY });
     return new AttemptRecord(session, opened, signal);

@@ -228,10 +228,10 @@ export class ChildTasks {
     }
   }
 
-  #openRecord({ taskId, attempt }: RequestingParent, signal: AbortSignal): Promise<AttemptRecord> {
+  #openRecord({ taskId }: RequestingParent, signal: AbortSignal): Promise<AttemptRecord> {
     const known = this.#records.get(signal);
     if (known !== undefined) return known;
-    const opening = AttemptRecord.open(this.#handles, { taskId, attempt, signal });
+    const opening = AttemptRecord.open(this.#handles, { taskId, signal });
     this.#records.set(signal, opening);
     opening.catch(() => this.#records.delete(signal));
     return opening;

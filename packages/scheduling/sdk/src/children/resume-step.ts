@@ -128,14 +128,13 @@ function resume(session: FamilySession, resumption: Resumption): Promise<boolean
         if (!isPending) {
           const change = planChange(task);
           if (change === undefined) return false;
-          const checked = await new TaskRetrier(session).checkStep(task, { signal });
-          if (checked === undefined) continue;
+          if (!(await new TaskRetrier(session).checkStep(task, { signal }))) continue;
           requests += 1;
           if (requests > REQUESTS_MAX) throw refusedError(taskId);
           await send(
             session,
             { taskId, pages, signal },
-            { do: 'resume', run: task.run, resumedBy, holder: parent.holder, ...change, ...checked },
+            { do: 'resume', run: task.run, resumedBy, holder: parent.holder, ...change },
           );
         }
         await call.pause(backoffMs(POLLING, round, Math.random));

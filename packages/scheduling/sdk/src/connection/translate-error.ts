@@ -68,6 +68,8 @@ function fromStore(error: TaskStoreError): ReeveError {
     case 'not_initialised':
     case 'roles_required':
       return new ReeveError({ code: 'not_initialised' }, error.message, { cause: error });
+    case 'data_not_migrated':
+      return new ReeveError({ code: 'not_initialised', reason: facts.code }, error.message, { cause: error });
     case 'spec_too_large':
     case 'spec_invalid':
     case 'task_id_invalid':
@@ -80,6 +82,8 @@ function fromStore(error: TaskStoreError): ReeveError {
     case 'notices_missing':
     case 'task_contended':
     case 'stream_unreadable':
+    case 'data_newer':
+    case 'migration_blocked':
     case 'deposed':
     case 'not_initialisable':
       return refused(error);

@@ -1,8 +1,8 @@
 /* A retry names the failed children of clean-ups that it does not run again, so that a refund is not overlooked. */
 import type { RequestOptions } from '@reeve/client';
 import {
-  type AdoptionTarget,
   type Family,
+  type FamilyTarget,
   type FamilyTask,
   findChildIds,
   readFamilyOutlines,
@@ -15,7 +15,7 @@ const NAMED_MAX = 10;
 
 /** For a task that resumes. The retry runs the attached children again, and leaves the detached ones alone. */
 export async function findSkippedCleanUps(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   parent: { readonly family: Family; readonly entries: readonly JournalEntry[] },
   request: RequestOptions,
 ): Promise<readonly TaskId[]> {
@@ -25,7 +25,7 @@ export async function findSkippedCleanUps(
 
 /** For a task that starts over, from its first step or a later one. */
 export async function findDiscardedCleanUps(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { taskId, family }: { readonly taskId: TaskId; readonly family: Family },
   request: RequestOptions,
 ): Promise<readonly TaskId[]> {
@@ -38,7 +38,7 @@ export async function findDiscardedCleanUps(
 
 /** A child that a repeated clean-up has replaced does not count, because its retry would do the work twice. */
 async function findFailed(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { family, entries }: { readonly family: Family; readonly entries: readonly JournalEntry[] },
   request: RequestOptions,
 ): Promise<readonly FamilyTask[]> {

@@ -1,7 +1,7 @@
 import type { RequestOptions } from '@reeve/client';
 import {
-  type AdoptionTarget,
   FamilyStore,
+  type FamilyTarget,
   type FamilyTask,
   findChildIds,
   readFamilyOutlines,
@@ -27,7 +27,7 @@ interface Relatives {
 
 /** Reads how a parent has reacted to some of its children. A plain handler records nothing, and so has no reactions. */
 export async function readReactions(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { parent: taskId, children }: Relatives,
   request: RequestOptions,
 ): Promise<Reactions> {
@@ -44,7 +44,7 @@ export async function readReactions(
 
 /** Returns a warning for the retry of a child alone, if its parent has reacted to its outcome. */
 export async function findReactionWarning(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { taskId, spec }: FamilyTask,
   request: RequestOptions,
 ): Promise<string | undefined> {
@@ -60,7 +60,7 @@ export async function findReactionWarning(
  * child that existed when the handler received that failure.
  */
 async function readDurableReactions(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { parent, children }: Pick<Relatives, 'children'> & { readonly parent: FamilyTask },
   request: RequestOptions,
 ): Promise<Reactions> {
@@ -91,7 +91,7 @@ async function readDurableReactions(
 }
 
 /** One unreadable journal must not end a bulk retry. */
-async function readEntries({ client, layout }: AdoptionTarget, taskId: TaskId, request: RequestOptions) {
+async function readEntries({ client, layout }: FamilyTarget, taskId: TaskId, request: RequestOptions) {
   try {
     return (await readJournalZnodes(client, { layout, taskId }, request))?.znodes ?? [];
   } catch (error) {

@@ -10,13 +10,13 @@ import {
   type Rewind,
   readFamilyOutlines,
   readFamilyTask,
+  requireCurrentData,
   requireResumable,
   TaskStoreError,
 } from '@reeve/task-store';
 import {
   type ChildLink,
   FamilyRecord,
-  type FoundChild,
   findRunEnd,
   type HandlerCall,
   hasUndoSteps,
@@ -46,7 +46,6 @@ import { ReeveError } from '../reeve-error.ts';
 import type { AwaitedSignal, CleanUpStep, KeptResult, UnreversedStep } from '../results/task-handle.ts';
 import { findSkippedCleanUps } from './failed-clean-ups.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
-import { FoundTree } from './found-tree.ts';
 import { checkResumption } from './resumption-check.ts';
 import { RetrySignals, toReopenedWait } from './retry-signals.ts';
 import { listKeptBefore } from './retry-start.ts';
@@ -98,8 +97,6 @@ interface ResumedTask extends Pick<FamilyTask, 'taskId' | 'run' | 'kind'> {
 export interface Inspection {
   /** Without the root. */
   readonly resumed: readonly ResumedTask[];
-  /** The root's children through which the primary reaches those that are in no record. */
-  readonly found?: readonly FoundChild[] | undefined;
   /** The hand-written clean-up steps that it would pass. */
   readonly cleanUps: readonly CleanUpStep[];
   /** The detached children that those clean-ups submitted, and that ended without success. */
@@ -142,7 +139,6 @@ export const NOTHING_RESUMED: Inspection = {
 interface Findings extends Pick<Inspection, 'caughtWarning'> {
   readonly children: readonly (Pick<ResumedTask, 'by'> & {
     readonly task: FamilyTask;
-    readonly isUnrecorded?: boolean;
     /** For the task of a step: a step before it that runs again. */
     readonly after?: string | undefined;
     /** For the child of a durable task: a step before its submit, or before that of an ancestor, that runs again. */
@@ -179,8 +175,9 @@ export class RetryInspector {
   readRoot(taskId: TaskId, options: CallOptions): Promise<FamilyTask | undefined> {
     const { connection, layout } = this.#session;
     return connection.run(async (client, request) => {
-      const [, task] = await Promise.all([
+      const [, , task] = await Promise.all([
         client.sync(layout.root, request),
+        requireCurrentData(client, layout, request),
         readFamilyTask({ client, layout }, taskId, request),
       ]);
       if (task === undefined || task.finishedZxid !== undefined) return task;
@@ -279,7 +276,6 @@ export class RetryInspector {
     const [resumed, cleanUps] = [new Map<TaskId, ResumedTask>(), [] as CleanUpStep[]];
     const failedCleanUps: (readonly TaskId[])[] = [];
     const kept = new Map<string, KeptResult>();
-    const tree = new FoundTree();
     const rewinds = new Map((changes.rewind ? listRewinds(changes.rewind) : []).map((one) => [one.task.taskId, one]));
     const awaitedAgain: AwaitedSignal[] = [];
     const examined = new Map<TaskId, Examined>();
@@ -317,7 +313,6 @@ export class RetryInspector {
           const how = by === 'primary' || child.by === 'maybe' ? child.by : by;
           const keys = { keyHash: spec.unique?.hash, hasConcurrencyKeys: spec.keys !== undefined };
           resumed.set(taskId, { taskId, run, kind, ...keys, by: how });
-          tree.add(taskId, { parent: parent.taskId, isUnrecorded: child.isUnrecorded === true });
           if (kind !== 'plain') next.push({ ...child, by: how });
         }
       }
@@ -326,20 +321,19 @@ export class RetryInspector {
     const undo = await this.#run((client, request) => this.#findUndo(client, root, request), options);
     return {
       resumed: [...resumed.values()],
-      found: tree.listBelow(root.taskId),
       cleanUps: [...cleanUps, ...undo].slice(0, CLEAN_UPS_MAX),
       failedCleanUps: failedCleanUps.flat(),
       examined,
       own: { awaitedAgain, kept: [...kept.values()] },
       mayBeBlocked,
       caughtWarning,
-      refusal: refusal ?? tree.findRefusal(root.taskId),
+      refusal,
     };
   }
 
   async #examine(
     client: Coordination,
-    { task, by, after, behind, held, ...changes }: Findings['children'][number] & InspectedRetry,
+    { task, after, behind, held, ...changes }: Findings['children'][number] & InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     if (task.kind === 'plain') return NOTHING;
@@ -354,11 +348,8 @@ export class RetryInspector {
       : stored;
     const own = await (parent.kind === 'workflow'
       ? this.#examineWorkflow(client, { parent, family, after: after ?? behind, held, ...changes }, request)
-      : this.#examineDurable(client, { parent, family, by, behind, ...changes }, request));
-    const unrecorded = own.children.flatMap(({ task: { taskId }, isUnrecorded }) =>
-      isUnrecorded ? { taskId, step: taskId } : [],
-    );
-    const findings = { ...own, latest: [...(await listLatestChildren(parent, stored.record)), ...unrecorded] };
+      : this.#examineDurable(client, { parent, family, behind, ...changes }, request));
+    const findings = { ...own, latest: await listLatestChildren(parent, stored.record) };
     for (const taskId of [parent.taskId, ...(parent.retried?.freshRun ? [] : listPredecessors(parent.spec))]) {
       const refusal = await requireResumable(target, taskId, request).then(() => undefined, toRefusal);
       if (refusal !== undefined) return { ...findings, refusal };
@@ -371,22 +362,18 @@ export class RetryInspector {
     {
       parent,
       family,
-      by,
       behind,
       rewind,
       repeatCaught,
-    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'by' | 'behind'> &
+    }: { readonly parent: FamilyTask; readonly family: Family } & Pick<Findings['children'][number], 'behind'> &
       InspectedRetry,
     request: RequestOptions,
   ): Promise<Findings> {
     const families = new FamilyStore(this.toTarget(client));
-    // The worker of a workflow searches when it reaches the step.
-    const unrecorded = by === 'primary' ? await families.findUnrecorded(parent, family, request) : [];
     const { children, entries, repeatsCaught } = await families.listResumed(
-      { parent, family, run: parent.run + 1, unrecorded, repeatCaught },
+      { parent, family, run: parent.run + 1, repeatCaught },
       request,
     );
-    const found = new Set(unrecorded);
     const { record } = family;
     const listKeys = ({ taskId }: FamilyTask) => record.listLinksTo(taskId).map(({ key }) => key);
     const retried = new Set(children.flatMap(listKeys));
@@ -415,15 +402,11 @@ export class RetryInspector {
     const links = childKeys.flatMap((key) => (undone.has(key) ? [] : record.listTasks(key)));
     const { taskId } = parent;
     return {
-      proofs: new Map([
-        ...unrecorded.map((child) => [child, toProof(child)] as const),
-        ...links.map((link) => [link.taskId, toProof(link.key)] as const),
-      ]),
+      proofs: new Map([...links.map((link) => [link.taskId, toProof(link.key)] as const)]),
       freedSteps: (rewind?.awaitedAgain ?? []).map(({ step }) => step),
       children: children.map((task) => ({
         task,
         by: 'primary',
-        isUnrecorded: found.has(task.taskId),
         behind: findCause(task),
       })),
       cleanUps: listCleanUps(entries, rewind),

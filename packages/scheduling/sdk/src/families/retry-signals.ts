@@ -2,7 +2,7 @@
 
 import type { RequestOptions } from '@reeve/client';
 import {
-  type AdoptionTarget,
+  type FamilyTarget,
   type FamilyTask,
   findSendingRun,
   readFamilyOutlines,
@@ -32,10 +32,10 @@ interface AwaitedSignals {
 
 /** Reads the signals of tasks for the inspection of a retry. */
 export class RetrySignals {
-  readonly #target: AdoptionTarget;
+  readonly #target: FamilyTarget;
   readonly #request: RequestOptions;
 
-  constructor(target: AdoptionTarget, request: RequestOptions) {
+  constructor(target: FamilyTarget, request: RequestOptions) {
     this.#target = target;
     this.#request = request;
   }
@@ -69,10 +69,10 @@ export class RetrySignals {
   async readHeld(task: FamilyTask): Promise<readonly HeldSignal[]> {
     const { client, layout } = this.#target;
     const pending = await new SignalStore(client, layout).readPending(task.taskId, this.#request);
-    return pending.flatMap(({ record, czxid }) => {
+    return pending.flatMap(({ record }) => {
       if (record?.submittedAt !== task.spec.submittedAt) return [];
       const { name, wait } = record;
-      return { name, wait, sentIn: wait === undefined ? findSendingRun(task, { record, czxid }) : undefined };
+      return { name, wait, sentIn: wait === undefined ? findSendingRun(record) : undefined };
     });
   }
 

@@ -93,7 +93,7 @@ export function requireUnblocked(rewind: Rewind): void {
   const { task, obstacle } = findBlocked(rewind) ?? {};
   if (task === undefined || obstacle === undefined) return;
   if (obstacle === 'unrecorded') {
-    const message = `Task ${task.taskId} cannot start its children over, because a process of version 1.2 may have submitted them without a record. Retry it with \`fresh\` (--fresh).`;
+    const message = `Task ${task.taskId} cannot start its children over, because the order in which it submitted them was not recorded. Retry it with \`fresh\` (--fresh).`;
     throw new ReeveError({ code: 'task_not_resumable', taskId: task.taskId }, message);
   }
   throw new ReeveError(

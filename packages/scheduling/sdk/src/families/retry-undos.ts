@@ -2,7 +2,7 @@
 
 import type { RequestOptions } from '@reeve/client';
 import {
-  type AdoptionTarget,
+  type FamilyTarget,
   type FamilyTask,
   listRewinds,
   type Rewind,
@@ -61,11 +61,7 @@ export interface RetryUndos {
 
 export const NO_UNDOS: RetryUndos = { open: [], passed: [], keptIfReached: [], leftovers: [], earlier: [] };
 
-export async function findRetryUndos(
-  target: AdoptionTarget,
-  retry: Retry,
-  request: RequestOptions,
-): Promise<RetryUndos> {
+export async function findRetryUndos(target: FamilyTarget, retry: Retry, request: RequestOptions): Promise<RetryUndos> {
   const { root, fresh, from, rewind, resetSteps = [], workflow } = retry;
   const hasOwnUndos = hasUndoSteps(root.spec.work as HandlerCall);
   // A retry from a step that has ended before it started leaves the rewind to this one.
@@ -102,7 +98,7 @@ export async function findRetryUndos(
 
 /** Reads the steps that the retry starts over or drops, and the leftovers of earlier retries, which a fresh one would discard. */
 async function readWorkflow(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { root, resetSteps = [], workflow }: Retry,
   request: RequestOptions,
 ): Promise<{ readonly isRestarted?: (step: string) => boolean; readonly earlier?: readonly string[] }> {
@@ -126,7 +122,7 @@ export function toUnreversedSteps(undos: readonly UnreversedStep[]): readonly Un
 
 /** Adds the open undos of a lost task to its error. */
 export async function withSkippedUndos(
-  target: Pick<AdoptionTarget, 'client' | 'layout'>,
+  target: Pick<FamilyTarget, 'client' | 'layout'>,
   { taskId, status }: { readonly taskId: TaskId; readonly status: TaskStatus },
   request: RequestOptions,
 ): Promise<TaskStatus> {
@@ -137,7 +133,7 @@ export async function withSkippedUndos(
 
 /** Completes the error with which a worker is about to end a task whose handler it cannot run. */
 export async function toErrorWithSkippedUndos(
-  target: Pick<AdoptionTarget, 'client' | 'layout'>,
+  target: Pick<FamilyTarget, 'client' | 'layout'>,
   { taskId, error }: { readonly taskId: TaskId; readonly error: TaskError },
   request: RequestOptions,
 ): Promise<TaskError> {

@@ -1,5 +1,5 @@
 import type { RequestOptions } from '@reeve/client';
-import { type AdoptionTarget, type Family, FamilyStore, type FamilyTask, readFamilyOutlines } from '@reeve/task-store';
+import { type Family, FamilyStore, type FamilyTarget, type FamilyTask, readFamilyOutlines } from '@reeve/task-store';
 import { hasOwnId } from '@reeve/task-store/child-id';
 import { listOwnTasks, type TaskId } from '@reeve/tasks';
 import type { WorkflowChanges } from './retry-undos.ts';
@@ -17,7 +17,7 @@ export interface Restart extends WorkflowChanges {
  * there are any.
  */
 export async function findReusedChildrenWarning(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   restart: Restart,
   request: RequestOptions,
 ): Promise<string | undefined> {

@@ -5,13 +5,7 @@
 
 import { eachLimited } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import {
-  type AdoptionTarget,
-  FamilyStore,
-  type FamilyTask,
-  readFamilyOutlines,
-  readFamilyTask,
-} from '@reeve/task-store';
+import { FamilyStore, type FamilyTarget, type FamilyTask, readFamilyOutlines, readFamilyTask } from '@reeve/task-store';
 import type { FamilyRecord, JournalEntry, TaskId } from '@reeve/tasks';
 import type { AwaitedSignal, KeptResult } from '../results/task-handle.ts';
 import { RetrySignals, toReopenedWait } from './retry-signals.ts';
@@ -62,7 +56,7 @@ interface Retry {
 
 /** Walks the family once, and reads nothing below a child that is kept and does not resume. */
 export async function listSignalsAtRisk(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { root, examined, own }: Retry,
   request: RequestOptions,
 ): Promise<SignalsAtRisk> {
@@ -101,7 +95,7 @@ export async function listLatestChildren({ kind }: FamilyTask, record: FamilyRec
 }
 
 async function readChildren(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { taskId, kind }: FamilyTask,
   request: RequestOptions,
 ): Promise<readonly Child[]> {

@@ -108,11 +108,11 @@ export class TaskRetrier {
       root === undefined || fresh ? NOTHING_RESUMED : await this.#inspect(root, { ...changes, undos }, options);
     const family =
       root === undefined || root.kind === 'plain' ? undefined : await this.#inspector.readFamily(root, options);
-    const { resumed, found, cleanUps, caughtWarning, superseded = [] } = inspection;
+    const { resumed, cleanUps, caughtWarning, superseded = [] } = inspection;
     const signals = root && (await this.#inspector.findSignals(root, { inspection, fresh, ...changes }, options));
     const { kept = [], awaitedAgain = [], freed, discarded } = signals ?? {};
-    const hasChildren = family?.children.length || found || root?.pendingStop;
-    const prepare = root && hasChildren ? toPrepareRequest(root, { fresh, found }) : undefined;
+    const hasChildren = family?.children.length || root?.pendingStop;
+    const prepare = root && hasChildren ? toPrepareRequest(root, { fresh }) : undefined;
     const steps = fresh ? [] : (changes.resetSteps ?? []);
     const startsOver = isById && root && family && (fresh || steps.length > 0 || rewind);
     const warning = startsOver ? await this.#findReused({ root, family, fresh, ...changes }, options) : undefined;
@@ -241,13 +241,10 @@ export class TaskRetrier {
     if (root !== undefined) await this.#inspect(root, {}, options);
   }
 
-  /** Like `check`, for a step that its workflow resumes. Returns undefined if the task has been retried since it was read. */
-  async checkStep(task: FamilyTask, options: CallOptions): Promise<Pick<Inspection, 'found'> | undefined> {
-    const { found } = await this.#inspect(task, {}, options);
-    return (
-      (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => ({ found }), ignoreChanged)) ??
-      undefined
-    );
+  /** Like `check`, for a step that its workflow resumes. Returns false if the task has been retried since it was read. */
+  async checkStep(task: FamilyTask, options: CallOptions): Promise<boolean> {
+    await this.#inspect(task, {}, options);
+    return (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => true, ignoreChanged)) ?? false;
   }
 
   async #inspect(root: FamilyTask, changes: InspectedRetry, options: CallOptions): Promise<CheckedInspection> {

@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { existAll, findCleanUpTasks, TaskStoreError } from '@reeve/task-store';
+import { existAll, findCleanUpTasks, TaskStoreError, toDataRecord } from '@reeve/task-store';
 import {
   type Backlogs,
   decodeFullness,
@@ -124,8 +124,10 @@ export class Admission {
   }
 
   async #readNow(client: Coordination): Promise<Published> {
-    const { full, fullQueues } = this.#layout;
-    const found = await client.multiRead([full, fullQueues].map((path) => ({ op: 'getData', path })));
+    const { full, fullQueues, dataVersion } = this.#layout;
+    const found = await client.multiRead([full, fullQueues, dataVersion].map((path) => ({ op: 'getData', path })));
+    // Submits work on older data, but are refused on newer data.
+    toDataRecord(this.#layout, found[2]);
     const [namespace, queues] = found.map((result) => ('data' in result ? result.data : null));
     this.#published = {
       namespace: namespace ? decodeFullness(namespace) : undefined,

@@ -94,7 +94,7 @@ export function readRecord(
   return connection.run(async (client, request) => {
     const task = await readFamilyTask({ client, layout }, taskId, request);
     const stored = task && (await readStoredRecord({ client, layout }, task, request));
-    if (task === undefined || stored?.isComplete !== true) return undefined;
+    if (task === undefined || stored === undefined || stored.endsInferred) return undefined;
     const { run, retried, spec, status } = task;
     return {
       record: new FamilyRecord({ run, freshRun: retried?.freshRun }, stored.entries),

@@ -3,13 +3,11 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import {
   AUDIT_INBOXES,
   decodeHistoryRecord,
-  encodeSignalAuditLog,
   HistoryLayout,
   type Layout,
   SIGNAL_AUDIT_INBOXES,
   type SignalAuditEntry,
   toSignalAuditEntry,
-  trimSignalAuditLog,
 } from '@reeve/tasks';
 import {
   type AuditEntry,
@@ -27,20 +25,14 @@ import {
   toGapEntry,
 } from '@reeve/tasks/audit';
 import { listFolders } from '../journal-folders.ts';
+import { findUncopied, readAuditLists } from '../migration/audit-lists.ts';
+import { DATA_VERSION, readDataRecord } from '../migration/data-version.ts';
 import { readAll } from '../read-records.ts';
-import {
-  dataOf,
-  type EarlierLogs,
-  findUncopied,
-  readEarlierLogs,
-  takeFingerprints,
-  toSignalEntry,
-} from './earlier-logs.ts';
+import { toSignalEntry } from './signal-entry.ts';
 
 /** With the pages that it rewrites, a move must fit into one transaction. */
 const ITEMS_PER_MOVE = 300;
 const BYTES_PER_MOVE = 64 * 1024;
-const COPIES_WITH_BACKLOG_MAX = 40;
 /** No writer of Reeve exceeds this, so a larger item is discarded. */
 const ITEM_BYTES_MAX = 64 * 1024;
 
@@ -131,54 +123,36 @@ export class AuditLogStore {
    */
   async read(isWanted: (page: AuditPage, category: string) => boolean = () => true) {
     const waiting = await this.#readItems(await this.listInboxes());
-    const earlier = await readEarlierLogs(this.#client, this.#layout);
+    const isMigrated = (await readDataRecord(this.#client, this.#layout)).version === DATA_VERSION;
+    const lists = isMigrated ? undefined : await readAuditLists(this.#client, this.#layout);
     const { index, writtenAt } = await this.readIndex();
     const pages = listSections(index).flatMap(([name, own]) => own.pages.filter((page) => isWanted(page, name)));
     const stored = (await this.readPages(pages)).flatMap((entries) => entries ?? []);
-    const uncopied = findUncopied(earlier, writtenAt).flatMap(({ entries }) => entries);
+    const uncopied = lists ? findUncopied(lists, writtenAt).flatMap(({ entries }) => entries) : [];
     return { index, entries: dropOldVersions([...stored, ...waiting.entries, ...uncopied]) };
   }
 
   /**
-   * Plans one transaction. It moves a backlog into the log, copies what processes of version 1.2 have recorded, reports
-   * a restore, and drops the pages for which there is no room. It is empty if there is nothing to do.
+   * Plans one transaction. It moves a backlog into the log, reports a restore, and drops the pages for which there is no room.
+   * It is empty if there is nothing to do.
    *
    * @param origin for a log whose numbers start now
-   * @returns `isPartial` if it only copies one list of version 1.2, which can fill a transaction
    */
-  async planMove(backlog: AuditBacklog, origin: string) {
+  async planMove(backlog: AuditBacklog, origin: string): Promise<readonly TransactionPart[]> {
     const paths = this.#layout.auditLog;
-    const [earlier, stored] = await Promise.all([readEarlierLogs(this.#client, this.#layout), this.readIndex()]);
+    const stored = await this.readIndex();
     const { restore, writtenAt, version } = stored;
     const found = stored.index ?? { origin, nextPage: 0, sections: {} };
     const before = restore === undefined ? found : renumber(found, origin);
     const gap = restore && { reason: 'coordinators_restored' as const, from: writtenAt, to: restore.at };
-    const [uncopied, another] = findUncopied(earlier, writtenAt);
-    const first = [...(gap ? [toGapEntry(`restore-${gap.to}`, gap)] : []), ...(uncopied?.entries ?? [])];
-    const isPartial = another !== undefined || (uncopied?.entries.length ?? 0) > COPIES_WITH_BACKLOG_MAX;
-    const moved = isPartial ? { items: [], entries: [], signals: [] } : backlog;
-    const { index: grown, appended } = planAppend(before, dropOldVersions([...first, ...moved.entries]));
+    const first = gap ? [toGapEntry(`restore-${gap.to}`, gap)] : [];
+    const { index: grown, appended } = planAppend(before, dropOldVersions([...first, ...backlog.entries]));
     const index = planEviction(grown, await this.#readArchived());
-    const logs = withSignals(earlier, moved.signals);
-    const prints = JSON.stringify(takeFingerprints(logs, isPartial ? uncopied?.list : undefined));
-    const parts = [...(await this.#planPages({ before, index, appended })), ...this.#planRemoval(moved, logs)];
-    if (prints !== JSON.stringify(earlier.copied))
-      parts.push({ op: 'setData', path: paths.copied, data: Buffer.from(prints) });
+    const parts = await this.#planPages({ before, index, appended });
+    for (const { path } of backlog.items) parts.push({ op: 'delete', path });
     if (JSON.stringify(index) !== JSON.stringify(found))
       parts.push({ op: 'setData', path: paths.pages, data: Buffer.from(JSON.stringify(index)), version });
-    return { parts, isPartial };
-  }
-
-  /** Plans to move only the signals, and only into the list of version 1.2, from which a later move copies them. */
-  async planSignalMove({ items, signals }: AuditBacklog): Promise<readonly TransactionPart[]> {
-    const logs = withSignals(await readEarlierLogs(this.#client, this.#layout), signals);
-    return this.#planRemoval({ items: items.filter(({ kind }) => kind === 'signal'), signals }, logs);
-  }
-
-  #planRemoval({ items, signals }: Omit<AuditBacklog, 'entries'>, logs: EarlierLogs): readonly TransactionPart[] {
-    const deletions = items.map(({ path }) => ({ op: 'delete' as const, path }));
-    if (signals.length === 0) return deletions;
-    return [{ op: 'setData', path: this.#layout.signalAudit, data: encodeSignalAuditLog(logs.signals) }, ...deletions];
+    return parts;
   }
 
   async #planPages(plan: { before: AuditIndex; index: AuditIndex; appended: ReadonlyMap<string, Buffer> }) {
@@ -193,7 +167,8 @@ export class AuditLogStore {
     return names.flatMap((name, at): TransactionPart[] => {
       const [path, exists] = [page(name), results[at]?.ok === true];
       if (!kept.has(name)) return exists ? [{ op: 'delete', path }] : [];
-      const start = (old.has(name) && dataOf(results[at])) || Buffer.alloc(0);
+      const stored = results[at];
+      const start = (old.has(name) && stored !== undefined && 'data' in stored && stored.data) || Buffer.alloc(0);
       const data = Buffer.concat([start, plan.appended.get(name) as Buffer]);
       return [exists ? { op: 'setData', path, data } : { op: 'create', path, data }];
     });
@@ -238,8 +213,4 @@ export class AuditLogStore {
 function toSignalId({ path, isTrusted }: InboxItem, { ctime, czxid }: Record<'ctime' | 'czxid', number>): string {
   const sequence = path.slice(-10).replaceAll(/\D/g, '');
   return `s-${ctime.toString(36)}-${czxid.toString(36).padStart(11, '0')}-${isTrusted ? 'v' : 'c'}${sequence}`;
-}
-
-function withSignals(logs: EarlierLogs, added: readonly SignalAuditEntry[]): EarlierLogs {
-  return added.length === 0 ? logs : { ...logs, signals: trimSignalAuditLog([...added.toReversed(), ...logs.signals]) };
 }

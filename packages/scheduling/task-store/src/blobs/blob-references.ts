@@ -83,7 +83,7 @@ async function readJournalReferences(
     // The outline of a large nested workflow lacks its definition.
     if (holder === root && !hasNestedReceivers(root.spec.work)) break;
     const stored = await readStoredRecord(target, holder);
-    if (stored?.isComplete !== true && holder === root) return 'unreadable';
+    if (stored === undefined && holder === root) return 'unreadable';
     for (const child of await readFamilyOutlines(target, listOwnTasks(stored?.entries ?? [])))
       if (child.kind === 'workflow' && !holders.has(child.taskId)) holders.set(child.taskId, child);
   }

@@ -5,15 +5,15 @@ import type { WriteItems } from '../multi-write.ts';
 import { readAll } from '../read-records.ts';
 import { runNumber, type TaskRun } from '../run-guard.ts';
 import { TaskChangesStore } from '../task-changes-store.ts';
-import type { AdoptionTarget } from './adoption.ts';
 import { FamilyStore } from './family-store.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
+import type { FamilyTarget } from './id-scan.ts';
 
 const PARENTS_IN_FLIGHT = 16;
 /** A round can conflict with the cancellation controller, which may be writing the same requests. */
 const CASCADE_ROUNDS_MAX = 3;
 
-export interface DeletionStoreOptions extends AdoptionTarget {
+export interface DeletionStoreOptions extends FamilyTarget {
   /** The primary writes behind its fence. */
   readonly write: WriteItems;
 }

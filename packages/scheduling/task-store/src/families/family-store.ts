@@ -20,19 +20,17 @@ import { applyRepeatCaught, buildSettledCheck } from '@reeve/tasks/journal';
 import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
 import { readJournalZnodes } from '../read-journal.ts';
 import { readAll } from '../read-records.ts';
-import { type AdoptionTarget, findOwnIdChildren, inferEntries, inferMissing, listPredecessors } from './adoption.ts';
 import { type FamilyTask, mayBeParent, readFamilyOutlines } from './family-task.ts';
-import { completeRecord, createRecord, findRecord, type PageWriter, readStoredRecord } from './record-pages.ts';
+import type { FamilyTarget } from './id-scan.ts';
+import { createRecord, isInferred, type PageWriter, readStoredRecord } from './record-pages.ts';
 
 /** The record of a parent. */
 export interface Family {
   readonly record: FamilyRecord;
   /** The children of all its runs, also of those that a fresh retry has discarded. */
   readonly children: readonly TaskId[];
-  /** Undefined if the record is inferred, and not stored. */
+  /** Undefined if it has no record yet. */
   readonly writer: PageWriter | undefined;
-  /** Set if any part of the record is inferred. */
-  readonly isInferred?: true;
 }
 
 /** What the retry of a durable task does with its children. */
@@ -49,8 +47,6 @@ interface ResumedRun {
   readonly parent: FamilyTask;
   readonly family: Family;
   readonly run: number;
-  /** From `findUnrecorded`. */
-  readonly unrecorded: readonly TaskId[];
   /** For a retry that is not stored yet. */
   readonly repeatCaught?: boolean | undefined;
 }
@@ -64,52 +60,22 @@ export interface StopPlan {
 
 /** Reads families through their records. */
 export class FamilyStore {
-  readonly #target: AdoptionTarget;
+  readonly #target: FamilyTarget;
 
-  constructor(target: AdoptionTarget) {
+  constructor(target: FamilyTarget) {
     this.#target = target;
   }
 
-  /** Reads the record of a parent, and infers what is not recorded. */
   async read(parent: FamilyTask, options?: RequestOptions): Promise<Family> {
     const stored = await readStoredRecord(this.#target, parent, options);
-    if (stored === undefined)
-      return { ...toFamily(parent, await inferEntries(this.#target, parent, options), undefined), isInferred: true };
-    const { entries, writer, isComplete } = stored;
-    const missing = isComplete ? [] : await inferMissing(this.#target, { parent, entries }, options);
-    return { ...toFamily(parent, entries.concat(missing), writer), ...(!isComplete && { isInferred: true }) };
+    return toFamily(parent, stored?.entries ?? [], stored?.writer);
   }
 
-  /** Finds the children of a durable task that no inference from ids can find. */
-  async findUnrecorded(
-    parent: FamilyTask,
-    { isInferred, writer }: Family,
-    options?: RequestOptions,
-  ): Promise<readonly TaskId[]> {
-    return isInferred ? findOwnIdChildren(this.#target, { parent, hasRecord: writer !== undefined }, options) : [];
-  }
-
-  /**
-   * Reads the record for an attempt of its parent, after creating or completing it. Nothing is inferred for a durable
-   * task, because its replay submits every child again.
-   */
-  async open(
-    parent: FamilyTask,
-    { isFirstAttempt, ...options }: RequestOptions & { readonly isFirstAttempt: boolean },
-  ): Promise<Family & { readonly writer: PageWriter }> {
-    const target = this.#target;
-    const { taskId, kind } = parent;
-    const { stored, owner } = await findRecord(target, parent, options);
-    if (stored === undefined) {
-      const isNew = isFirstAttempt && parent.run === 0 && listPredecessors(parent.spec).length === 0;
-      const entries = isNew || kind !== 'workflow' ? [] : await inferEntries(target, parent, options);
-      const writer = await createRecord(target, { taskId, owner, entries }, options);
-      return { ...toFamily(parent, entries, writer), writer };
-    }
-    const { entries, writer, isComplete } = stored;
-    const missing = isComplete || kind !== 'workflow' ? [] : await inferMissing(target, { parent, entries }, options);
-    if (!isComplete) await completeRecord(target, { taskId, owner, pages: writer.toPages(missing) }, options);
-    return { ...toFamily(parent, entries.concat(missing), writer), writer };
+  /** Reads or creates the record for an attempt of its parent. Leaves out inferred links, so that its replay replaces them. */
+  async open(parent: FamilyTask, options?: RequestOptions): Promise<Family & { readonly writer: PageWriter }> {
+    const stored = await readStoredRecord(this.#target, parent, options);
+    const writer = stored?.writer ?? (await createRecord(this.#target, parent, options));
+    return { ...toFamily(parent, stored?.entries.filter((entry) => !isInferred(entry)) ?? [], writer), writer };
   }
 
   /**
@@ -118,7 +84,7 @@ export class FamilyStore {
    * retry from a release repairs. A detached child counts only if it has an `undo`.
    */
   async listResumed(
-    { parent, family, run, unrecorded, repeatCaught }: ResumedRun,
+    { parent, family, run, repeatCaught }: ResumedRun,
     options?: RequestOptions,
   ): Promise<ResumedChildren> {
     const { taskId } = parent;
@@ -128,9 +94,7 @@ export class FamilyStore {
     const entries = applyRepeatCaught(stored, { loadedRun: journal?.record.run ?? run, retried });
     const isSettled = buildSettledCheck(entries);
     const isStopping = decideStop(parent)?.cancellation !== undefined;
-    const linked = [
-      ...new Set([...listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0)), ...unrecorded]),
-    ];
+    const linked = listOwnTasks(family.record.entries.filter((entry) => entry.run >= 0));
     const hasFailed = ({ taskId: child, spec, status }: FamilyTask) =>
       !isSettled(child, status) && (status ? !isSettledChild(status) : isStopping && spec.attached === true);
     const undoable = findChildIds(family, listUndoableChildKeys(entries));
@@ -150,11 +114,7 @@ export class FamilyStore {
     if (task.status?.error?.undoFailed || hasStandingWork(entries)) return false;
     const family = await this.read(task, options);
     const undone = findChildIds(family, listUndoneChildKeys(entries));
-    const own = new Set([
-      ...listOwnTasks(family.record.entries),
-      ...(await this.findUnrecorded(task, family, options)),
-    ]);
-    const others = [...own].filter((taskId) => !undone.has(taskId));
+    const others = listOwnTasks(family.record.entries).filter((taskId) => !undone.has(taskId));
     const children = await readFamilyOutlines(this.#target, others, options);
     const hasLeftNothing = (child: FamilyTask) => child.kind === 'plain' && !mayHaveHadEffect(child);
     return children.length === others.length && children.every(hasLeftNothing);

@@ -2,22 +2,21 @@ import { randomBytes } from 'node:crypto';
 import { measureJson } from '@reeve/base';
 import type { ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
+  type ChildLink,
   decodePage,
-  decodePrimary,
   decodeRecordOwner,
   encodeRecordOwner,
   type FamilyEntry,
-  findValue,
   type Layout,
   type LinkedTask,
-  type RecordOwner,
+  listOwnTasks,
   type RecordPage,
   type TaskId,
   toPagePart,
 } from '@reeve/tasks';
 import { addBucket, listFolders, toChildren } from '../journal-folders.ts';
 import { writeMulti, writeOne } from '../multi-write.ts';
-import { readAll, toRecordResult } from '../read-records.ts';
+import { readAll } from '../read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import type { FamilyTask, Target } from './family-task.ts';
 
@@ -25,6 +24,7 @@ import type { FamilyTask, Target } from './family-task.ts';
 const PAGE_BYTES_MAX = 128 * 1024;
 const NUMBER_DIGITS = 5;
 const CREATE_TRIES = 3;
+const INFERRED_SUFFIX = '-inferred';
 
 /** Names the pages that one writer adds to a record. Their names sort in the order of the calls. */
 export class PageWriter {
@@ -37,6 +37,11 @@ export class PageWriter {
   constructor(layout: Layout, taskId: TaskId, existing: readonly string[]) {
     this.#folder = layout.linksOf(taskId);
     this.#next = existing.reduce((next, name) => Math.max(next, (Number.parseInt(name, 36) || 0) + 1), 0);
+  }
+
+  /** The pages of the migration. */
+  toInferredPages(entries: readonly FamilyEntry[]): readonly RecordPage[] {
+    return this.toPages(entries).map((page) => ({ ...page, name: page.name + INFERRED_SUFFIX }));
   }
 
   toPages(entries: readonly FamilyEntry[]): readonly RecordPage[] {
@@ -61,86 +66,60 @@ export interface StoredRecord {
   /** Of all runs, oldest first. */
   readonly entries: readonly FamilyEntry[];
   readonly writer: PageWriter;
-  /** False if the task may have had a worker of version 1.2, which records nothing. */
-  readonly isComplete: boolean;
-}
-
-/**
- * Returns since when every primary has supported family records, or undefined if the current one does not. A record
- * stored under another value may lack children.
- */
-export function toFamiliesSince(primary: ReadResult | undefined): number | undefined {
-  if (primary === undefined || !('data' in primary) || !primary.data?.length) return 0;
-  const record = findValue(toRecordResult('primary', primary, decodePrimary));
-  return record?.familiesSince ?? 0;
+  /** Whether the migration has written its last page. It then lacks how its steps ended, which the next attempt adds. */
+  readonly endsInferred: boolean;
 }
 
 /** Returns undefined if the task has no record, or its creation was interrupted. */
 export async function readStoredRecord(
-  target: Target,
-  task: Pick<FamilyTask, 'taskId' | 'spec'>,
-  options?: RequestOptions,
-): Promise<StoredRecord | undefined> {
-  return (await findRecord(target, task, options)).stored;
-}
-
-/** Like `readStoredRecord`. Also returns the owner to store with a record that is created or completed next. */
-export async function findRecord(
   { client, layout }: Target,
   { taskId, spec }: Pick<FamilyTask, 'taskId' | 'spec'>,
   options?: RequestOptions,
-): Promise<{ readonly stored?: StoredRecord; readonly owner: RecordOwner }> {
+): Promise<StoredRecord | undefined> {
   const folder = layout.linksOf(taskId);
   const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-  const [head, listing, primary] = await client.multiRead([...parts, { op: 'getData', path: layout.primary }], options);
-  const owner = { submittedAt: spec.submittedAt, familiesSince: toFamiliesSince(primary) };
+  const [head, listing] = await client.multiRead(parts, options);
   const names = toChildren(listing as ReadResult)?.toSorted();
   const known = head !== undefined && 'data' in head ? decodeRecordOwner(head.data) : undefined;
-  if (names === undefined || known?.submittedAt !== spec.submittedAt) return { owner };
+  if (names === undefined || known?.submittedAt !== spec.submittedAt) return undefined;
   const paths = names.map((name) => `${folder}/${name}`);
   const pages = await readAll(client, paths, options);
   const entries = pages.flatMap((page) => ('data' in page ? decodePage(page.data) : []));
-  const isComplete = owner.familiesSince !== undefined && owner.familiesSince === known.familiesSince;
-  return { stored: { entries, writer: new PageWriter(layout, taskId, names), isComplete }, owner };
+  return {
+    entries: dropReplaced(entries),
+    writer: new PageWriter(layout, taskId, names),
+    endsInferred: names.at(-1)?.endsWith(INFERRED_SUFFIX) === true,
+  };
 }
 
-interface RecordWrite {
-  readonly taskId: TaskId;
-  readonly owner: RecordOwner;
+export function isInferred(entry: FamilyEntry): entry is ChildLink {
+  return entry.kind === 'child' && entry.inferred === true;
 }
 
-/** Adds the pages that a record lacks, and then marks it as complete. */
-export async function completeRecord(
-  target: Target,
-  { taskId, owner, pages }: RecordWrite & { readonly pages: readonly RecordPage[] },
-  options?: RequestOptions,
-): Promise<void> {
-  const { client, layout } = target;
-  await writePages(target, pages, options);
-  await writeOne(client, [{ op: 'setData', path: layout.linksOf(taskId), data: encodeRecordOwner(owner) }], options);
+function dropReplaced(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
+  if (!entries.some(isInferred)) return entries;
+  const linked = new Set(listOwnTasks(entries.filter((entry) => !isInferred(entry))));
+  return entries.filter((entry) => !(isInferred(entry) && linked.has(entry.taskId)));
 }
 
-/** Creates a record, or replaces what is left of one. Its owner is written last, so readers never see a part of it. */
+/** Creates an empty record, or replaces what a deleted task with the same id has left. */
 export async function createRecord(
-  target: Target,
-  { taskId, owner, entries }: RecordWrite & Pick<StoredRecord, 'entries'>,
+  { client, layout }: Target,
+  { taskId, spec }: Pick<FamilyTask, 'taskId' | 'spec'>,
   options?: RequestOptions,
 ): Promise<PageWriter> {
-  const { client, layout } = target;
-  const [path, data] = [layout.linksOf(taskId), encodeRecordOwner(owner)];
+  const [path, data] = [layout.linksOf(taskId), encodeRecordOwner(spec)];
   const writer = new PageWriter(layout, taskId, []);
-  const pages = writer.toPages(entries);
   for (let tries = 0; tries < CREATE_TRIES; tries += 1) {
-    const refusal = await writeOne(client, [{ op: 'create', path, data: pages.length === 0 ? data : null }], options);
-    if (refusal?.code === 'no_node') {
+    const refusal = await writeOne(client, [{ op: 'create', path, data }], options);
+    if (refusal === undefined) return writer;
+    if (refusal.code === 'no_node') {
       await addBucket(client, layout.links, taskId);
       continue;
     }
-    if (refusal === undefined && pages.length === 0) return writer;
     const [leftovers = []] = await listFolders(client, [path], options);
     const items = leftovers.map((name): TransactionPart => ({ op: 'delete', path: `${path}/${name}` }));
     await writeMulti(client, { items, toParts: (part) => [part] }, options);
-    await writePages(target, pages, options);
     if ((await writeOne(client, [{ op: 'setData', path, data }], options)) === undefined) return writer;
   }
   throw new TaskStoreError({ code: 'task_contended', taskId });

@@ -17,9 +17,10 @@ import type { PrimaryStore } from '../primary-store.ts';
 import { readAll } from '../read-records.ts';
 import { type RedriveOptions, TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
-import { type AdoptionTarget, listPredecessors } from './adoption.ts';
 import { type Family, FamilyStore, type ResumedChildren } from './family-store.ts';
 import { type FamilyTask, mayBeParent, readFamilyTask } from './family-task.ts';
+import type { FamilyTarget } from './id-scan.ts';
+import { listPredecessors } from './predecessors.ts';
 import { restartTask } from './restart-store.ts';
 import { findBlocked, planRewind } from './rewind-plan.ts';
 
@@ -36,14 +37,14 @@ export type RequestProgress =
   /** Examine it again when these tasks have finished, or at once if there are none. */
   | { readonly kind: 'waiting'; readonly taskIds: readonly TaskId[] };
 
-export interface RetryStoreOptions extends AdoptionTarget {
+export interface RetryStoreOptions extends FamilyTarget {
   readonly store: PrimaryStore;
   readonly now: () => number;
   /** Called for a child that keeps its outcome, because it cannot be retried. */
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
 
-interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'fresh' | 'found' | 'fromRelease'> {
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'fresh' | 'fromRelease'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
@@ -83,25 +84,20 @@ export class RetryStore {
 
   /** Retries the failed children of a durable task, and deletes its request. A task with concurrency keys has them by now. */
   async resumeChildren(taskId: TaskId): Promise<RequestProgress> {
-    const [parent, stored] = await this.#readRequest(taskId);
+    const parent = await readFamilyTask(this.#options, taskId);
     if (parent?.kind !== 'durable' || parent.finishedZxid !== undefined) return this.#drop(taskId, parent);
     const family = await this.#families.read(parent);
-    const request = stored && decodeFamilyRequest(stored.data);
-    const found = new Map(
-      (request?.do === 'restart' ? [] : request?.found)?.map((child) => [child.taskId, child.found]),
-    );
-    const unrecorded = [...found.keys()];
-    const failed = await this.#families.listResumed({ parent, family, run: parent.run, unrecorded });
+    const failed = await this.#families.listResumed({ parent, family, run: parent.run });
     const children = await this.#leaveToWorker({ parent, family }, failed);
     if (children === undefined) return AGAIN;
-    const siblings = new Set([...family.children, ...unrecorded]);
+    const siblings = new Set(family.children);
     const { at = this.#options.now(), by } = parent.retried ?? {};
     const retried = { at, ...(by !== undefined && { by }), resumedBy: { taskId, redriven: parent.run } };
     const holders: TaskId[] = [];
     await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
       for (const { taskId: child, run } of sequence) {
         const fromRelease = family.record.findRepair({ taskId: child, run });
-        const refusal = await this.#resume(child, { run, retried, parent, found: found.get(child), fromRelease });
+        const refusal = await this.#resume(child, { run, retried, parent, fromRelease });
         // A sibling with the same deduplication key is running. Wait for it, and then retry this child.
         if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
@@ -165,7 +161,7 @@ export class RetryStore {
   /** A worker may ask only for a child of a workflow or durable task that is running. It learns of a refusal from the deletion of its request. */
   async #resumeStep(
     task: FamilyTask,
-    { run, resumedBy, holder, payload, fresh, found, fromRelease }: ResumeRequest,
+    { run, resumedBy, holder, payload, fresh, fromRelease }: ResumeRequest,
   ): Promise<RequestProgress> {
     const parent = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
     const isRunning = parent?.run === resumedBy.redriven && parent.kind !== 'plain' && !parent.finishedZxid;
@@ -177,7 +173,6 @@ export class RetryStore {
       retried,
       parent,
       fences: holder && listAssignmentPaths(this.#options.layout, parent.taskId, holder),
-      found,
       fromRelease,
       ...(task.kind === 'durable' ? fresh && { payload, fresh } : { payload }),
     });
@@ -188,13 +183,13 @@ export class RetryStore {
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
   async #resume(taskId: TaskId, resumption: Resumption): Promise<Refusal | undefined> {
-    const { run, retried, payload, fresh, parent, found, fromRelease, fences = [] } = resumption;
+    const { run, retried, payload, fresh, parent, fromRelease, fences = [] } = resumption;
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
       if (task?.run !== run) return undefined;
       try {
-        const request = toPrepareRequest(task, { fresh, found });
+        const request = toPrepareRequest(task, { fresh });
         const repair = fromRelease === undefined ? {} : await this.#planRepair(task, fromRelease);
         const parts = await new TaskChangesStore(client, layout).planResume(task, {
           retried,
@@ -269,12 +264,12 @@ type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { re
 /** Returns the request that goes with the retry of a finished task, if the primary has anything to do before its next run. */
 export function toPrepareRequest(
   task: FamilyTask,
-  { fresh, found }: Pick<PrepareRequest, 'found'> & { readonly fresh?: boolean | undefined },
+  { fresh }: { readonly fresh?: boolean | undefined },
 ): PrepareRequest | undefined {
   const stop = mayBeParent(task) ? decideStop(task, { fresh }) : undefined;
   return stop === undefined && task.kind !== 'durable'
     ? undefined
-    : { do: 'prepare', run: task.run + 1, ...(stop && { stop }), found };
+    : { do: 'prepare', run: task.run + 1, ...(stop && { stop }) };
 }
 
 /** Children that have a serial key, or share a deduplication key, are retried one by one. */

@@ -21,9 +21,10 @@ import {
 } from '@reeve/tasks';
 import { listRetrySteps, toStepLabel, toUndoName } from '@reeve/tasks/journal';
 import { readJournalZnodes } from '../read-journal.ts';
-import type { AdoptionTarget } from './adoption.ts';
 import { type Family, FamilyStore } from './family-store.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
+import type { FamilyTarget } from './id-scan.ts';
+import { isInferred } from './record-pages.ts';
 
 /** A stored journal has up to 10 MiB, and each level of a family reads this many at once. */
 const JOURNALS_IN_FLIGHT = 4;
@@ -53,7 +54,7 @@ export interface Rewind extends RewindPoint {
   readonly returned: readonly string[];
   /** The discarded waits whose signals have to be sent again. */
   readonly awaitedAgain: readonly { readonly step: string; readonly signals: readonly string[] }[];
-  /** Why the retry has to be refused: its record may lack children, or one that is to run again is unfinished. */
+  /** Why the retry has to be refused: its record lacks the order of its children, or one that is to run again is unfinished. */
   readonly obstacle: 'unrecorded' | { readonly unfinished: TaskId } | undefined;
 }
 
@@ -73,7 +74,7 @@ const NO_WAITS: DiscardedWaits = { returned: [], awaitedAgain: [] };
  * @throws RecordError
  */
 export async function planRewind(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   request: RewindRequest,
   options?: RequestOptions,
 ): Promise<Rewind | undefined> {
@@ -200,7 +201,7 @@ function isRepairDue({ record }: Family, child: FamilyTask): boolean {
  * that the handler has cancelled.
  */
 async function planRepairs(
-  target: AdoptionTarget,
+  target: FamilyTarget,
   { task, start, ancestors = [], children }: RewindRequest & { readonly children: readonly FamilyTask[] },
   options: RequestOptions | undefined,
 ): Promise<readonly Rewind[]> {
@@ -230,7 +231,8 @@ function toEntries(
 }
 
 function findObstacle(parent: FamilyTask, family: Family, children: readonly FamilyTask[]): Rewind['obstacle'] {
-  if (children.length > 0 && family.isInferred) return 'unrecorded';
+  if (children.length > 0 && family.record.entries.some((entry) => isInferred(entry) && entry.run >= 0))
+    return 'unrecorded';
   // The primary stops the attached children of a cancelled run. Any other would run beside its replacement.
   const isStopping = decideStop(parent)?.cancellation !== undefined;
   const running = children.find(

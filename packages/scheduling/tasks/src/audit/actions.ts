@@ -114,7 +114,7 @@ const GAP_CAUSES: Readonly<Record<string, string>> = {
   writer_overflow: 'a process could not store them, and had no room to keep them',
   console_lost: 'a console ended without a shutdown, and may have had some in memory',
   coordinators_restored: 'the coordinators were restored from a backup',
-  earlier_release_overflow: 'a process of version 1.2 dropped them from its short log',
+  earlier_release_overflow: 'they were dropped before the log was migrated',
 };
 
 /** Says what a gap lacks, and why. */

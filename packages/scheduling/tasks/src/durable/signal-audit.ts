@@ -1,12 +1,8 @@
-import { measureJson, tryParseJson } from '@reeve/base';
+import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 
 /** Signals are rejected while this many audit entries wait for a primary. Their names fit into one reply. */
 export const SIGNAL_AUDIT_BACKLOG_MAX = 40_000;
-
-/** The log keeps this many entries, and bytes, for each source. A flood from one source evicts only its own entries. */
-export const SIGNAL_AUDIT_ENTRIES_MAX = 200;
-const BYTES_MAX = 64 * 1024;
 
 const request = z.object({
   source: z.enum(['sdk', 'cli', 'http']),
@@ -16,7 +12,6 @@ const request = z.object({
   name: z.string().max(128),
 });
 const entry = request.extend({ at: z.number(), isVerified: z.boolean() });
-const log = z.object({ v: z.literal(1), entries: z.array(entry) });
 
 /** What the sender of a signal records about it. The payload is left out. */
 export interface SignalAuditRequest {
@@ -54,23 +49,7 @@ export function toSignalAuditEntry(
   return found && { ...found, at, isVerified: inbox === 'verified' };
 }
 
-export function encodeSignalAuditLog(entries: readonly SignalAuditEntry[]): Buffer {
-  return Buffer.from(JSON.stringify({ v: 1, entries }));
-}
-
-export function decodeSignalAuditLog(data: Uint8Array | null): readonly SignalAuditEntry[] {
-  return log.safeParse(tryParseJson(data)).data?.entries ?? [];
-}
-
-/** Drops the oldest entries of each source that is over its limits. Entries are newest first. */
-export function trimSignalAuditLog(entries: readonly SignalAuditEntry[]): readonly SignalAuditEntry[] {
-  const usage = new Map<string, { readonly count: number; readonly bytes: number }>();
-  return entries.filter((one) => {
-    // Any submitter can claim a source, so verified entries have their own limits.
-    const group = one.isVerified ? 'verified' : one.source;
-    const { count, bytes } = usage.get(group) ?? { count: 0, bytes: 0 };
-    const used = { count: count + 1, bytes: bytes + measureJson(one) };
-    usage.set(group, used);
-    return used.count <= SIGNAL_AUDIT_ENTRIES_MAX && used.bytes <= BYTES_MAX;
-  });
+/** Returns no entries unless all are valid. */
+export function parseSignalAuditEntries(value: unknown): readonly SignalAuditEntry[] {
+  return z.array(entry).safeParse(value).data ?? [];
 }

@@ -24,6 +24,8 @@ export interface ChildLink {
   readonly succeeded?: true;
   /** An operator has started `taskRun`. If it has failed, the parent still retries it. */
   readonly retried?: true;
+  /** The migration has found the child, but neither its key nor its place. Any other link to it replaces this one. */
+  readonly inferred?: true;
 }
 
 /** How a step has ended in a run. Every run records the steps that it keeps, too. */
@@ -150,7 +152,7 @@ const run = z.int();
 const step = z.string();
 const taskId = z.string().refine(isTaskId);
 
-const owner = z.object({ submittedAt: z.number(), familiesSince: z.number().optional() });
+const owner = z.object({ submittedAt: z.number() });
 
 /** Checks the fields that readers rely on. */
 const entry = z.discriminatedUnion('kind', [
@@ -176,12 +178,10 @@ export function decodePage(data: Uint8Array | null): readonly FamilyEntry[] {
 export interface RecordOwner {
   /** Tells its task apart from a deleted one with the same id. */
   readonly submittedAt: number;
-  /** The `familiesSince` of the primary under which the record was last known to be complete. */
-  readonly familiesSince?: number | undefined;
 }
 
-export function encodeRecordOwner({ submittedAt, familiesSince }: RecordOwner): Buffer {
-  return Buffer.from(JSON.stringify({ submittedAt, familiesSince }));
+export function encodeRecordOwner({ submittedAt }: RecordOwner): Buffer {
+  return Buffer.from(JSON.stringify({ submittedAt }));
 }
 
 /** Returns undefined for a record whose creation was interrupted. */

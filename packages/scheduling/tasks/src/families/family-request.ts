@@ -16,20 +16,12 @@ export interface Stop {
   readonly fresh?: true;
 }
 
-/** A child to retry that may be in no record, because it has its own id and a worker of version 1.2 has submitted it. */
-export interface FoundChild {
-  readonly taskId: TaskId;
-  /** Those of its own children. */
-  readonly found?: readonly FoundChild[] | undefined;
-}
-
 /** Written with the retry of a parent. The primary assigns the task only after it has carried this out. */
 export interface PrepareRequest {
   readonly do: 'prepare';
   /** The run that the retry has begun. */
   readonly run: number;
   readonly stop?: Stop;
-  readonly found?: readonly FoundChild[] | undefined;
 }
 
 /** The worker that runs an attempt. */
@@ -63,7 +55,6 @@ export interface ResumeRequest {
   readonly fresh?: true | undefined;
   /** See `ChildRepair`. */
   readonly fromRelease?: string | undefined;
-  readonly found?: readonly FoundChild[] | undefined;
 }
 
 /** A durable handler has returned `context.restart()`. Its worker writes this with the end of the attempt. */
@@ -81,10 +72,6 @@ export interface RestartRequest {
 /** A request to the primary about a task, stored in the znode `requests/<bucket>/<taskId>` until it is carried out. */
 export type FamilyRequest = PrepareRequest | ResumeRequest | RestartRequest;
 
-const found: z.ZodType = z
-  .array(z.object({ taskId: z.string().refine(isTaskId), found: z.lazy(() => found) }))
-  .optional();
-
 const stop = z.looseObject({ run: z.int(), finishedZxid: z.number() });
 
 const znodeName = z.string().regex(/^(?!\.\.?$)[^/\p{C}]+$/u);
@@ -96,7 +83,7 @@ const request = z.discriminatedUnion('do', [
     count: z.int().min(1),
     payloadBlob: z.object({ id: z.string(), bytes: z.int(), sha256: z.string() }).optional(),
   }),
-  z.object({ do: z.literal('prepare'), run: z.int(), stop: stop.optional(), found }),
+  z.object({ do: z.literal('prepare'), run: z.int(), stop: stop.optional() }),
   z.object({
     do: z.literal('resume'),
     run: z.int(),
@@ -104,7 +91,6 @@ const request = z.discriminatedUnion('do', [
     fresh: z.literal(true).optional(),
     holder: z.object({ workerId: znodeName, batch: znodeName.optional() }).optional(),
     fromRelease: z.string().optional(),
-    found,
   }),
 ]);
 

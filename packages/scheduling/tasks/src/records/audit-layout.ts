@@ -10,25 +10,19 @@ export class AuditLayout {
   readonly pages: string;
   /** Holds history's `AuditCursor`. */
   readonly archived: string;
-  /** Holds the fingerprints of the entries that were copied from the lists of version 1.2. */
-  readonly copied: string;
   /** Holds a mark for each console that may have entries in memory. */
   readonly consoles: string;
-  /** The list that consoles of version 1.2 write. */
-  readonly earlierLog: string;
 
   constructor(root: string) {
     this.folder = `${root}/audit-log`;
     this.pages = `${this.folder}/pages`;
     this.archived = `${this.folder}/archived`;
-    this.copied = `${this.folder}/copied`;
     this.consoles = `${this.folder}/consoles`;
-    this.earlierLog = `${root}/audit`;
   }
 
   /** Parents first. */
   get folders(): readonly string[] {
-    return [this.folder, this.pages, this.archived, this.copied, this.consoles, ...AUDIT_INBOXES.map(this.inbox)];
+    return [this.folder, this.pages, this.archived, this.consoles, ...AUDIT_INBOXES.map(this.inbox)];
   }
 
   /** Holds the batches that the primary has not moved into the pages yet. */

@@ -75,8 +75,6 @@ export interface PrimaryRecord {
   readonly since: number;
   /** Its election priority; lower ranks lead. */
   readonly rank?: number;
-  /** When the last primary without the feature `families` was replaced. Absent if there was none. */
-  readonly familiesSince?: number;
   /** Present while the terms of this master keep failing. */
   readonly failing?: PrimaryFailure;
 }
@@ -93,7 +91,7 @@ export interface PrimaryFailure {
 export interface NamespaceRecord {
   /** `deleting`: its deletion has started, and masters have left it. */
   readonly phase: 'in_use' | 'deleting';
-  /** Clients up to version 1.2 set it until a new namespace has inherited the default namespace's roles. */
+  /** Left by an interrupted creation. The next `create` lets it inherit the default namespace's roles, as only an operator can. */
   readonly roles?: 'to_inherit';
   readonly bounds?: NamespaceBounds;
 }

@@ -91,6 +91,8 @@ export class Layout {
   readonly fullQueues: string;
   /** The number of tasks by queue and state, as the primary last published it. */
   readonly counts: string;
+  /** Holds the version of the namespace's data. */
+  readonly dataVersion: string;
   /** Exists in a namespace that was restored from a backup, and records when. */
   readonly restored: string;
   /** Holds a `BlobStoreRecord`. Its ephemeral children are the permits to upload. */
@@ -129,6 +131,7 @@ export class Layout {
     this.full = `${root}/full`;
     this.fullQueues = `${root}/full-queues`;
     this.counts = `${root}/counts`;
+    this.dataVersion = `${root}/data-version`;
     this.restored = `${root}/restored`;
     this.blobs = `${root}/blobs`;
     this.outboxes = `${root}/outboxes`;

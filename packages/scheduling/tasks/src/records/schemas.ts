@@ -335,7 +335,6 @@ const primary = z.object({
   pid: z.int(),
   since: z.number(),
   rank: count.exactOptional(),
-  familiesSince: z.number().exactOptional(),
   failing: z.object({ terms: count, reason: z.string() }).exactOptional(),
 });
 

@@ -1,13 +1,12 @@
 /* A workflow of version 1.2 keeps its halt, and the failures of steps that have no task, in its checkpoint. */
 
 import { isRecord, tryParseJson } from '@reeve/base';
-import type { RequestOptions } from '@reeve/client';
 import type { FamilyEntry, RunHalt, StepFailure } from '@reeve/tasks';
+import type { FamilyTask, Target } from '../families/family-task.ts';
 import { readAll } from '../read-records.ts';
-import type { FamilyTask, Target } from './family-task.ts';
 
 /** The index of a step as a whole. */
-export const WHOLE_STEP = -1;
+const WHOLE_STEP = -1;
 
 interface StoredFailure extends Omit<StepFailure, 'step' | 'kind' | 'run'> {
   readonly kind: 'failed';
@@ -15,13 +14,13 @@ interface StoredFailure extends Omit<StepFailure, 'step' | 'kind' | 'run'> {
   readonly isRefusal?: true;
 }
 
-export interface StoredFailures {
+interface StoredFailures {
   readonly step: string;
   readonly failure: StoredFailure;
   readonly indexes: readonly number[];
 }
 
-export interface FormerCheckpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>> {
+interface FormerCheckpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>> {
   readonly failures?: { readonly run: number; readonly steps: readonly StoredFailures[] };
 }
 
@@ -29,14 +28,13 @@ export interface FormerCheckpoint extends Partial<Pick<RunHalt, 'run' | 'cause'>
 export async function readCheckpoint(
   { client, layout }: Target,
   { taskId, run }: FamilyTask,
-  options?: RequestOptions,
 ): Promise<readonly FamilyEntry[]> {
-  const [stored] = await readAll(client, [layout.checkpoint(taskId)], options);
+  const [stored] = await readAll(client, [layout.checkpoint(taskId)]);
   const raw = stored !== undefined && 'data' in stored ? tryParseJson(stored.data) : undefined;
   return toCheckpointEntries(isRecord(raw) && isRecord(raw.state) ? raw.state : {}, run);
 }
 
-export function toCheckpointEntries(
+function toCheckpointEntries(
   state: FormerCheckpoint & { readonly hosts?: unknown },
   run: number,
 ): readonly FamilyEntry[] {

@@ -1,38 +1,33 @@
 /*
- * Everything that is known about the families of version 1.2, which have no record. Their children are found by their ids.
+ * Everything that is known about the families of version 1.2, which have no record. Their children are found by their specs.
  * A workflow kept facts about its steps in markers and in its checkpoint. The retry of a nested workflow was a new task,
  * whose `resumes` lists the runs of its predecessors; a record numbers those runs -1, -2 and so on, from the newest.
  */
 
-import { isRecord } from '@reeve/base';
-import type { RequestOptions } from '@reeve/client';
 import {
   type ChildLink,
   decodeJournal,
   type FamilyEntry,
   findValue,
   isTaskId,
-  isWorkflow,
   type Layout,
   listOwnTasks,
   type TaskId,
-  type TaskSpec,
 } from '@reeve/tasks';
+import { childId, type Parent } from '../families/child-id.ts';
+import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
+import { readResumes } from '../families/predecessors.ts';
 import { listFolders } from '../journal-folders.ts';
 import { readJournal } from '../read-journal.ts';
 import { readAll, toRecordResult } from '../read-records.ts';
-import { childId, type Parent } from './child-id.ts';
-import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
 import { readCheckpoint } from './former-checkpoint.ts';
-import type { IdScan } from './id-scan.ts';
+import type { TaskSurvey } from './task-survey.ts';
 
 const JOIN_MARKER = '~joined-for-';
 const FACT_MARKER = /^~(tolerated|items_[\da-f]+)-(\d+)-(.+)$/;
 const WAIT_NAME = /^(\S+)(?: \(retry (\d+)\))?$/;
 
-export interface AdoptionTarget extends Target {
-  readonly scan: IdScan;
-}
+interface Surveyed extends Target, Pick<TaskSurvey, 'children'> {}
 
 /** A run of a workflow or of a predecessor, with its number in the record. */
 interface Run extends Parent {
@@ -45,31 +40,22 @@ interface Marker {
   readonly name: string;
 }
 
-/** Infers the record of a parent that has none. Writes nothing. */
-export async function inferEntries(
-  target: AdoptionTarget,
-  parent: FamilyTask,
-  options?: RequestOptions,
-): Promise<readonly FamilyEntry[]> {
-  if (parent.kind === 'workflow') return inferSteps(target, parent, options);
-  return inferChildren(target, { parent, hasRecord: false }, options);
-}
-
-/** Infers the entries that a record lacks, because a worker of version 1.2 has run its parent after a rollback. */
+/** Infers the entries that a parent's record lacks. @param stored undefined if it has no record */
 export async function inferMissing(
-  target: AdoptionTarget,
-  { parent, entries }: { readonly parent: FamilyTask; readonly entries: readonly FamilyEntry[] },
-  options?: RequestOptions,
+  target: Surveyed,
+  parent: FamilyTask,
+  stored: readonly FamilyEntry[] | undefined,
 ): Promise<readonly FamilyEntry[]> {
+  const entries = stored ?? [];
   if (parent.kind !== 'workflow') {
     const linked = new Set(listOwnTasks(entries));
-    const links = await inferChildren(target, { parent, hasRecord: true }, options);
+    const links = await inferChildren(target, { parent, hasRecord: stored !== undefined });
     return links.filter(({ taskId }) => !linked.has(taskId));
   }
   const latestRuns = new Map<string, number>();
   const readLatestRun = (entry: FamilyEntry) => latestRuns.get(toSubject(entry)) ?? Number.NEGATIVE_INFINITY;
   for (const entry of entries) latestRuns.set(toSubject(entry), Math.max(entry.run, readLatestRun(entry)));
-  return (await inferSteps(target, parent, options)).filter((entry) => entry.run > readLatestRun(entry));
+  return (await inferSteps(target, parent)).filter((entry) => entry.run > readLatestRun(entry));
 }
 
 /** Names what an entry is about. An entry of a later run with the same subject supersedes it. */
@@ -80,88 +66,39 @@ function toSubject(entry: FamilyEntry): string {
   return `${entry.kind} ${entry.kind === 'failure' ? entry.key : entry.step}`;
 }
 
-/**
- * The failed tasks whose work a nested workflow continues. A root workflow's `resumes` is ignored, because its
- * submitter could name any workflow there and read its results.
- */
-export function listPredecessors(spec: TaskSpec): readonly TaskId[] {
-  return [...new Set(readResumes(spec).map(({ taskId }) => taskId))];
-}
-
-/** Returns the payload of a workflow with the predecessors of the stored task, if any, in place of its own. */
-export function withPredecessorsOf(stored: TaskSpec | undefined, payload: unknown): unknown {
-  if (!isRecord(payload)) return payload;
-  const { resumes: _, ...rest } = payload;
-  const resumes = stored === undefined ? [] : readResumes(stored);
-  return resumes.length === 0 ? rest : { ...rest, resumes };
-}
-
-/**
- * Finds the children of a durable task that have their own id, which only their specs connect to it. That takes a read of
- * every task, so only the check before a retry does it, and passes the result to the primary.
- */
-export async function findOwnIdChildren(
-  target: AdoptionTarget,
-  { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
-  options?: RequestOptions,
-): Promise<readonly TaskId[]> {
-  const journal = await readJournalHead(target, parent, options);
-  if (!hasRecord && journal?.hasSchema !== undefined) return [];
-  const children = await readFamilyOutlines(
-    target,
-    await target.scan.listOwnIds(target, parent.taskId, options),
-    options,
-  );
-  return children.flatMap(({ taskId, znode }) => (znode.stat.czxid > (parent.journalZxid ?? 0) ? taskId : []));
-}
-
-async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTask, options?: RequestOptions) {
-  const [stored] = await readAll(client, [layout.stepsOf(taskId)], options);
+async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTask) {
+  const [stored] = await readAll(client, [layout.stepsOf(taskId)]);
   return findValue(toRecordResult('journal', stored, decodeJournal));
 }
 
 async function inferChildren(
-  target: AdoptionTarget,
+  target: Surveyed,
   { parent, hasRecord }: { readonly parent: FamilyTask; readonly hasRecord: boolean },
-  options?: RequestOptions,
 ): Promise<readonly ChildLink[]> {
-  const { scan } = target;
-  const journal = await readJournalHead(target, parent, options);
+  const journal = await readJournalHead(target, parent);
+  // A worker of 1.3 has begun such a journal, and would have created the record with the first child.
   if (!hasRecord && journal?.hasSchema !== undefined) return [];
-  const candidates = await readFamilyOutlines(target, await scan.listCandidates(parent.taskId, options), options);
+  const candidates = await readFamilyOutlines(target, target.children.get(parent.taskId) ?? []);
   return candidates
-    .filter(({ spec }) => spec.parent === parent.taskId && spec.attached !== undefined)
+    .filter(({ spec }) => spec.attached !== undefined)
     .map(({ taskId, znode }) => {
       const isCurrent = journal !== undefined && znode.stat.czxid > (parent.journalZxid ?? 0);
-      return { kind: 'child', key: taskId, taskId, run: isCurrent ? journal.firstRun : -1 };
+      return { kind: 'child', key: taskId, taskId, run: isCurrent ? journal.firstRun : -1, inferred: true };
     });
 }
 
-async function inferSteps(
-  target: AdoptionTarget,
-  workflow: FamilyTask,
-  options?: RequestOptions,
-): Promise<readonly FamilyEntry[]> {
+async function inferSteps(target: Surveyed, workflow: FamilyTask): Promise<readonly FamilyEntry[]> {
   const runs = listRuns(workflow);
-  const markers = await listMarkers(target, runs, options);
+  const markers = await listMarkers(target, runs);
   const [children, joins, waits, checkpoint] = await Promise.all([
-    listCandidates(target, { workflow, runs }, options).then((ids) => readFamilyOutlines(target, ids, options)),
-    readJoins(target, markers, options).then((joins) => linkJoins(target, { joins, runs }, options)),
-    inferWaits(target, runs, options),
-    readCheckpoint(target, workflow, options),
+    readFamilyOutlines(target, [...new Set(runs.flatMap(({ taskId }) => target.children.get(taskId) ?? []))]),
+    readJoins(target, markers).then((joins) => linkJoins(target, { joins, runs })),
+    inferWaits(target, runs),
+    readCheckpoint(target, workflow),
   ]);
   const links = children.flatMap((child) => linkChild(child, { runs, current: workflow.run }) ?? []);
   const facts = markers.flatMap((marker) => toFact(marker, runs) ?? []);
   return [...links, ...joins, ...facts, ...waits, ...checkpoint].sort((a, b) => a.run - b.run);
-}
-
-function readResumes(spec: TaskSpec): readonly Parent[] {
-  const { resumes } = spec.parent !== undefined && isWorkflow(spec) ? readPayload(spec) : {};
-  return Array.isArray(resumes) ? resumes.filter((run) => isRecord(run) && isTaskId(String(run.taskId))) : [];
-}
-
-function readPayload({ work }: TaskSpec): Readonly<Record<string, unknown>> {
-  return work.kind === 'handler' && isRecord(work.payload) ? work.payload : {};
 }
 
 function listRuns({ taskId, run, spec }: FamilyTask): readonly Run[] {
@@ -171,23 +108,6 @@ function listRuns({ taskId, run, spec }: FamilyTask): readonly Run[] {
 
 function findRun(runs: readonly Run[], taskId: string | undefined, redriven: number | undefined): number | undefined {
   return runs.find((run) => run.taskId === taskId && run.redriven === redriven)?.number;
-}
-
-/**
- * Lists the possible ids of a workflow's tasks. They derive from the step names, except for items and hosts, whose keys
- * are unknown and require a scan of all tasks.
- */
-async function listCandidates(
-  { scan }: AdoptionTarget,
-  { workflow, runs }: { readonly workflow: FamilyTask; readonly runs: readonly Run[] },
-  options?: RequestOptions,
-): Promise<readonly TaskId[]> {
-  const definition = readPayload(workflow.spec).workflow;
-  const steps = isRecord(definition) && isRecord(definition.steps) ? Object.entries(definition.steps) : [];
-  if (steps.length > 0 && steps.every(([name, step]) => name !== 'hosts' && isRecord(step) && step.each === undefined))
-    return runs.flatMap((run) => steps.map(([key]) => childId(run, { key })));
-  const owners = [...new Set(runs.map(({ taskId }) => taskId))];
-  return [...new Set((await Promise.all(owners.map((owner) => scan.listCandidates(owner, options)))).flat())];
 }
 
 /** The tags of a task name its step and item. Its id confirms them, and tells the run. */
@@ -210,14 +130,10 @@ function linkChild(
   return undefined;
 }
 
-async function listMarkers(
-  { client, layout }: Target,
-  runs: readonly Run[],
-  options?: RequestOptions,
-): Promise<readonly Marker[]> {
+async function listMarkers({ client, layout }: Target, runs: readonly Run[]): Promise<readonly Marker[]> {
   const owners = [...new Set(runs.map(({ taskId }) => taskId))];
   const folders = owners.map((owner) => layout.signalsOf(owner));
-  const listings = await listFolders(client, folders, options);
+  const listings = await listFolders(client, folders);
   return owners.flatMap((owner, at) => listings[at]?.map((name) => toMarker(layout, owner, name)) ?? []);
 }
 
@@ -236,10 +152,10 @@ function toFact({ owner, name }: Marker, runs: readonly Run[]): FamilyEntry | un
 type Join = Marker & { readonly taskId: TaskId; readonly key: string };
 
 /** The name of such a marker ends with the id that the step's own task would have had. */
-async function readJoins({ client }: Target, all: readonly Marker[], options?: RequestOptions): Promise<Join[]> {
+async function readJoins({ client }: Target, all: readonly Marker[]): Promise<Join[]> {
   const markers = all.filter(({ name }) => name.startsWith(JOIN_MARKER));
   const paths = markers.map(({ path }) => path);
-  return (await readAll(client, paths, options)).flatMap((result, at) => {
+  return (await readAll(client, paths)).flatMap((result, at) => {
     const [taskId = '', key = ''] = 'data' in result ? String(result.data).split(' ') : [];
     return isTaskId(taskId) ? [{ ...(markers[at] as Marker), taskId, key }] : [];
   });
@@ -248,9 +164,8 @@ async function readJoins({ client }: Target, all: readonly Marker[], options?: R
 async function linkJoins(
   target: Target,
   { joins, runs }: { readonly joins: readonly Join[]; readonly runs: readonly Run[] },
-  options?: RequestOptions,
 ): Promise<readonly ChildLink[]> {
-  const joined = await readFamilyOutlines(target, [...new Set(joins.map(({ taskId }) => taskId))], options);
+  const joined = await readFamilyOutlines(target, [...new Set(joins.map(({ taskId }) => taskId))]);
   const taskRuns = new Map(joined.map(({ taskId, run }) => [taskId, run]));
   return joins.flatMap(({ name, taskId, key }) => {
     const run = runs.find((one) => name === JOIN_MARKER + childId(one, { key }))?.number;
@@ -261,14 +176,10 @@ async function linkJoins(
   });
 }
 
-async function inferWaits(
-  { client, layout }: Target,
-  runs: readonly Run[],
-  options?: RequestOptions,
-): Promise<readonly FamilyEntry[]> {
+async function inferWaits({ client, layout }: Target, runs: readonly Run[]): Promise<readonly FamilyEntry[]> {
   const waits: FamilyEntry[] = [];
   for (const taskId of new Set(runs.flatMap((run) => (run.number < 0 ? run.taskId : [])))) {
-    for (const { name } of (await readJournal(client, { layout, taskId }, options))?.entries ?? []) {
+    for (const { name } of (await readJournal(client, { layout, taskId }))?.entries ?? []) {
       const [, step, redriven = 0] = WAIT_NAME.exec(name) ?? [];
       const run = findRun(runs, taskId, Number(redriven));
       if (step !== undefined && run !== undefined) waits.push({ kind: 'wait', step, run, taskId, name });

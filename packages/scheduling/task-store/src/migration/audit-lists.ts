@@ -1,46 +1,41 @@
 import { createHash } from 'node:crypto';
 import { fallBackOn, tryParseJson } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
-import { decodeSignalAuditLog, type Layout, SIGNAL_AUDIT_ENTRIES_MAX, type SignalAuditEntry } from '@reeve/tasks';
-import {
-  type AuditDetails,
-  type AuditEntry,
-  type AuditEvent,
-  describeRoute,
-  toAuditEntry,
-  toGapEntry,
-} from '@reeve/tasks/audit';
+import { type Layout, parseSignalAuditEntries, type SignalAuditEntry } from '@reeve/tasks';
+import { type AuditDetails, type AuditEntry, describeRoute, toAuditEntry, toGapEntry } from '@reeve/tasks/audit';
+import { toSignalEntry } from '../audit/signal-entry.ts';
 import { readAll } from '../read-records.ts';
 
 /*
  * Version 1.2 keeps two short lists: its consoles write `audit`, and its masters `signal-audit`. Their entries have no ids,
- * so the log remembers a fingerprint of each one that it has copied, for as long as the list has it.
+ * so the log remembers a fingerprint of each one that it has copied, for as long as the list has it. Version 1.3
+ * copied them too, and still wrote `signal-audit`.
  */
 
 const CONSOLE_ENTRIES_MAX = 500;
+/** For each source. */
+const SIGNAL_AUDIT_ENTRIES_MAX = 200;
 const BATCHES_MAX = 100;
 const BATCHES_BYTES_MAX = 128 * 1024;
-
-const SIGNAL_CALLS: Readonly<Record<SignalAuditEntry['source'], string>> = {
-  sdk: 'task.sendSignal()',
-  cli: 'reeve tasks signal',
-  http: 'POST /tasks/{id}/signals/{name}',
-};
 
 type ConsoleEntry = Pick<AuditEntry, 'by' | 'call' | 'about' | 'firstAt' | 'lastAt' | 'times'>;
 
 /** The `times` of each entry, by its list and its fingerprint. */
-export type Fingerprints = Readonly<Record<string, Readonly<Record<string, number>>>>;
+type Fingerprints = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
-export interface EarlierLogs {
+interface AuditLists {
   /** Newest first. */
   readonly signals: readonly SignalAuditEntry[];
   readonly changes: readonly ConsoleEntry[];
   readonly copied: Fingerprints;
 }
 
-export async function readEarlierLogs(client: Coordination, layout: Layout): Promise<EarlierLogs> {
-  const { earlierLog, copied } = layout.auditLog;
+export function toListPaths({ root, auditLog }: Layout) {
+  return { changes: `${root}/audit`, copied: `${auditLog.folder}/copied` };
+}
+
+export async function readAuditLists(client: Coordination, layout: Layout): Promise<AuditLists> {
+  const { changes: earlierLog, copied } = toListPaths(layout);
   const names = await client.getChildren(earlierLog).catch(fallBackOn('no_node', []));
   const paths = names.toSorted().map((name) => `${earlierLog}/${name}`);
   const batches = await readAll(client, paths.slice(0, BATCHES_MAX), { bytesMax: BATCHES_BYTES_MAX });
@@ -49,32 +44,19 @@ export async function readEarlierLogs(client: Coordination, layout: Layout): Pro
     [earlierLog, layout.signalAudit, copied].map((path) => ({ op: 'getData', path })),
   );
   return {
-    signals: decodeSignalAuditLog(dataOf(signals)),
+    signals: parseSignalAuditEntries(parse(signals).entries),
     changes: mergeBatches(parse(list), batches.map(parse)),
     copied: parse(prints) as Fingerprints,
   };
 }
 
-export function dataOf(result: ReadResult | undefined): Buffer | null {
+function dataOf(result: ReadResult | undefined): Buffer | null {
   return result !== undefined && 'data' in result ? result.data : null;
-}
-
-export function toSignalEntry(signal: SignalAuditEntry, id: string): AuditEntry {
-  const { source, by = 'unknown', address, taskId, name, at, isVerified } = signal;
-  const event: AuditEvent = {
-    by,
-    ...(isVerified ? { address } : { unverified: true }),
-    action: 'task.signal',
-    object: `task:${taskId}`,
-    call: SIGNAL_CALLS[source],
-    about: { id: taskId, name },
-  };
-  return toAuditEntry(event, { id, firstAt: at, lastAt: at });
 }
 
 /** Returns each list's entries that are new or have grown, oldest first, after a gap if it has lost some unseen. */
 export function findUncopied(
-  logs: EarlierLogs,
+  logs: AuditLists,
   lastCopiedAt: number,
 ): readonly { list: string; entries: readonly AuditEntry[] }[] {
   return [...listEntries(logs)].flatMap(([list, entries]) => {
@@ -89,15 +71,15 @@ export function findUncopied(
   });
 }
 
-/** Returns the fingerprints after one list has been copied, or all of them. */
-export function takeFingerprints(logs: EarlierLogs, only: string | undefined): Fingerprints {
-  const lists = [...listEntries(logs)].filter(([list]) => list === (only ?? list));
+/** Returns the fingerprints after one list has been copied. */
+export function takeFingerprints(logs: AuditLists, only: string): Fingerprints {
+  const lists = [...listEntries(logs)].filter(([list]) => list === only);
   const taken = lists.map(([list, entries]) => [list, Object.fromEntries(entries.map(({ id, times }) => [id, times]))]);
   return { ...logs.copied, ...Object.fromEntries(taken) };
 }
 
 /** Newest first, by the part of a list that has its own limit. */
-function listEntries({ signals, changes }: EarlierLogs): ReadonlyMap<string, readonly AuditEntry[]> {
+function listEntries({ signals, changes }: AuditLists): ReadonlyMap<string, readonly AuditEntry[]> {
   const lists = new Map<string, AuditEntry[]>();
   const seen = new Map<string, number>();
   const add = (list: string, content: readonly unknown[], build: (id: string) => AuditEntry) => {

@@ -1,0 +1,2 @@
+/** The migration of stored data. Only this directory knows the formats of earlier versions of Reeve. */
+export { checkMigration, type MigrationOptions, migrate, prepareMigration } from './migrate.ts';

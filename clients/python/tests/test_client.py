@@ -444,3 +444,31 @@ def test_a_gate_keeps_its_places_through_timeouts_and_cancellations() -> None:
         assert gate.free == 1
 
     asyncio.run(main())
+
+
+def test_async_calls_take_their_arguments_when_they_are_made(serve: Serve) -> None:
+    names = ["ada", "bob", "cy"]
+    payload = {"to": ""}
+    console = serve(respond(200, {"taskId": TASK_ID, "duplicate": False}))
+    reeve = AsyncReeve(console.url, api_key="key")
+
+    async def send() -> None:
+        calls: list[Any] = []
+        for name in names:
+            payload["to"] = name
+            calls.append(reeve.submit("mail", payload))
+            calls.append(reeve.task(TASK_ID).send_signal("go", payload))
+            calls.append(reeve.schedules.put("daily", "mail", payload, every="1d"))
+        for call in calls:
+            await call
+
+    asyncio.run(send())
+    sent = [request.body.get("task", request.body)["payload"]["to"] for request in console.requests]
+    assert sent == [name for name in names for _ in range(3)]
+
+
+def test_async_submit_raises_when_it_is_awaited() -> None:
+    options: dict[str, Any] = {"retrys": 1}
+    submitting = AsyncReeve("http://127.0.0.1:1", api_key="key").submit("mail", **options)
+    with pytest.raises(ReeveError, match="retrys"):
+        asyncio.run(submitting)

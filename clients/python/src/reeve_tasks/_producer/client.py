@@ -5,12 +5,13 @@ from __future__ import annotations
 import os
 import ssl
 import urllib.parse
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Coroutine, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 from uuid import UUID
 
 from .._definitions import Handler, find_result_type, to_handler_name
 from .._durations import Duration, to_seconds
+from .._eager import eager
 from .._errors import ReeveError
 from .._http.io import BlockingIo, run_blocking
 from .._http.limited import LimitedTransport
@@ -21,7 +22,7 @@ from .._options import SingleRunOptions, TaskOptions, without_none
 from .requests import Signal, TaskRequest
 from .schedule_calls import ScheduleCalls
 from .schedules import AsyncSchedules, Schedules
-from .submit import BATCH_DEFAULT, submit_many, submit_one
+from .submit import BATCH_DEFAULT, submit_many, submit_one, to_submit
 from .submit_groups import SubmitGroups
 from .task import AsyncTask, Task
 from .task_calls import TaskCalls
@@ -78,7 +79,8 @@ class Reeve:
         self, handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
     ) -> Task[Any]:
         """Stores a task durably. Pass the handler to have its defaults applied and its types checked, or its name."""
-        return Task(run_blocking(submit_one(self._groups, handler, payload, options, signal=signal)))
+        task, body = to_submit(handler, payload, options, signal=signal)
+        return Task(run_blocking(submit_one(self._groups, handler, task, body)))
 
     def submit_all(
         self, requests: Iterable[TaskRequest[R]], *, by: str | None = None, batch_max: int = BATCH_DEFAULT
@@ -170,18 +172,30 @@ class AsyncReeve:
     async def submit(
         self, handler: str, payload: object = None, *, signal: Signal | None = None, **options: Unpack[TaskOptions]
     ) -> AsyncTask[Any]: ...
-    async def submit(
+    @eager
+    def submit(
         self, handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
-    ) -> AsyncTask[Any]:
+    ) -> Coroutine[Any, Any, AsyncTask[Any]]:
         """Stores a task durably. Pass the handler to have its defaults applied and its types checked, or its name."""
-        return AsyncTask(await submit_one(self._groups, handler, payload, options, signal=signal))
+        task, body = to_submit(handler, payload, options, signal=signal)
 
-    async def submit_all(
+        async def submit() -> AsyncTask[Any]:
+            return AsyncTask(await submit_one(self._groups, handler, task, body))
+
+        return submit()
+
+    @eager
+    def submit_all(
         self, requests: Iterable[TaskRequest[R]], *, by: str | None = None, batch_max: int = BATCH_DEFAULT
-    ) -> list[AsyncTask[R]]:
+    ) -> Coroutine[Any, Any, list[AsyncTask[R]]]:
         """Stores tasks in batches, and returns their handles in order. If a request is invalid, it submits none."""
-        submitted = await submit_many(self._transport, list(requests), by=by, batch_max=batch_max)
-        return [AsyncTask(calls) for calls in submitted]
+        taken = list(requests)
+
+        async def submit_all() -> list[AsyncTask[R]]:
+            submitted = await submit_many(self._transport, taken, by=by, batch_max=batch_max)
+            return [AsyncTask(calls) for calls in submitted]
+
+        return submit_all()
 
     @overload
     def task(self, task_id: str | UUID, handler: Handler[Any, R]) -> AsyncTask[R]: ...

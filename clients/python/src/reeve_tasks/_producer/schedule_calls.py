@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import urllib.parse
-from collections.abc import Mapping, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from datetime import date, datetime, timezone
 from typing import Any, Literal
 
@@ -44,9 +44,9 @@ class ScheduleCalls:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    async def put(
+    def put(
         self, name: str, handler: Handler[Any, Any] | str, payload: object, options: Mapping[str, object]
-    ) -> dict[str, Any]:
+    ) -> Coroutine[Any, Any, dict[str, Any]]:
         own = {option: value for option, value in options.items() if option not in _TIMING_OPTIONS}
         task = to_task_fields(handler, payload, own, _ALL_OPTIONS)
         # The handler may have these defaults, which do not apply to a scheduled task.
@@ -56,9 +56,7 @@ class ScheduleCalls:
             for option, value in without_none(**options).items()
             if option in _TIMING_OPTIONS
         }
-        return await self._transport.call(
-            Request("PUT", _to_path(name), dumps({**timing, "task": task}), is_write=True)
-        )
+        return self._transport.call(Request("PUT", _to_path(name), dumps({**timing, "task": task}), is_write=True))
 
     async def get(self, name: str) -> dict[str, Any]:
         return await self._transport.call(Request("GET", _to_path(name)))

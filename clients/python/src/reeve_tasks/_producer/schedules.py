@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import builtins
+from collections.abc import Coroutine
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 
 from .._definitions import Handler
+from .._eager import eager
 from .._http.io import run_blocking
 from .schedule_calls import ScheduleCalls, ScheduleOptions
 from .task import AsyncTask, Task
@@ -99,11 +101,12 @@ class AsyncSchedules:
     async def put(
         self, name: str, handler: str, payload: object = None, **options: Unpack[ScheduleOptions]
     ) -> dict[str, Any]: ...
-    async def put(
+    @eager
+    def put(
         self, name: str, handler: Handler[Any, Any] | str, payload: object = None, **options: Any
-    ) -> dict[str, Any]:
+    ) -> Coroutine[Any, Any, dict[str, Any]]:
         """Creates or replaces a schedule. It needs `cron` or `every`, and takes the options of its tasks too."""
-        return await self._calls.put(name, handler, payload, options)
+        return self._calls.put(name, handler, payload, options)
 
     async def get(self, name: str) -> dict[str, Any]:
         """Returns a schedule, or raises `schedule_unknown`."""

@@ -38,14 +38,9 @@ def to_submit(
 
 
 async def submit_one(
-    groups: SubmitGroups,
-    handler: Handler[Any, Any] | str,
-    payload: object,
-    options: Mapping[str, object],
-    *,
-    signal: Signal | None,
+    groups: SubmitGroups, handler: Handler[Any, Any] | str, task: Mapping[str, Any], body: dict[str, Any]
 ) -> TaskCalls:
-    task, body = to_submit(handler, payload, options, signal=signal)
+    """Sends the result of `to_submit`."""
     result_type = find_result_type(handler, task)
     with trace_submit([task]) as headers:
         try:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Generator, Sequence
+from collections.abc import AsyncGenerator, Coroutine, Generator, Sequence
 from contextlib import closing
 from typing import Any, Generic, TypeVar, overload
 
 from .._durations import Duration
+from .._eager import eager
 from .._http.io import run_blocking
 from .events import Chunk, Reset, TaskEvent
 from .stream_response import AsyncStreamResponse, StreamResponse
@@ -188,7 +189,8 @@ class AsyncTask(_Handle, Generic[R]):
             fresh=fresh, from_step=from_step, from_release=from_release, repeat_caught=repeat_caught, by=by
         )
 
-    async def send_signal(
+    @eager
+    def send_signal(
         self,
         name: str,
         payload: object = None,
@@ -196,11 +198,12 @@ class AsyncTask(_Handle, Generic[R]):
         id: str | None = None,
         wait: str | dict[str, Any] | None = None,
         by: str | None = None,
-    ) -> bool:
+    ) -> Coroutine[Any, Any, bool]:
         """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
-        return await self._calls.send_signal(name, payload, id=id, wait=wait, by=by)
+        return self._calls.send_signal(name, payload, id=id, wait=wait, by=by)
 
-    async def create_token(
+    @eager
+    def create_token(
         self,
         *,
         streams: Sequence[str] = (),
@@ -208,9 +211,9 @@ class AsyncTask(_Handle, Generic[R]):
         cancel: bool = False,
         expires: Duration | None = None,
         by: str | None = None,
-    ) -> str:
+    ) -> Coroutine[Any, Any, str]:
         """Returns a token with which a browser can follow this task. By default it expires after 15 minutes."""
-        return await self._calls.create_token(streams=streams, signals=signals, cancel=cancel, expires=expires, by=by)
+        return self._calls.create_token(streams=streams, signals=signals, cancel=cancel, expires=expires, by=by)
 
     @overload
     def stream(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import time
-from collections.abc import Sequence
+from collections.abc import Coroutine, Sequence
 from typing import Any
 
 from .._definitions import decode_result
@@ -104,19 +104,23 @@ class TaskCalls:
         task_id = result.pop("newTaskId", self.task_id)
         return {"cleanUps": [], **result, "taskId": task_id}
 
-    async def send_signal(
+    def send_signal(
         self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None
-    ) -> bool:
+    ) -> Coroutine[Any, Any, bool]:
         fields = {"payload": payload, **without_none(id=new_task_id() if id is None else id, wait=wait, by=by)}
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
-        receipt = await self._write(Request("POST", path, dumps(to_value(fields, "signal")), is_write=True))
-        # A duplicate without the caller's `id` is this call's own earlier try, whose response was lost, so it counts as
-        # sent.
-        return id is None or not receipt["duplicate"]
+        request = Request("POST", path, dumps(to_value(fields, "signal")), is_write=True)
 
-    async def create_token(
+        async def send_signal() -> bool:
+            receipt = await self._write(request)
+            # A duplicate without the caller's `id` is this call's own earlier try, whose response was lost.
+            return id is None or not receipt["duplicate"]
+
+        return send_signal()
+
+    def create_token(
         self, *, streams: Sequence[str], signals: Sequence[str], cancel: bool, expires: Duration | None, by: str | None
-    ) -> str:
+    ) -> Coroutine[Any, Any, str]:
         grant = without_none(
             streams=check_names(streams, "stream"),
             signals=check_names(signals, "signal"),
@@ -124,9 +128,12 @@ class TaskCalls:
             expires=None if expires is None else to_ms(expires, "expires"),
             by=by,
         )
-        return (await self._transport.call(Request("POST", f"{self._path}/tokens", dumps(to_value(grant, "option")))))[
-            "token"
-        ]
+        request = Request("POST", f"{self._path}/tokens", dumps(to_value(grant, "option")))
+
+        async def create_token() -> str:
+            return (await self._transport.call(request))["token"]
+
+        return create_token()
 
     def open_reader(self, timeout: Duration | None, **options: Any) -> EventReader:
         return EventReader(self._transport, self.task_id, _to_deadline(timeout), grace=self._grace, **options)

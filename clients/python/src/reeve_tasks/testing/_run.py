@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import json
 import math
+from collections.abc import Coroutine
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._codec import decode
 from .._definitions import Handler
+from .._eager import eager
 from .._errors import invalid_argument, quote, suggest
 from .._ids import new_task_id
 from .._json import to_json
@@ -41,9 +43,10 @@ def run_handler(handler: Handler[P, R], payload: P | None = None, **options: Unp
     return asyncio.run(run_handler_async(handler, payload, **options))
 
 
-async def run_handler_async(
+@eager
+def run_handler_async(
     handler: Handler[P, R], payload: P | None = None, **options: Unpack[RunOptions]
-) -> HandlerRun[R]:
+) -> Coroutine[Any, Any, HandlerRun[R]]:
     """Like `run_handler`, on the current event loop."""
     if not isinstance(handler, Handler):  # pyright: ignore[reportUnnecessaryIsInstance]
         raise invalid_argument(f"Invalid handler {quote(handler)}.", "Declare it with @handler or @durable_handler.")
@@ -54,7 +57,12 @@ async def run_handler_async(
             raise invalid_argument(
                 f"The option {name!r} requires a {'plain' if handler.is_durable else 'durable'} handler."
             )
-    return await _VirtualTask(handler, to_json(payload), options).complete()
+    taken = to_json(payload)
+
+    async def run_handler_async() -> HandlerRun[R]:
+        return await _VirtualTask(handler, taken, options).complete()
+
+    return run_handler_async()
 
 
 class _VirtualTask:

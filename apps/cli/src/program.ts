@@ -9,6 +9,7 @@ import type { Act, Work } from './commands/action.ts';
 import { COMPLETE } from './completion/scripts.ts';
 import { createContext } from './context.ts';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
+import { requireLocalDirectories } from './input/local-path.ts';
 import { findOwnOptions } from './misplaced-options.ts';
 import { colorsFor } from './output/colors.ts';
 import { plainText, terminalJson, terminalText } from './output/terminal-text.ts';
@@ -43,6 +44,7 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
   const act: Act = async (command: Command, work: Work) => {
     const path = formatCommandPath(command);
     if (POSIX_COMMANDS.has(path)) requirePosix(`"reeve ${path}"`);
+    requireLocalDirectories(command);
     const context = createContext(command.optsWithGlobals(), stop);
     try {
       const audited = AUDITED_COMMANDS.get(path);

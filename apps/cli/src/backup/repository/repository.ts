@@ -6,6 +6,7 @@ import { type BlobBackend, collect, parseS3Location, S3Backend, toUpload } from 
 import { hashBlob } from '@reeve/task-store';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { quote, usageError } from '../../cli-error.ts';
+import { requireLocalPath } from '../../input/local-path.ts';
 import { BackupError } from '../backup-error.ts';
 import { DirectoryBackend } from './directory-backend.ts';
 import { decodeManifest, encodeManifest, type ListedBackup, type Manifest, sortBackups } from './manifest.ts';
@@ -33,6 +34,7 @@ export function openRepository(destination: string, option: string, env = proces
       example,
     );
   }
+  requireLocalPath(text, `The directory of ${option}`);
   return new Repository(resolve(text), new DirectoryBackend(resolve(text)));
 }
 

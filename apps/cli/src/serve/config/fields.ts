@@ -5,6 +5,7 @@ import { CliError, quote, usageError } from '../../cli-error.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 import { readableFiles } from '../../input/files.ts';
 import { parseIdentities } from '../../input/identities.ts';
+import { requireLocalPath } from '../../input/local-path.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { type Bounds, wholeNumber } from '../../input/numbers.ts';
 import { readTextSync } from '../../input/text-input.ts';
@@ -110,6 +111,7 @@ function keepIfValid(given: string, parse: (given: string) => unknown): string {
 }
 
 function toPath(directory: string, given: string): string {
+  requireLocalPath(given, 'The path');
   if (!/^~(\/|$)|\$\{?[A-Z_]/.test(given)) return resolve(directory, given);
   throw usageError(`"~" and variables are not expanded in ${quote(given)}`, 'Write the full path.');
 }

@@ -51,3 +51,21 @@ test.each(['hunter2', 'B: hunter2', 'B= "hunter2', "B='a'hunter2", '=hunter2'])(
     await expect(loading).rejects.not.toThrow('hunter2');
   },
 );
+
+test('loadEnvFiles() expands references to the environment and to earlier lines', async () => {
+  const files = ['HOST=file\nPORT=80', `LINK=https://\${HOST}:$PORT/a\nPRICE="\\$PORT costs $5"\nAGAIN=$PRICE`];
+  expect(await load(files, { HOST: 'shop' })).toMatchObject({
+    LINK: 'https://shop:80/a',
+    PRICE: '$PORT costs $5',
+    AGAIN: '$PORT costs $5',
+  });
+});
+
+test.each(['pa$hunter2', `\${A:-hunter2}`, '$(hunter2)'])(
+  'loadEnvFiles() refuses %s, without quoting it',
+  async (value) => {
+    const loading = load([`A=1\nB=${value}`]);
+    await expect(loading).rejects.toThrow('The value of B');
+    await expect(loading).rejects.not.toThrow('hunter2');
+  },
+);

@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { quote, usageError } from '../cli-error.ts';
 import type { RawBackups } from '../input/cluster-options.ts';
-import { parseEnvFile } from '../input/env-file.ts';
-import { readCommentedText } from '../input/text-input.ts';
+import { loadEnvFiles } from '../input/env-file.ts';
 import type { Output } from '../output/output.ts';
 import type { ClusterFiles } from './cluster-files.ts';
 import { LOCAL_BACKUPS, RULES_FILE, SERVE_UNIT, type ServeChoices, type ShippedFiles } from './serve-files.ts';
@@ -12,7 +11,8 @@ export async function readServeChoices({
   backups,
   secrets: file,
 }: RawBackups): Promise<Omit<ServeChoices, 'settingsOf'>> {
-  const secrets = Object.fromEntries(file === undefined ? [] : parseEnvFile(await readCommentedText(file), file));
+  const secrets: Record<string, string> = {};
+  await loadEnvFiles(file === undefined ? [] : [file], secrets);
   const wrong = Object.keys(secrets).find((name) => !/^[A-Za-z_]\w*$/.test(name) || name.startsWith('REEVE_'));
   if (wrong !== undefined) {
     const advice =

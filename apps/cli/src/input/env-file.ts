@@ -6,6 +6,9 @@ import { readCommentedText } from './text-input.ts';
 const ENTRY =
   /[ \t]*(?:(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*("(?:\\"|[^"])*"|'[^']*'|`[^`]*`|(?![ \t"'`])[^#\n]*))?[ \t]*(?:#.*)?(?:\n|$)/y;
 
+/** Matches an escaped `$`, a reference, or a form of shells that is not supported, such as a default or a command. */
+const REFERENCE = /\\\$|\$(?:\{(\w+)\}|([A-Za-z_]\w*)|[{(])/g;
+
 /** Adds `--env-file`. The files are loaded before the settings are resolved, so they can set `REEVE_*` variables too. */
 export function withEnvFile(command: Command): Command {
   return command
@@ -19,13 +22,44 @@ export function withEnvFile(command: Command): Command {
 
 /** Adds the files' variables to `env`. As in Node.js, a later file overrides an earlier one, and `env` overrides both. */
 export async function loadEnvFiles(files: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const entries: (readonly [string, string])[] = [];
-  for (const file of files) entries.push(...parseEnvFile(await readCommentedText(file), file));
-  for (const [name, value] of new Map(entries)) env[name] ??= value;
+  const loaded = new Map<string, string>();
+  // A shell sets `_` to the program that it has started.
+  const lookUp = (name: string) => (Object.hasOwn(env, name) && name !== '_' ? env[name] : loaded.get(name));
+  for (const file of files) {
+    for (const [name, written] of parseAssignments(await readCommentedText(file), file)) {
+      if (env[name] !== undefined) continue;
+      const value = unquote(written);
+      loaded.set(name, written.startsWith("'") ? value : expand(value, { lookUp, place: `${name} in ${file}` }));
+    }
+  }
+  for (const [name, value] of loaded) env[name] = value;
 }
 
-/** Parses the dotenv format. Node's `parseEnv` is not used, because it silently drops or merges malformed lines. */
+/** Parses a file that Reeve has written, which has no references. */
 export function parseEnvFile(contents: string, file: string): readonly (readonly [string, string])[] {
+  return parseAssignments(contents, file).map(([name, written]) => [name, unquote(written)]);
+}
+
+interface Scope {
+  readonly lookUp: (name: string) => string | undefined;
+  readonly place: string;
+}
+
+/** Tools disagree about an unset variable, and it may be a part of a password, so that is an error. */
+function expand(value: string, { lookUp, place }: Scope): string {
+  return value.replace(REFERENCE, (match, braced?: string, bare?: string) => {
+    const found = match === '\\$' ? '$' : lookUp(braced ?? bare ?? '');
+    if (found !== undefined) return found;
+    // The value may be a secret, so the message does not quote it.
+    throw usageError(
+      `The value of ${place} has a "$" that does not refer to a variable that is set`,
+      'Set the variable on an earlier line. To keep the "$", write \\$, or put the value in single quotes.',
+    );
+  });
+}
+
+/** Returns the values with their quotes. Node's `parseEnv` is not used, because it silently drops or merges malformed lines. */
+function parseAssignments(contents: string, file: string): readonly (readonly [string, string])[] {
   const text = contents.replaceAll(/\r\n?/g, '\n');
   const entries: (readonly [string, string])[] = [];
   for (let at = 0; at < text.length; at = ENTRY.lastIndex) {
@@ -37,7 +71,7 @@ export function parseEnvFile(contents: string, file: string): readonly (readonly
       throw usageError(`Invalid line ${line} in ${file}`, 'Write NAME=value or NAME="value", and close each quote.');
     }
     const [, name, value = ''] = match;
-    if (name !== undefined) entries.push([name, unquote(value)]);
+    if (name !== undefined) entries.push([name, value]);
   }
   return entries;
 }

@@ -39,7 +39,7 @@ describe('a command that exits', () => {
     expect(await harness.result(shell)).toMatchObject({ stdout: 'zero one\n' });
   });
 
-  test('the result holds the last 8 KiB of long output, and records the truncation', async () => {
+  test('the result holds the last 8 KiB of output over the result limit, and records the truncation', async () => {
     const result = await harness.result(harness.shell('yes 012345678 | head -n 100000; echo 1'));
     expect(result).toEqual({
       exitCode: 0,
@@ -49,11 +49,11 @@ describe('a command that exits', () => {
     });
   });
 
-  test('REEVE_KEEP_STDOUT keeps all of stdout, and is hidden from the command', async () => {
+  test('the result holds all output up to the result limit', async () => {
     const roomy = new PoolHarness({ modules: [], resultBytesMax: 256 * 1024 });
-    const shell = 'echo "<$REEVE_KEEP_STDOUT>"; yes | head -n 50000';
-    const spec = roomy.add({ kind: 'command', argv: [], shell, env: { REEVE_KEEP_STDOUT: '1' } });
-    expect(await roomy.result(spec)).toEqual({ exitCode: 0, stdout: `<>\n${'y\n'.repeat(50_000)}`, stderr: '' });
+    const shell = 'yes | head -n 50000';
+    const spec = roomy.add({ kind: 'command', argv: [], shell });
+    expect(await roomy.result(spec)).toEqual({ exitCode: 0, stdout: 'y\n'.repeat(50_000), stderr: '' });
   });
 
   test('an environment that is too large for the operating system fails without a retry', async () => {

@@ -46,8 +46,8 @@ describe('reeve up', () => {
   });
 
   test('reports truncated output', async () => {
-    const { stdout, stderr } = await ask('submit', '--wait', '--', 'seq', '5000');
-    expect(stdout).toMatch(/^[\d\n]{8000,}\n5000\n$/);
+    const { stdout, stderr } = await ask('submit', '--wait', '--', 'seq', '50000');
+    expect(stdout).toMatch(/^[\d\n]{8000,8192}\n50000\n$/);
     expect(stderr).toContain('8 KiB');
   });
 

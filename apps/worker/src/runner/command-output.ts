@@ -4,9 +4,6 @@ const TAIL_BYTES = 8 * 1024;
 
 export type Stream = 'stdout' | 'stderr';
 
-/** A variable in a command's `env` that keeps a whole stream in its result. Workflows set it for output that they read. */
-export const KEEP_VARIABLES = { stdout: 'REEVE_KEEP_STDOUT', stderr: 'REEVE_KEEP_STDERR' } as const;
-
 export interface RecordedOutput {
   readonly stdout: string;
   readonly stderr: string;
@@ -19,10 +16,9 @@ export class CommandOutput {
   readonly #streams: Readonly<Record<Stream, OutputTail>>;
   readonly #resultBytesMax: number;
 
-  constructor(env: Readonly<Record<string, string>> | undefined, resultBytesMax: number) {
-    const tail = (stream: Stream) =>
-      new OutputTail(env?.[KEEP_VARIABLES[stream]] === '1' ? Math.max(resultBytesMax, TAIL_BYTES) : TAIL_BYTES);
-    this.#streams = { stdout: tail('stdout'), stderr: tail('stderr') };
+  constructor(resultBytesMax: number) {
+    const bytesMax = Math.max(resultBytesMax, TAIL_BYTES);
+    this.#streams = { stdout: new OutputTail(bytesMax), stderr: new OutputTail(bytesMax) };
     this.#resultBytesMax = resultBytesMax;
   }
 
@@ -30,11 +26,12 @@ export class CommandOutput {
     this.#streams[stream].push(chunk);
   }
 
-  /** The result of a successful command. To fit the result limit, the larger stream is cut to its tail first. */
+  /** The result of a successful command. To fit the result limit, standard error is cut to its tail first, if that is enough. */
   toResult(): RecordedOutput & { readonly exitCode: 0 } {
     const result = { exitCode: 0, ...this.#record() } as const;
     if (this.#fits(result)) return result;
-    this.#streams[result.stdout.length > result.stderr.length ? 'stdout' : 'stderr'].read(TAIL_BYTES);
+    const keepsStdout = this.#fits({ ...result, stderr: result.stderr.slice(-TAIL_BYTES), stderrTruncated: true });
+    this.#streams[keepsStdout ? 'stderr' : 'stdout'].read(TAIL_BYTES);
     const shorter = { exitCode: 0, ...this.#record() } as const;
     return this.#fits(shorter) ? shorter : { exitCode: 0, ...this.tails() };
   }

@@ -9,7 +9,7 @@ import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import type { RunnerSettings } from '../protocol/messages.ts';
 import { type Start, startFailure } from '../start-failure.ts';
-import { CommandOutput, KEEP_VARIABLES, type Stream } from './command-output.ts';
+import { CommandOutput, type Stream } from './command-output.ts';
 
 /** How long output is still read after the command has exited. */
 const OUTPUT_WAIT_MS = 500;
@@ -22,6 +22,9 @@ interface CommandExit {
   /** Set if the command could not be started. */
   readonly startError?: string;
 }
+
+/** The output must fit into the status, beside its other fields, because a cluster may have no blob store. */
+const OUTPUT_BYTES_MAX = RECORD_BYTES_MAX - 1024;
 
 export interface CommandOptions extends Pick<RunnerSettings, 'graceMs' | 'resultBytesMax'> {
   readonly onOutput: (stream: Stream, text: string) => void;
@@ -41,7 +44,7 @@ export class Command {
   constructor(message: RunMessage, work: CommandWork, options: CommandOptions) {
     this.#graceMs = options.graceMs;
     // The output is cut to fit into a status, so that a command never needs the blob store.
-    this.#output = new CommandOutput(work.env, Math.min(options.resultBytesMax, RECORD_BYTES_MAX));
+    this.#output = new CommandOutput(Math.min(options.resultBytesMax, OUTPUT_BYTES_MAX));
     const launch = buildLaunch(message, work);
     const { file, args, cwd, env } = launch;
     const child = spawn(file, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -92,10 +95,9 @@ interface Launch extends Start {
 
 export function buildLaunch(message: RunMessage, work: CommandWork): Launch {
   const [file = '', ...args] = work.shell === undefined ? work.argv : ['/bin/sh', '-c', work.shell, ...work.argv];
-  const { [KEEP_VARIABLES.stdout]: _stdout, [KEEP_VARIABLES.stderr]: _stderr, ...own } = work.env ?? {};
   const env = {
     ...process.env,
-    ...own,
+    ...work.env,
     REEVE_TASK_ID: message.taskId,
     REEVE_ATTEMPT: String(message.attempt),
     REEVE_FENCE: String(message.fence),

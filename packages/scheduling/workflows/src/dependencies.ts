@@ -4,8 +4,6 @@ import { isCommandStep } from './step-outcome.ts';
 import { listDynamicFields, splitPayload } from './task-template.ts';
 import type { AnyStep, SignalStep, SleepStep, Step, StepName, Workflow } from './workflow.ts';
 
-export type OutputStream = 'stdout' | 'stderr';
-
 /** The steps that each step waits for. */
 export type Dependencies = ReadonlyMap<StepName, readonly StepName[]>;
 
@@ -22,7 +20,6 @@ export interface PathTarget {
 export interface StepUsage {
   readonly results: ReadonlySet<StepName>;
   readonly statuses: ReadonlySet<StepName>;
-  readonly streams: ReadonlyMap<StepName, ReadonlySet<OutputStream>>;
 }
 
 /** Lists the paths of all references within a value. */
@@ -87,19 +84,11 @@ export function findUsage(workflow: Workflow): StepUsage {
   const usage = {
     results: new Set<StepName>(),
     statuses: new Set<StepName>(),
-    streams: new Map<StepName, Set<OutputStream>>(),
   };
-  const keep = (name: StepName, stream: OutputStream) =>
-    usage.streams.set(name, new Set(usage.streams.get(name)).add(stream));
-  for (const [name, { output }] of Object.entries(steps)) if (output === 'json') keep(name, 'stdout');
   const read = (paths: readonly string[], view: Workflow, undoes?: StepName) => {
     for (const target of paths.flatMap((path) => findTarget(path, view) ?? [])) {
       // An undo step reads the undone task from the store when it starts, so that result need not stay in memory.
       if (target.step !== undoes) usage[target.part === 'status' ? 'statuses' : 'results'].add(target.step);
-      const step = view.steps[target.step];
-      if (target.part === 'status' || step === undefined || !isCommandStep(step)) continue;
-      const field = commandField(target, step) ?? 'stdout';
-      if (field === 'stdout' || field === 'stderr') keep(target.step, field);
     }
   };
   for (const step of Object.values(steps))

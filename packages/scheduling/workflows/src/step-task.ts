@@ -1,5 +1,4 @@
 import type { Tags } from '@reeve/tasks';
-import type { OutputStream } from './dependencies.ts';
 import type { Item } from './items.ts';
 import { digestValue } from './items.ts';
 import {
@@ -32,12 +31,7 @@ export interface TaskContext {
   readonly item?: Item | undefined;
   readonly scope: Scope;
   readonly tagNames: TagNames;
-  /** The output streams of this step that the workflow reads. */
-  readonly streams?: ReadonlySet<OutputStream> | undefined;
 }
-
-/** Variables that make a worker keep a whole output stream, instead of its last 8 KiB. */
-const KEEP_VARIABLES = { stdout: 'REEVE_KEEP_STDOUT', stderr: 'REEVE_KEEP_STDERR' } as const;
 
 /** Linux refuses to start a program with a longer argument or environment variable. */
 const ARGUMENT_BYTES_MAX = 128 * 1024 - 1;
@@ -88,14 +82,15 @@ function buildPayload({ task, each }: Step, scope: Scope): unknown {
   return (payload === undefined && each !== undefined ? scope.item : resolve(payload, scope)) ?? null;
 }
 
-function buildEnv({ envFrom = {} }: Step, task: TaskTemplate, { scope, streams }: TaskContext): TaskTemplate {
+function buildEnv({ envFrom = {} }: Step, task: TaskTemplate, { scope }: TaskContext): TaskTemplate {
   // `envFrom` has no syntax for a default, so a step without a result gives an empty variable.
   const variables = Object.entries(envFrom).map(([variable, $from]) => {
     const text = lacksResult($from, scope) ? '' : stringify(resolve({ $from }, scope));
     return [variable, checkArgument(text, `env.${variable}`)];
   });
-  const added = [...variables, ...[...(streams ?? [])].map((stream) => [KEEP_VARIABLES[stream], '1'])];
-  return added.length === 0 ? {} : { env: { ...(task.env as object | undefined), ...Object.fromEntries(added) } };
+  return variables.length === 0
+    ? {}
+    : { env: { ...(task.env as object | undefined), ...Object.fromEntries(variables) } };
 }
 
 /** A reference always becomes exactly one string. Nothing splits, expands or interprets it. */

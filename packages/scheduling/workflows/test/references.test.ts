@@ -3,7 +3,6 @@ import {
   buildTask,
   chooseTagNames,
   failuresAllowed,
-  findUsage,
   isConditionMet,
   resolve,
   resolveResult,
@@ -93,28 +92,11 @@ test.each([
   expect(toStepResult(command, { stdout }).truncated).toEqual(truncated);
 });
 
-test('findUsage() keeps only the output streams that are read', () => {
-  const steps = { a: command, b: { ...command, each: [1] }, c: command, d: command };
-  const result = ['a', 'b.0.stderr', 'c.exitCode', 'steps.d.stderr'].map(($from) => ({ $from }));
-  expect(Object.fromEntries(findUsage({ steps, result }).streams)).toEqual({
-    a: new Set(['stdout']),
-    b: new Set(['stderr']),
-  });
-});
-
 describe.each([
   ['shards', { shards: 2 }, '1', (result: unknown) => [{}, result]],
   ['hosts', { eachHost: true }, 'web.result', (result: unknown) => ({ web: { outcome: 'succeeded', result } })],
 ])('a command on several %s', (_, options, part, collect) => {
   const all = { task: { ...command.task, ...options } };
-
-  test.each([
-    ['stdout', ['stdout']],
-    ['exitCode', []],
-  ])('whose %s is read keeps %j', (field, kept) => {
-    const { streams } = findUsage({ steps: { all }, result: { $from: `all.${part}.${field}` } });
-    expect([...(streams.get('all') ?? [])]).toEqual(kept);
-  });
 
   test('fails a reference to truncated output', () => {
     const result = toStepResult(all, collect({ stdout: 'end', stdoutTruncated: true, exitCode: 0 }));

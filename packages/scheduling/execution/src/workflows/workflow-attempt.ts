@@ -418,8 +418,7 @@ export class WorkflowAttempt {
         toleratedIn,
         needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
-        build: () =>
-          buildTask(step, { name, item, scope, tagNames: this.#tagNames, streams: this.#usage.streams.get(name) }),
+        build: () => buildTask(step, { name, item, scope, tagNames: this.#tagNames }),
       });
     } catch (error) {
       this.#options.signal.throwIfAborted();

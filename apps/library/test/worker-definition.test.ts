@@ -18,13 +18,14 @@ class Mailer {
   get broken(): never {
     throw new Error('a getter was called');
   }
-  send(): string {
+  readonly send = handler({ run: () => this.sign() });
+  private sign(): string {
     return this.#from;
   }
 }
 
 class BulkMailer extends Mailer {
-  sendAll(): void {}
+  readonly sendAll = handler({ run: noop });
 }
 
 class Resize {
@@ -38,8 +39,8 @@ class Resize {
 describe('defineWorker()', () => {
   test.each<[string, object, readonly string[]]>([
     ['an object', { a: noop, b: handler({ name: 'c', run: noop }), d: { run: noop } }, ['a', 'c', 'd']],
-    ['a class instance, without its dependencies', new BulkMailer(), ['send', 'sendAll', 'arrow']],
-    ['an array', [noop, new Resize(), new Mailer(), { a: noop }], ['noop', 'resize', 'send', 'arrow', 'a']],
+    ['a class instance, without its methods and dependencies', new BulkMailer(), ['send', 'sendAll']],
+    ['an array', [noop, new Resize(), new Mailer(), { a: noop }], ['noop', 'resize', 'send', 'a']],
   ])('lists the handlers of %s', (_, handlers, names) => {
     expect(Object.keys(defineWorker({ handlers }).handlers)).toEqual(names);
   });
@@ -55,6 +56,14 @@ describe('defineWorker()', () => {
     [undefined, 'handlers must be an object or an array; got undefined'],
     [{ handlers: {} }, 'at least one handler'],
     [{ handlers: { send: undefined } }, 'The handler "send" must be a function'],
+    [
+      {
+        handlers: new (class Billing {
+          charge(): void {}
+        })(),
+      },
+      'Billing declares no handler',
+    ],
     [{ handlers: { resize: Resize } }, 'is a class'],
     [{ handlers: [handler({ run: noop })] }, 'has no name'],
     [{ handlers: [new Mailer(), { send: noop }] }, '"send" is listed twice'],

@@ -2,6 +2,7 @@ import { pathToFileURL } from 'node:url';
 import { CodedError, messageOf } from '@reeve/base';
 import { describeThrown, type HostedHandler, type WorkerHooks } from '@reeve/execution/runtime';
 import { type Handler, handlersOf, isHandler, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
+import { isInstance } from '@reeve/sdk/in-handler';
 
 export interface ModuleFacts {
   readonly code: 'module_unloadable' | 'module_empty' | 'handler_duplicate';
@@ -108,7 +109,13 @@ function flattenExports(namespace: Record<string, unknown>, levels: number): Rec
   const isNamespace =
     typeof main === 'object' && main !== null && !isHandler(main) && !isWorkerDefinition(main) && levels > 0;
   return {
-    ...(isNamespace ? flattenExports(main as Record<string, unknown>, levels - 1) : { default: main }),
+    ...(isNamespace ? flattenExports(toMembers(main), levels - 1) : { default: main }),
     ...named,
   };
+}
+
+/** The functions of a class instance are its helpers and dependencies. */
+function toMembers(value: object): Record<string, unknown> {
+  const members = Object.entries(value);
+  return Object.fromEntries(isInstance(value) ? members.filter(([, member]) => typeof member !== 'function') : members);
 }

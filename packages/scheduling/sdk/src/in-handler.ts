@@ -11,6 +11,7 @@ export type {
   ChildPlacement,
   ChildRequest,
 } from './children/child-request.ts';
+export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { HANDLER_SOURCE, isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';

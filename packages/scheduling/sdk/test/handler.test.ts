@@ -18,6 +18,16 @@ const resize = handler({
 });
 
 describe('handlersOf()', () => {
+  test('skips an exported class, and the functions of an instance', () => {
+    class Service {
+      readonly [key: string]: unknown;
+      readonly query = () => 1;
+      readonly declared = handler({ run: () => 1 });
+    }
+    expect([...handlersOf({ Service, default: Service }).keys()]).toEqual([]);
+    expect([...handlersOf(new Service()).keys()]).toEqual(['declared']);
+  });
+
   test("uses the handler's name, or else the export name", () => {
     const plain = handler({ run: () => 1 });
     expect([...handlersOf({ resized: resize, plain }).keys()]).toEqual(['resize', 'plain']);

@@ -4,6 +4,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsJson } from './as-json.ts';
+import { isClass, isInstance } from './classes.ts';
 import { isDurable, revealMembers } from './durable-mark.ts';
 import type { Schema } from './schema.ts';
 import type { CheckedPaths } from './sensitive-paths.ts';
@@ -253,10 +254,9 @@ export function handler<Input, Payload, Result>(
     throw new ReeveError({ code: 'invalid_argument', advice }, 'A handler requires a `run` function.');
   }
   // A class instance inherits `run`, which a spread would drop, and needs its own `this` for private fields.
-  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
   return {
     ...parts,
-    ...(isInstance && { run: parts.run.bind(parts), [Symbol.for('reeve.handler.instance')]: true }),
+    ...(isInstance(parts) && { run: parts.run.bind(parts), [Symbol.for('reeve.handler.instance')]: true }),
     [mark]: true,
   };
 }
@@ -268,20 +268,23 @@ export function isHandler(value: unknown): value is Handler {
 }
 
 /**
- * Collects the handlers of a module by name: exports created by `handler()` and exported functions. A default export
+ * Collects the handlers of a module by name: exports created by `handler()` and exported functions, but no classes. A default export
  * counts only if it has a name of its own; a plain function also has to be the module's only handler.
  */
 export function handlersOf(module: Readonly<Record<string, unknown>>): ReadonlyMap<string, Handler> {
   const found = new Map<string, Handler>();
+  // The functions of a class instance are its helpers and dependencies.
+  const isExposed = (value: unknown) => typeof value === 'function' && !isClass(value) && !isInstance(module);
   for (const [key, value] of Object.entries(module)) {
-    const one = typeof value === 'function' ? handler({ run: value as HandlerFunction }) : value;
+    const one = isExposed(value) ? handler({ run: value as HandlerFunction }) : value;
     if (!isHandler(one)) continue;
     const name = one.name ?? key;
     if (name !== 'default') found.set(name, revealMembers(one));
   }
   const main = module.default;
   // An anonymous default export is named "default" or "".
-  if (found.size > 0 || typeof main !== 'function' || main.name === '' || main.name === 'default') return found;
+  if (found.size > 0 || typeof main !== 'function' || isClass(main) || main.name === '' || main.name === 'default')
+    return found;
   return new Map([[main.name, handler({ run: main as HandlerFunction })]]);
 }
 

@@ -1,4 +1,5 @@
 import { ReeveError } from '../reeve-error.ts';
+import { isClass, isInstance } from './classes.ts';
 import { revealMembers } from './durable-mark.ts';
 import { type Handler, type HandlerFunction, type HandlerParts, handler, isHandler } from './handler.ts';
 
@@ -23,25 +24,18 @@ function fromItem(item: unknown): readonly Entry[] {
   if (!isObject(item) || isHandler(item) || (hasRun(item) && typeof item.name === 'string')) {
     return [toEntry(typeof item === 'function' ? item.name : '', item, undefined)];
   }
-  if (classPrototypes(item).length > 0) return fromInstance(item);
+  if (isInstance(item)) return fromInstance(item);
   return Object.entries(item).map(([key, value]) => toEntry(key, value, item));
 }
 
-/** The methods of a class instance, and its fields that hold functions or handlers. Getters are not called. */
+/** Only the fields that hold the result of `handler()`. Nothing tells a `private` method or an injected function from a handler. */
 function fromInstance(instance: object): readonly Entry[] {
-  const owners = [instance, ...classPrototypes(instance)].reverse();
-  const members = new Map(owners.flatMap((owner) => Object.entries(Object.getOwnPropertyDescriptors(owner))));
-  members.delete('constructor');
-  return [...members]
-    .filter(([, { value }]) => isHandler(value) || (typeof value === 'function' && !isClass(value)))
-    .map(([key, { value }]) => toEntry(key, value, instance));
-}
-
-/** The prototype chain without `Object.prototype`, which may belong to another realm. */
-function classPrototypes(value: object): readonly object[] {
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  if (prototype === null || Object.getPrototypeOf(prototype) === null) return [];
-  return [prototype, ...classPrototypes(prototype)];
+  const declared = Object.entries(instance).filter(([, value]) => isHandler(value));
+  if (declared.length > 0) return declared.map(([key, value]) => toEntry(key, value, instance));
+  throw invalid(
+    `An instance of ${String(instance.constructor?.name).slice(0, 200)} declares no handler, and its methods are not handlers. ` +
+      'List them, as in { charge: (order) => billing.charge(order) }, or assign the result of handler() to a field.',
+  );
 }
 
 function toEntry(key: string, value: unknown, owner: object | undefined): Entry {
@@ -65,10 +59,6 @@ function hasRun(value: unknown): value is HandlerParts<unknown, unknown, unknown
 
 function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
-}
-
-function isClass(value: unknown): boolean {
-  return typeof value === 'function' && Object.getOwnPropertyDescriptor(value, 'prototype')?.writable === false;
 }
 
 function describe(value: unknown): string {

@@ -32,7 +32,7 @@ export interface FailedAttempt {
 /** The argument of `defineWorker()`. */
 export interface WorkerParts {
   /**
-   * The handlers to expose: an object of handlers by name, a class instance whose methods are handlers, or an array of
+   * The handlers to expose: an object of handlers by name, a class instance with fields that hold handlers, or an array of
    * named handlers and class instances. A handler is a function, the result of `handler()`, or an object with `run`.
    * The handler named `'*'` runs the tasks of all other names.
    */

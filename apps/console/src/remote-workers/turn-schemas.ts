@@ -1,4 +1,5 @@
 import { describeOtherProtocol, PROTOCOL } from '@reeve/base';
+import { hasStrayBlank } from '@reeve/tasks';
 import * as z from 'zod';
 import { taskOptions } from '../api/schemas/task-request.ts';
 import { exchangeAnswer, exchangeReport } from './exchange-schemas.ts';
@@ -23,7 +24,12 @@ export const registration = z
       .describe('The protocol number that the worker follows.'),
     name: z.string().optional().meta({ description: 'Prefix of the worker id.' }),
     handlers: z
-      .array(z.string().min(1))
+      .array(
+        z
+          .string()
+          .min(1)
+          .refine((name) => !hasStrayBlank(name), 'must not start or end with a blank'),
+      )
       .min(1)
       .max(HANDLERS_MAX)
       .describe('Names of the handlers that the worker can run.'),

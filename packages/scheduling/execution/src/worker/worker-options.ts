@@ -5,6 +5,7 @@ import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/clien
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
 import {
   type DeviceIds,
+  hasStrayBlank,
   isQueueName,
   type Outcome,
   parseOffer,
@@ -265,6 +266,9 @@ function check(settings: WorkerSettings): void {
     throw invalid('pinnedOnly', `must be true or false; got ${JSON.stringify(settings.pinnedOnly)?.slice(0, 200)}`);
   if (settings.pinnedOnly && !settings.labels[RELEASE_LABEL])
     throw invalid('pinnedOnly', 'requires a release. Name it with --release, the option `release` or REEVE_RELEASE');
+  const untrimmed = Object.entries(settings.labels).flat().find(hasStrayBlank);
+  if (untrimmed !== undefined)
+    throw invalid('labels', `contains "${untrimmed.slice(0, 200)}", which starts or ends with a blank. Remove it`);
   if (settings.queues.length === 0) throw invalid('queues', 'must list at least one queue');
   // Masters cannot read the record of a worker with an invalid queue name.
   const illegal = settings.queues.find((queue) => !isQueueName(queue));

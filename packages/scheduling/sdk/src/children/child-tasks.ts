@@ -30,6 +30,7 @@ import type { Wait } from '../results/pending-waits.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import type { TaskReport } from '../results/task-handle.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
+import { requireTrimmedNames } from '../submit/request-names.ts';
 import { Submitter } from '../submit/submitter.ts';
 import { taskIdOf } from '../submit/task-id.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
@@ -143,8 +144,10 @@ export class ChildTasks {
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
   answer(parent: RequestingParent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
-      if (request.do === 'submit')
+      if (request.do === 'submit') {
+        requireTrimmedNames(request.task);
         return this.#enqueue(parent, { ...request, task: withWorkflowVersion(request.task) }, signal);
+      }
       if (request.do === 'submit_step') return this.#enqueue(parent, request, signal);
       if (request.do === 'finished' && request.how !== 'joined') return this.#wait(parent, request, signal);
       return this.#do(parent, request, signal).then(toDone, toFailed);

@@ -1,6 +1,6 @@
 import type { AttemptOptions } from '@reeve/tasks';
 import { findPathProblem } from '@reeve/tasks/sensitive';
-import { RETRIES_MAX } from '@reeve/tasks/task';
+import { BLANKS_ADVICE, hasStrayBlank, RETRIES_MAX } from '@reeve/tasks/task';
 import { isDurable } from '../handlers/durable-mark.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -84,6 +84,10 @@ const DURABLE_OPTIONS = { ...HANDLER_OPTIONS, of: 'durableHandler()', known: [..
  * @throws ReeveError `invalid_argument`
  */
 export function checkHandler(handler: Handler, name: string): void {
+  if (hasStrayBlank(name)) {
+    const message = `The handler name ${quoteValue(name)} starts or ends with a blank.`;
+    throw new ReeveError({ code: 'invalid_argument', advice: BLANKS_ADVICE }, message);
+  }
   // The other fields of a class instance are its own state.
   if (!(Symbol.for('reeve.handler.instance') in handler))
     requireKnownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);

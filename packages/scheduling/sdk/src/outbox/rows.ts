@@ -10,6 +10,7 @@ import type { SubmitOptions } from '../options/submit-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalidArgument, isSubmitSignal, requireText } from '../submit/argument-checks.ts';
 import { type AnyNamedHandler, checkedName, requireDurable } from '../submit/handler-name.ts';
+import { requireTrimmedNames } from '../submit/request-names.ts';
 import type { SubmitSignal } from '../submit/signal-submitter.ts';
 import { requireSignallable } from '../submit/signallable.ts';
 import type { SubmitArgument } from '../submit/submit-argument.ts';
@@ -73,6 +74,7 @@ export async function outboxRow(
     if (signal !== undefined) requireDurable(handler as AnyNamedHandler);
     request = { ...mergeDefaults(handler, given as SubmitOptions), handler: name, payload };
   }
+  requireTrimmedNames(request);
   const spec = buildSpec(request, Date.now());
   if (signal !== undefined) requireSignallable(spec, parseUniqueThen(request.unique));
   const { id, ...task } = toFields(request);

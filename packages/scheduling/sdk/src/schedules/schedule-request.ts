@@ -9,6 +9,7 @@ import type { Duration, SubmitOnlyOption, SubmitOptions } from '../options/submi
 import { listOptions, OPTION_NAMES } from '../options/task-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { checkedName } from '../submit/handler-name.ts';
+import { requireTrimmedNames } from '../submit/request-names.ts';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
 import { withCheckedWorkflow } from '../workflows/workflow-request.ts';
 
@@ -236,6 +237,7 @@ function parseRule({
 const TASK_BYTES_MAX = 1_000_000;
 
 function buildScheduledTask(request: ScheduledTaskRequest, overlap: Schedule['overlap']): ScheduledTask {
+  requireTrimmedNames(request);
   const { keepOrder, ...unordered } = request;
   // Runs that wait for each other get a serial key from their schedule.
   const isSerial = keepOrder === true && overlap === 'wait' && request.keys === undefined;

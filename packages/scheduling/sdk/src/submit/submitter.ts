@@ -35,6 +35,7 @@ import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
 import { withRequestIndex } from './invalid-task.ts';
 import { ReplacementOrder } from './replacement-order.ts';
+import { requireTrimmedNames } from './request-names.ts';
 import { isOnceChild, isRerun, type MarkedTask, RetryMarkers } from './retry-markers.ts';
 import { groupInOrder } from './serial-groups.ts';
 import { SerialOrder } from './serial-order.ts';
@@ -451,6 +452,7 @@ function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
 }
 
 function newTask(request: TaskRequest): OwnTask {
+  requireTrimmedNames(request);
   // First, because it rejects a request that is no object.
   const task = buildTask(withWorkflowVersion(request));
   return withTrace(findCallerTrace(request), task);

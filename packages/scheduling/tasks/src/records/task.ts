@@ -13,6 +13,7 @@ export {
   parseWorkflowName,
   workflowHandler,
 } from '../lifecycle/workflow-handler.ts';
+export { BLANKS_ADVICE, hasStrayBlank } from '../names/blanks.ts';
 export * from './attempt-records.ts';
 export * from './blob-reference.ts';
 export * from './cluster-records.ts';

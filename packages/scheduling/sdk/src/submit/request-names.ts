@@ -1,0 +1,24 @@
+import { BLANKS_ADVICE, hasStrayBlank } from '@reeve/tasks';
+import { quoteValue } from './argument-checks.ts';
+import { invalid } from './invalid-task.ts';
+import type { HandlerRequest, TaskRequest } from './task-request.ts';
+
+/**
+ * Refuses a new task with a stray blank in a name, which would wait for ever or escape its limit or its duplicate. The
+ * step of a stored run is not new.
+ *
+ * @throws ReeveError `invalid_task`
+ */
+export function requireTrimmedNames(request: TaskRequest): void {
+  const { handler, keys, on, unique, debounce } = (request ?? {}) as HandlerRequest;
+  requireTrimmed(handler, 'handler name');
+  requireTrimmed(typeof unique === 'string' ? unique : unique?.key, 'deduplication key');
+  requireTrimmed(debounce?.key, 'debounce key');
+  if (Array.isArray(keys))
+    for (const key of keys) requireTrimmed(String(key).replace(/^[^:]*:/, ''), 'value of the concurrency key');
+  if (on !== undefined) for (const text of Object.entries({ ...on }).flat()) requireTrimmed(text, 'label');
+}
+
+function requireTrimmed(name: unknown, what: string): void {
+  if (hasStrayBlank(name)) throw invalid(`The ${what} ${quoteValue(name)} starts or ends with a blank.`, BLANKS_ADVICE);
+}

@@ -1,0 +1,35 @@
+import { expect, test } from '@jest/globals';
+import { decodeSpec, encodeSpec } from '@reeve/tasks';
+import { checkSchedules, checkTask, handler, type TaskRequest } from '../src/index.ts';
+import { checkHandler } from '../src/options/handler-defaults.ts';
+import { outboxRow } from '../src/outbox.ts';
+import { buildSpec } from '../src/submit/task-request.ts';
+import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+
+test.each<object>([
+  { handler: 'mail ' },
+  { handler: '\u00A0mail' },
+  { keys: ['customer: 42'] },
+  { keys: ['serial:a '] },
+  { unique: 'order-1 ' },
+  { debounce: { key: ' a', wait: '1s' } },
+  { on: { zone: 'a ' } },
+  { on: { ' zone': 'a' } },
+])('a new task with %j is refused, and a stored one opens', async (fields) => {
+  const task = { handler: 'mail', ...fields };
+  const { handler: name, ...options } = task;
+  expect(() => checkTask(task)).toThrow('with a blank');
+  await expect(checkSchedules({ s: { every: '1h', task } })).rejects.toThrow('with a blank');
+  await expect(checkedWorkflow('w', { steps: { a: { task } } })).rejects.toThrow('with a blank');
+  await expect(outboxRow(name, null, options)).rejects.toThrow('with a blank');
+  const stored = buildSpec(task as TaskRequest, 1);
+  expect(decodeSpec(encodeSpec(stored))).toEqual(stored);
+});
+
+test('checkTask() accepts blanks inside names', () => {
+  expect(() => checkTask({ handler: 'send mail', keys: ['city:New York'], unique: 'a: b' })).not.toThrow();
+});
+
+test('checkHandler() refuses a name with a stray blank', () => {
+  expect(() => checkHandler(handler({ run: () => {} }), 'mail ')).toThrow('with a blank');
+});

@@ -97,13 +97,6 @@ describe('status --check', () => {
     expect(checkOverview(healthy, undefined, { history })).toEqual({ status, problems });
   });
 
-  test('warns about roles that an earlier release has applied', () => {
-    expect(checkOverview(healthy, undefined, { hasOutdatedRights: true })).toEqual({
-      status: 'warning',
-      problems: [expect.stringContaining('reeve access apply')],
-    });
-  });
-
   test.each([
     ['unreachable', 'critical'],
     ['deadline_exceeded', 'critical'],

@@ -24,9 +24,9 @@ async function sweeperOf({ client, layout }: Stage): Promise<KeySweeper> {
   return new KeySweeper({ client, layout, store, clock: { now: () => NOW }, isGone: () => true });
 }
 
-async function leaveKeys({ client, layout }: Stage, takenUntil: number): Promise<void> {
+async function leaveKeys({ client, layout }: Stage, storedUntil: number): Promise<void> {
   const taskId = newId();
-  const data = encodeUnique({ taskId, takenUntil });
+  const data = encodeUnique({ taskId, storedUntil });
   await client.multi(hashes.map((hash) => ({ op: 'create', path: layout.unique(hash), data })));
   // This task never started, so its marker still exists.
   await client.create(layout.unstarted(hashes[7] as string, taskId), null);

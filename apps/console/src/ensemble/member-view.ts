@@ -66,7 +66,7 @@ export interface MemberView {
   readonly pressure?: Shortage;
   /** The certificates that expire soon, if any. */
   readonly certificates?: readonly CertificateExpiry[];
-  /** The members of its ensemble. Present for a Reeve member that serves, unless it is of an earlier release. */
+  /** The members of its ensemble. Present for a Reeve member that serves. */
   readonly membership?: readonly MemberPlace[];
 }
 

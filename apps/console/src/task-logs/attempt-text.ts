@@ -77,7 +77,7 @@ class LogCursor {
 
   /** Yields the output up to the current end of the log. */
   async *advance(report: TaskReport, { earlier, last, tail }: LogLayout): AsyncGenerator<LogPart> {
-    // A worker of an earlier release records no segments, so each of its resumptions starts at 0.
+    // Without recorded segments, each resumption starts at 0.
     if (last.attempt !== (this.#lastAttempt ?? last.attempt)) this.#at = Math.min(this.#at, last.from);
     this.#lastAttempt = last.attempt;
     const size = Number.isFinite(last.to) ? last.to : (await this.#fetch(report, last, Number.MAX_SAFE_INTEGER))?.total;

@@ -144,7 +144,7 @@ export class Eraser {
       await write(...parts);
       this.#receipts = kept;
     } catch (error) {
-      // Roles applied by an earlier release do not let history write receipts, so continue without one.
+      // Until the roles are applied again, the ACLs may deny the receipt, so continue without one.
       ignoreCodes('no_auth')(error);
       logger.warn(
         { event: 'history_erasure_unrecorded', namespace },

@@ -20,7 +20,7 @@ export class S3Backend implements BlobBackend {
   readonly kind = 's3';
   readonly #location: S3Location;
   readonly #client: S3Client;
-  /** For the large values of clients that send no MD5, as those of version 1.2. */
+  /** For the large values of clients that send no MD5, as in FIPS mode. */
   readonly #budget = new ByteBudget({ bytesMax: 2 * VALUE_BYTES_MAX, transfersMax: 64 });
   readonly #batchPuts = new ByteBudget({ bytesMax: BATCH_PUTS_MAX, transfersMax: BATCH_PUTS_MAX });
   #place: Promise<S3Place> | undefined;
@@ -126,7 +126,7 @@ export class S3Backend implements BlobBackend {
       await this.#readPage(this.#location).catch(() => Promise.reject(error));
       return this.#location;
     }
-    // Version 1.2 appended the bucket to such an endpoint, so its objects are below `<bucket>/`. Keep using that prefix
+    // Objects that were stored through such an endpoint may be below `<bucket>/`. Keep using that prefix
     // if it has any.
     const nested = { bucketUrl, prefix: `${bucket}/${prefix}` };
     const page = await this.#readPage(nested).catch(ignoreCodes('AccessDenied'));

@@ -255,7 +255,7 @@ export class StoreGuard {
     const { client } = this.#options;
     const users = await this.#listUsers();
     const stored = await readBlobRecord(client, this.#layout, REQUEST);
-    // The first upload clears `isUnused`. History of version 1.2 may not, but its uploads show in `bytes`.
+    // The first upload clears `isUnused`, but a stored record may have kept it. Uploads also show in `bytes`.
     if (stored?.record.isUnused === true && users.every(({ bytes }) => bytes === 0)) return [];
     const blobs: NeededBlob[] = [];
     for (const { namespace } of users) {

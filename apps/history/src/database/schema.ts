@@ -16,7 +16,7 @@ const LISTED_COLUMNS = [
 
 /**
  * The statements of each schema version. A version may only add tables, indexes and optional columns, because users
- * query these tables, and an older process keeps running during an upgrade. See docs/reference/history-schema.md.
+ * query these tables, and history processes are upgraded one at a time. See docs/reference/history-schema.md.
  *
  * Each statement of history can use only one index, so that no plan depends on statistics. A planner that has not seen
  * a namespace takes it for tiny, and would scan all of it. So the primary keys start with the task id, and the other

@@ -10,7 +10,7 @@ import type { Driver, Sql, SqlValue } from './driver.ts';
 /** Unused pages up to this number are kept for new rows. */
 const FREE_PAGES_MAX = 8_192;
 
-/** With the exclusive lock, WAL needs no shared memory, so earlier releases can open the files after a rollback. */
+/** With the exclusive lock, WAL needs no shared memory. */
 const PRAGMAS = `
   PRAGMA locking_mode = EXCLUSIVE;
   PRAGMA auto_vacuum = INCREMENTAL;
@@ -36,7 +36,7 @@ export async function openSqlite(options: SqliteOptions): Promise<Driver> {
   let database: DatabaseSync | undefined;
   try {
     lock = await lockDirectory(options.directory, (name) => OWN_ENTRY.test(name));
-    // A crash of an earlier release leaves this lock behind. The directory lock proves that its owner is dead.
+    // A stored directory may have this lock. The directory lock proves that its owner is dead.
     await rm(`${file}.lock`, { recursive: true, force: true });
     // SQLite gives its other files the mode of this one.
     await appendFile(file, '', PRIVATE_FILE);

@@ -106,7 +106,7 @@ export class CountsController implements Controller {
     this.#isBusy = false;
   }
 
-  /** A full coordinator or a role change of version 1.1 can refuse this write, which must not end the term. */
+  /** A full coordinator or a wrong ACL can refuse this write, which must not end the term. */
   async #publish(data: Buffer): Promise<void> {
     const { store, layout, logger } = this.#options;
     try {

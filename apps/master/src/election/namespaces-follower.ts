@@ -115,8 +115,7 @@ export class NamespacesFollower {
 
   async #isInUse(name: string): Promise<boolean> {
     if (await this.#readIsInUse(name)) return true;
-    // Watch it, because a deletion is abandoned if a task arrives at the last moment, and an older client completes an
-    // interrupted creation without touching the folder.
+    // Watch it, because a deletion is abandoned if a task arrives at the last moment, which does not touch the folder.
     const { root } = this.#settings;
     await this.#client
       .exists(namespaceRoot({ root, namespace: name }), { watch: this.#changed })

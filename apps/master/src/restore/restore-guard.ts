@@ -175,7 +175,7 @@ export class RestoreGuard {
       // A task in a batch has a worker, but no assignment of its own.
       const assignedZxid =
         attempt?.result !== undefined && 'data' in attempt.result ? attempt.result.stat.czxid : undefined;
-      // A primary of an earlier release has started it since the restore. Its worker reports the outcome.
+      // It has been assigned since the restore. Its worker reports the outcome.
       if (assignedZxid !== undefined && assignedZxid > this.#restore.zxid) return [];
       const status: TaskStatus = {
         outcome: 'lost',

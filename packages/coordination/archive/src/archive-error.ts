@@ -60,7 +60,7 @@ function messageFor(facts: ArchiveFacts): string {
       );
     case 'backup_unsupported':
       return (
-        'The server does not offer backups over the network. That requires a Reeve coordinator of version 1.2 or later, ' +
+        'The server does not offer backups over the network. That requires a Reeve coordinator, ' +
         'and an address without a chroot path. Otherwise, run the command on a coordinator with --data-dir or --config.'
       );
     case 'backup_interrupted':

@@ -12,7 +12,7 @@ export function isSkipped(result: ReadResult | undefined): boolean {
   return result?.ok === false && result.code === 'runtime_inconsistency';
 }
 
-/** Tests whether the server applies `truncateAfterBytes`. Apache ZooKeeper and Reeve 1.2 ignore it. */
+/** Tests whether the server applies `truncateAfterBytes`. Apache ZooKeeper ignores it. */
 export async function probeReplyLimit(
   client: Pick<Coordination, 'multiRead'>,
   options: RequestOptions,

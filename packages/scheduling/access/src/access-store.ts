@@ -23,7 +23,6 @@ const TRIES_MAX = 10;
 const PASSES_MAX = 5;
 const BATCH_SIZE = 500;
 const READ = 1;
-const CREATE = 4;
 const ADMIN = 16;
 /** A backup fails on any ACL that denies its caller these permissions, even that of a znode that is deleted at once. */
 const ANY_BACKUP: Acl = { perms: READ | ADMIN, id: { scheme: 'world', id: 'anyone' } };
@@ -168,21 +167,6 @@ export class AccessStore {
     }
     const [first] = refused;
     return { looked, changed, ...(first !== undefined && { refused: { znodes: refused.size, first } }) };
-  }
-
-  /**
-   * Whether a CLI of version 1.2 has applied the roles since the upgrade. It leaves the folders of families, which it does not
-   * know, to the operators. An upgrade alone needs no `apply`, because the first new master creates them with their ACLs.
-   */
-  async hasOutdatedRights(options?: RequestOptions): Promise<boolean> {
-    const { state, roles } = await this.read(options);
-    const { operator = [], master = [], worker = [] } = roles;
-    if (state !== 'in effect' || [...master, ...worker].every((identity) => operator.includes(identity))) return false;
-    const acl = await this.#readAcl(`${this.#root}/requests`, options);
-    return (
-      acl !== undefined &&
-      !acl.some(({ perms, id }) => (perms & CREATE) !== 0 && (id.scheme === 'world' || (perms & ADMIN) === 0))
-    );
   }
 
   /** Counts the znodes that anyone may change, among at most `looksMax`. */

@@ -16,8 +16,6 @@ export interface MissingRole {
 
 /** Splits a path in a non-default namespace into the namespace and the path within it. */
 const INNER = /\/namespaces\/([^/]+)(?:\/(.+))?$/s;
-/** Version 1.2 does not know these folders, and makes them read-only whenever it changes the roles. */
-const NEWER_FOLDERS = /^(?:links|requests|permits|outboxes|sensitive|audit-log)\//;
 
 /**
  * Explains an authorization failure below `root`. Returns undefined for any other error.
@@ -37,10 +35,7 @@ export function missingRoleFor({ op, path }: Refused, root: string, wanted?: str
   const namespace = below === '' && /create|delete/.test(op) ? undefined : inner;
   const relative = namespace === undefined ? path.slice(root.length + 1) : below;
   const named = formatRoles(rolesFor(op, relative), wanted);
-  const advice = [adviceOnRole(named, namespace)];
-  if (NEWER_FOLDERS.test(relative) && /worker|submitter|master/.test(named))
-    advice.push(`If the role is granted, an earlier version has set the ACLs. Run: ${accessCommand(namespace)} apply`);
-  return { message: `This requires the ${named} role.`, advice: advice.join('. ') };
+  return { message: `This requires the ${named} role.`, advice: adviceOnRole(named, namespace) };
 }
 
 /** Finds the denied operation in an error or its causes. */

@@ -267,17 +267,6 @@ describe('roles', () => {
     expect(await refused()).toBe(before + 1);
   });
 
-  test('are outdated, also for a viewer, from an apply() of version 1.2 until the next one', async () => {
-    const operator = clients.get('operator') as Client;
-    const stores = [operator, clients.get('viewer') as Client].map((client) => new AccessStore(client, ROOT));
-    const areOutdated = () => Promise.all(stores.map((store) => store.hasOutdatedRights()));
-    expect(await areOutdated()).toEqual([false, false]);
-    await operator.setAcl(`${ROOT}/requests`, (await operator.getAcl(`${ROOT}/config`)).acl);
-    expect(await areOutdated()).toEqual([true, true]);
-    await stores[0]?.apply();
-    expect(await areOutdated()).toEqual([false, false]);
-  });
-
   test('always leave an operator', async () => {
     const store = new AccessStore(clients.get('operator') as Client, ROOT);
     await expect(store.revoke('operator', [holderOf('operator')])).rejects.toMatchObject({ code: 'no_operator' });

@@ -15,7 +15,7 @@ interface Candidate {
   readonly fleet: string;
   readonly release: string;
   readonly revision: number;
-  /** Undefined if a client of an earlier version has pruned the revision. */
+  /** Undefined if the revision has been pruned. */
   readonly queues: readonly string[] | undefined;
 }
 

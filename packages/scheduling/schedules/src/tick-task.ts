@@ -30,7 +30,7 @@ export function tickTaskId({
   return newTaskId(at, hashBytes(`${name} ${czxid} ${at}`, TASK_ID_RANDOM_BYTES));
 }
 
-/** The task id that older releases gave a backfilled tick. It depends on the backfilled range. */
+/** The other id that a stored task of a backfilled tick may have. It depends on the backfilled range. */
 export function rangeBackfillTaskId(
   { name, czxid, at }: { readonly name: string; readonly czxid: number; readonly at: number },
   { from, until, index }: { readonly from: number; readonly until: number; readonly index: number },

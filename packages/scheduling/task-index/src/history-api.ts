@@ -34,7 +34,7 @@ export interface ArchivedRun {
   readonly status: TaskStatus;
   /** Present for a task with a journal, in the order in which the steps started. */
   readonly steps?: readonly ArchivedStep[];
-  /** Apart from `steps`, whose unknown fields a console of version 1.2 shows to callers without the "payloads" right. */
+  /** Apart from `steps`, because it requires the "payloads" right. */
   readonly stepTries?: readonly ArchivedTries[];
 }
 

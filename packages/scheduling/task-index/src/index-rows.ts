@@ -58,7 +58,7 @@ export class IndexRows {
   readonly workers = new Interned<WorkerPlace>(({ workerId, host = '' }) => `${workerId} ${host}`, {
     workerId: '(others)',
   });
-  /** Each worker's release by id. Needed for older workers, which do not record the release in their results. */
+  /** Each worker's release by id. Needed for the stored results that name no release. */
   readonly releases = new Map<string, string>();
   readonly causes = new Interned<Cause>(({ id }) => id, OTHER_CAUSE);
   /** The concurrency keys of unfinished tasks. A task's whole key list is one value. */

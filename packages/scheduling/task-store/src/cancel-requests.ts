@@ -86,7 +86,7 @@ export function toChildCancellation(
     ...(by !== undefined && { by }),
     reason: toCascadeReason(parent.taskId),
     ...(force && { force }),
-    // Workers of earlier releases cancel a workflow's steps only in the clean-up that `force` skips.
+    // `force` skips the clean-up in which a workflow cancels its steps.
     ...((cascade || (force && isWorkflow(child))) && { cascade: true as const }),
   });
 }

@@ -6,8 +6,7 @@ type Holder = Pick<Completion, 'taskId' | 'holds'>;
 
 /**
  * Creates the holds of completions. Call it before writing the completions, which free the keys for other tasks.
- * Refusals are harmless: either an earlier try created the hold, or the folder is missing because only masters of
- * earlier releases have run, and they would ignore it.
+ * Refusals are harmless: an earlier try has created the hold, or the namespace is being deleted.
  */
 export async function writeHolds(
   client: Coordination,

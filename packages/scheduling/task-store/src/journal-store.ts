@@ -159,7 +159,7 @@ export class JournalStore {
     return undefined;
   }
 
-  /** Clients of earlier releases retry and delete tasks without knowing of journals, so the worker reconciles them. */
+  /** A journal may belong to an earlier run, or to a deleted task with the same id, so the worker reconciles it. */
   #planOpen(
     stored: StoredJournal | undefined,
     handler: Author,

@@ -127,14 +127,14 @@ async function readStates(
   );
   const finished = new Set(keys.filter((_, at) => exists[2 * at + 1]));
   const unfinished = keys.filter((key) => !finished.has(key));
-  const throttled = [...finished].filter(({ record }) => record.takenUntil !== undefined);
+  const throttled = [...finished].filter(({ record }) => record.storedUntil !== undefined);
   const [hasSpec, statuses] = await Promise.all([
     existAll(client, pathsOf(unfinished, 'task'), options).then((all) => byKey(unfinished, all)),
     readOutlines(client, pathsOf(throttled, 'status'), options).then((all) => byKey(throttled, all)),
   ]);
   // The marker is written before the task is deleted, so it is read last.
   const deleted = keys.filter(
-    (key) => key.record.takenUntil !== undefined && hasSpec.get(key) !== true && statuses.get(key)?.ok !== true,
+    (key) => key.record.storedUntil !== undefined && hasSpec.get(key) !== true && statuses.get(key)?.ok !== true,
   );
   const markers = deleted.map(({ hash, version }) => layout.undone(hash, version));
   const wasUndone = byKey(deleted, await existAll(client, markers, options));

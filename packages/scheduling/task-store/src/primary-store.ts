@@ -152,7 +152,7 @@ export class PrimaryStore {
 
   /**
    * Makes waiting tasks at-most-once tasks. Idempotent. A refusal means that the task has changed or is deleted or, with
-   * `no_auth`, that its ACL is from an earlier release.
+   * `no_auth`, that the roles have to be applied again.
    */
   async markOnce(taskIds: readonly TaskId[]): Promise<Refusals> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
@@ -500,8 +500,7 @@ export class PrimaryStore {
 type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data: Buffer; readonly version: number };
 
 /**
- * A worker records the host and the parent in a status. A status written without a worker, or by a worker of an earlier
- * release, lacks the parent, which is then only in the spec.
+ * A worker records the host and the parent in a status. A status written without a worker, and some stored ones, lack the parent, which is then only in the spec.
  */
 function mayHideParent(status: RecordResult<TaskStatus> | undefined): boolean {
   if (status?.kind !== 'found' || status.value.parent !== undefined) return false;

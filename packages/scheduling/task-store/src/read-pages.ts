@@ -49,7 +49,7 @@ export async function readOutlines(
 
 /**
  * Like `readOutlines`, but stops once about `bytesMax` have arrived. A Reeve coordinator sends only the first line of a record.
- * From other servers, and for records of earlier releases, the values arrive too and are dropped here.
+ * From other servers, and for records that have only one line, the values arrive too and are dropped here.
  */
 export async function readFirstOutlines(
   client: Coordination,

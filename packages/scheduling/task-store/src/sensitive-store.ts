@@ -21,7 +21,7 @@ export class SensitiveStore {
     this.#folder = layout.sensitive;
   }
 
-  /** With `watch`, also reports the first declaration in a tree of an earlier release. */
+  /** With `watch`, also reports the first declaration in a tree that lacks the folder. */
   async read(options?: WatchOptions): Promise<Declarations> {
     const paths = new Map<string, string[]>();
     for (const name of (await this.#list(options))?.toSorted() ?? []) {
@@ -47,7 +47,7 @@ export class SensitiveStore {
       await Promise.all(missing.map((name) => create(`${this.#folder}/${name}`)));
     } catch (error) {
       if (codeOf(error) !== 'no_auth') throw error;
-      throw refuse('permission denied. Upgrade the masters, and then run "reeve access apply".');
+      throw refuse('permission denied. Run "reeve access apply".');
     }
   }
 

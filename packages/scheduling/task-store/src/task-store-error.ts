@@ -10,7 +10,7 @@ const BOUND_NAMES = { tasks: 'unfinished tasks', bytes: 'bytes', workers: 'worke
 export type TaskStoreFacts =
   /** No master has initialized this root. */
   | { readonly code: 'not_initialised'; readonly root: string }
-  /** The data has an earlier version, and no primary has migrated it yet. */
+  /** No primary has migrated the data to the current version yet. */
   | { readonly code: 'data_not_migrated'; readonly root: string }
   /** A later release has written the data. `version` is undefined if it cannot be read. */
   | {

@@ -404,7 +404,7 @@ export class WorkerStore {
       const refusals = await writeCompletions(this.#client, write, options);
       return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
     } catch (error) {
-      // A role change by version 1.0 forbids the mark. The repeated write must succeed.
+      // A wrong ACL may forbid the mark. The repeated write must succeed.
       if (failedMultiPart(error)?.failedPart === 0) this.#successMark = undefined;
       throw error;
     }

@@ -66,6 +66,7 @@ export * from './records/record-result.ts';
 export * from './records/task.ts';
 export * from './records/task-id.ts';
 export * from './records/task-progress.ts';
+export * from './records/truncated-output.ts';
 export { containsMask, type KeyPath, maskValue, type TaskMasks } from './sensitive/mask-value.ts';
 export * from './sensitive/sensitive-paths.ts';
 export * from './sensitive/task-masks.ts';

@@ -8,6 +8,7 @@ import {
   decodeRetry,
   decodeSpec,
   decodeStatus,
+  decodeUnique,
   decodeWorker,
   encodeAssignment,
   encodeHistoryRecord,
@@ -205,4 +206,12 @@ test.each([1, 3])('the record of a process with protocol %i is refused', (v) => 
     1,
     undefined,
   ]);
+});
+
+test.each([
+  [{ takenUntil: 5 }, 5],
+  [{ takenUntil: 5, storedUntil: 7 }, 7],
+])('decodeUnique() ends the throttle of %j at %i', (throttle, storedUntil) => {
+  const taskId = idOf(1);
+  expect(decodeUnique(bytes({ v: 1, taskId, ...throttle }))).toEqual({ taskId, storedUntil });
 });

@@ -15,13 +15,13 @@ describe('deduplication key', () => {
     [{ task: 'waiting', while: 'waiting' }, 'taken', 'replace'],
     [{ task: 'started', while: 'waiting' }, 'take', 'take'],
     // With a minimum hold time: held until then in any state, and longer if the task is unfinished.
-    [{ task: 'waiting', takenUntil: 1_001 }, 'taken', 'replace'],
-    [{ task: 'started', takenUntil: 1_000 }, 'taken', 'taken'],
-    [{ task: 'started', while: 'waiting', takenUntil: 1_001 }, 'taken', 'taken'],
-    [{ task: 'finished', takenUntil: 1_001 }, 'taken', 'taken'],
-    [{ task: 'finished', takenUntil: 1_000 }, 'take', 'take'],
-    [{ task: 'gone', takenUntil: 1_001 }, 'taken', 'taken'],
-    [{ task: 'gone', takenUntil: 1_000 }, 'take', 'take'],
+    [{ task: 'waiting', storedUntil: 1_001 }, 'taken', 'replace'],
+    [{ task: 'started', storedUntil: 1_000 }, 'taken', 'taken'],
+    [{ task: 'started', while: 'waiting', storedUntil: 1_001 }, 'taken', 'taken'],
+    [{ task: 'finished', storedUntil: 1_001 }, 'taken', 'taken'],
+    [{ task: 'finished', storedUntil: 1_000 }, 'take', 'take'],
+    [{ task: 'gone', storedUntil: 1_001 }, 'taken', 'taken'],
+    [{ task: 'gone', storedUntil: 1_000 }, 'take', 'take'],
   ])('with the holder %j at 1000, a submit gets %s and a replacing submit gets %s', (held, joining, replacing) => {
     const holder = { taskId: TASK_ID, ...held };
     expect(decideClaim({}, holder, 1_000)).toBe(joining);
@@ -29,7 +29,7 @@ describe('deduplication key', () => {
   });
 
   test('is released by a cancelled holder, unless it stands for an Idempotency-Key', () => {
-    const holder = { taskId: TASK_ID, task: 'finished', isCancelled: true, takenUntil: 1_001 } as const;
+    const holder = { taskId: TASK_ID, task: 'finished', isCancelled: true, storedUntil: 1_001 } as const;
     expect(decideClaim({ key: 'order-7' }, holder, 1_000)).toBe('take');
     expect(decideClaim({ key: 'Idempotency-Key of ada: order-7' }, holder, 1_000)).toBe('taken');
     expect(decideClaim({ key: 'Idempotency-Key of ada: order-7' }, holder, 1_001)).toBe('take');

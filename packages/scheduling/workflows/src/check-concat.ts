@@ -3,7 +3,7 @@ import { isReference } from './reference.ts';
 import { isConcat, listDynamicFields, splitPayload } from './task-template.ts';
 import { hasBranching, invalidWorkflow, type Workflow } from './workflow.ts';
 
-/** Rejects a misplaced `$concat` in version 3. In earlier versions it is data. @throws WorkflowError */
+/** Rejects a misplaced `$concat` in version 3. In versions 1 and 2 it is data. @throws WorkflowError */
 export function checkConcats(workflow: Workflow): void {
   const [message] = hasBranching(workflow) ? listMisplacedConcats(workflow) : [];
   if (message !== undefined) throw invalidWorkflow(message);

@@ -1,4 +1,4 @@
-/* History keeps the tasks of a workflow, but not its record, and the workflows of version 1.2 have none. */
+/* History keeps the tasks of a workflow, but not its record, and a record from the migration has no ends. */
 
 import { FamilyRecord, type JournalEntry, type TaskStatus } from '@reeve/tasks';
 import type { ChildTask } from './child-task.ts';

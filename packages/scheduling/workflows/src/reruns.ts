@@ -90,7 +90,7 @@ export function findKeptSteps(
 }
 
 /**
- * Finds the steps of a version 1.2 run that a retry does not run again. That version wrote no `end` entries, so a step counts
+ * Finds the steps of a migrated run that a retry does not run again. Its record has no `end` entries, so a step counts
  * if all of its tasks have succeeded, or if it is a wait.
  */
 function findReusedSteps(

@@ -1,5 +1,6 @@
 import { readJson } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
+import { isOutputTruncated } from '@reeve/tasks';
 import { type AnyStep, isRecord, type Step, StepError } from './workflow.ts';
 
 /**
@@ -120,7 +121,9 @@ export function truncatedOutput(problem: string): StepError {
 }
 
 function listTruncated(result: unknown): readonly string[] {
-  return isRecord(result) ? ['stdout' as const, 'stderr' as const].filter((stream) => isTruncated(result, stream)) : [];
+  return isRecord(result)
+    ? ['stdout' as const, 'stderr' as const].filter((stream) => isOutputTruncated(result, stream))
+    : [];
 }
 
 /** Takes the list of the shards' results, or the outcomes of the hosts. */
@@ -137,16 +140,4 @@ function listTruncatedParts(parts: unknown): readonly string[] {
 /** Whether the output in `steps.NAME` may have lost its beginning. A split character takes up to 3 bytes. */
 export function isFullTail(text: string): boolean {
   return Buffer.byteLength(text) >= TAIL_CHARACTERS - 3;
-}
-
-const LEGACY_TAIL_BYTES = 8 * 1024;
-
-function isTruncated(result: Readonly<Record<string, unknown>>, stream: 'stdout' | 'stderr'): boolean {
-  if (result[`${stream}Truncated`] === true) return true;
-  // Older workers set no flag. They put "…" (3 bytes) before the last 8 KiB, less up to 3 bytes of a split character.
-  // Invalid UTF-8 grows when it is decoded.
-  const text = result[stream];
-  if (typeof text !== 'string' || !text.startsWith('…') || text.length > LEGACY_TAIL_BYTES + 1) return false;
-  const bytes = Buffer.byteLength(text);
-  return bytes >= LEGACY_TAIL_BYTES && (bytes <= LEGACY_TAIL_BYTES + 3 || text.includes('\uFFFD'));
 }

@@ -171,12 +171,12 @@ export class StepRuns {
 
   /**
    * Whether the step executed in `run` only because an operator asked for it, as the retry would otherwise have kept
-   * its outcome. This has to be inferred: neither a retry by id nor the `--from` of version 1.2 records a reset.
+   * its outcome. This has to be inferred: neither a retry by id nor a migrated run records a reset.
    */
   #wasNamed(name: StepName, run: number): boolean {
     const { record } = this.#options;
     const end = this.#findOutcome(name, run);
-    // The runs of version 1.2 have recorded no ends.
+    // A migrated run has no ends.
     if (end === undefined) return !record.list('end', name).some((skip) => skip.run < run);
     if (end.run < this.#findReopening(name)) return false;
     if (end.state === 'succeeded') return !this.#wasUndone(end, run);

@@ -55,7 +55,7 @@ export function chooseTagNames({ steps }: Workflow): TagNames {
   return { step: choose('step'), item: choose('item') };
 }
 
-/** Reads which step and item a task belongs to. Older workers always use the plain tag names. */
+/** Reads which step and item a task belongs to. A stored task may have the plain tag names in any case. */
 export function readStepTags(tags: Tags, names: TagNames): Readonly<Record<keyof TagNames, string | undefined>> {
   return { step: tags[names.step] ?? tags.step, item: tags[names.item] ?? tags.item };
 }

@@ -33,8 +33,7 @@ export function toWaitRun({ name }: JournalEntry): number {
 }
 
 /**
- * Whether a wait is over, and did not time out. The history of version 1.2 has kept neither `signals` nor `signal`. A timeout
- * failed its workflow in that version, so the workflow's error shows it.
+ * Whether a wait is over, and did not time out. An archived entry may have neither `signals` nor `signal`. Its timeout then failed the workflow, so the workflow's error shows it.
  */
 export function hasPassed({ kind, state, signals, signal }: JournalEntry): boolean {
   return state === 'succeeded' && (kind === 'sleep' || signal !== undefined || signals === undefined);

@@ -122,7 +122,7 @@ export interface Workflow {
 export interface WorkflowRun {
   readonly workflow: Workflow;
   readonly input?: unknown;
-  /** @deprecated Only version 1.2 sets it, on the task that continues a failed nested workflow. */
+  /** Only a stored task has it, if it continues a failed nested workflow. */
   readonly resumes?: readonly RunId[];
 }
 

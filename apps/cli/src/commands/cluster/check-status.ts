@@ -36,9 +36,6 @@ const CHECK_MS_MAX = 9_000;
 const CONNECT_MS_MAX = 4_000;
 const REQUEST_MS_MAX = 3_000;
 
-export const OUTDATED_RIGHTS =
-  'an earlier version has applied the roles, so workflows and child tasks fail; run "reeve access apply" in this namespace';
-
 /** Waiting reasons that need an operator to resolve them. */
 const STUCK: ReadonlySet<string> = new Set([
   'queue_not_served',
@@ -76,8 +73,6 @@ interface NamespaceState {
   readonly certificates?: readonly HeldCertificate[];
   readonly backups?: Pick<BackupStatus, 'problems'> | undefined;
   readonly outboxes?: readonly Pick<OutboxStatus, 'problems'>[];
-  /** Whether roles are in effect with the ACLs of an earlier release. */
-  readonly hasOutdatedRights?: boolean;
 }
 
 async function overviewOrFailure(
@@ -86,7 +81,6 @@ async function overviewOrFailure(
   const deadline = performance.now() + CHECK_MS_MAX;
   const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
-  const { readOutdatedRights } = await import('./read-outdated-rights.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readCertificates } = await import('./read-certificates.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
@@ -95,7 +89,6 @@ async function overviewOrFailure(
       Promise.all([
         reeve.status(ask),
         readHistoryState(reeve, ask),
-        readOutdatedRights(reeve, ask),
         readCertificates(reeve, context.settings.tls, ask),
         readBackups(reeve, ask),
         readOutboxStatuses(reeve, ask),
@@ -103,7 +96,7 @@ async function overviewOrFailure(
       deadline - performance.now(),
     );
   try {
-    const [overview, history, hasOutdatedRights, certificates, backups, outboxes] = await withReeve(context, read, {
+    const [overview, history, certificates, backups, outboxes] = await withReeve(context, read, {
       connectTimeoutMs: CONNECT_MS_MAX,
     });
     const missingStandby = describeMissingStandby(history);
@@ -115,7 +108,6 @@ async function overviewOrFailure(
       certificates,
       backups,
       outboxes,
-      hasOutdatedRights,
     };
   } catch (failure) {
     return { failure };
@@ -164,15 +156,7 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [], failingHandlers = [], namespaces }: Overview,
   ensemble?: EnsembleView,
-  {
-    history,
-    blobProblems = [],
-    missingStandby,
-    certificates,
-    backups,
-    outboxes = [],
-    hasOutdatedRights,
-  }: NamespaceState = {},
+  { history, blobProblems = [], missingStandby, certificates, backups, outboxes = [] }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -192,7 +176,6 @@ export function checkOverview(
     ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
     ...(backups?.problems ?? []).map(({ message }) => message),
     ...outboxes.flatMap(({ problems }) => problems.map(({ message }) => message)),
-    ...(hasOutdatedRights ? [OUTDATED_RIGHTS] : []),
   ];
   const problems = [...new Set([...critical, ...warnings])];
   if (critical.length > 0) return { status: 'critical', problems };

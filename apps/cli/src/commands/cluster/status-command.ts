@@ -16,7 +16,6 @@ import {
   type CheckLevel,
   checkStatus,
   formatPrimaryFailure,
-  OUTDATED_RIGHTS,
   readCoordinatorProblems,
 } from './check-status.ts';
 import type { BackupStatus } from './read-backups.ts';
@@ -36,7 +35,6 @@ interface Status extends Overview {
   readonly outboxes?: readonly OutboxStatus[];
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string;
-  readonly roleProblem?: string;
 }
 
 export function addStatus(program: Command, act: Act): void {
@@ -72,14 +70,12 @@ async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
-  const { readOutdatedRights } = await import('./read-outdated-rights.ts');
-  const [overview, history, backups, outboxes, coordinatorProblems, hasOutdatedRights] = await Promise.all([
+  const [overview, history, backups, outboxes, coordinatorProblems] = await Promise.all([
     reeve.status({ signal }),
     readHistoryState(reeve, { signal }),
     readBackups(reeve, { signal }),
     readOutboxStatuses(reeve, { signal }),
     readCoordinatorProblems(context),
-    readOutdatedRights(reeve, { signal }),
   ]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
@@ -88,7 +84,6 @@ async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
     ...(coordinatorProblems.length > 0 && { coordinatorProblems }),
     ...(blobProblems.length > 0 && { blobProblems }),
     ...(missingStandby && { missingStandby }),
-    ...(hasOutdatedRights && { roleProblem: OUTDATED_RIGHTS }),
     ...(backups && { backups }),
     ...(outboxes.length > 0 && { outboxes }),
   };
@@ -127,7 +122,6 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['problem', failing],
       ['ensemble', overview.coordinatorProblems?.join('\n')],
       ['failing', truncateLines(overview.failingHandlers?.map(({ message }) => message) ?? [], 'handlers')],
-      ['roles', overview.roleProblem],
       ['history', overview.missingStandby],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],

@@ -1,4 +1,5 @@
 import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
+import { isOutputTruncated } from '@reeve/tasks';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeStatus, paintState } from '../../output/format.ts';
@@ -52,28 +53,22 @@ async function printResult(output: Output, { result, error }: TaskStatus): Promi
     if (result !== undefined && result !== null) await output.line(JSON.stringify(result, undefined, 2));
     return;
   }
-  const { stdout = '', stderr = '', stdoutTruncated, stderrTruncated } = error ?? (result as CommandOutput);
+  const stored = error ?? (result as CommandOutput);
+  const { stdout = '', stderr = '' } = stored;
   await output.bytes(Buffer.from(stdout));
   output.errorBytes(Buffer.from(stderr));
   const cut = [
-    (stdoutTruncated ?? isMarkedAsCut(stdout)) ? 'output' : [],
-    (stderrTruncated ?? isMarkedAsCut(stderr)) ? 'error' : [],
+    isOutputTruncated(stored, 'stdout') ? 'output' : [],
+    isOutputTruncated(stored, 'stderr') ? 'error' : [],
   ].flat();
   if (cut.length === 0) return;
   const what = cut.map((stream) => `standard ${stream}`).join(' and ');
   output.note(`Only the last ${KEPT_BYTES / 1024} KiB of ${what} are stored. Write larger output to a file.`);
 }
 
-/** Workers of version 1.0 mark truncation only with a leading ellipsis. */
-function isMarkedAsCut(text: string): boolean {
-  return text.startsWith('…') && Buffer.byteLength(text) >= KEPT_BYTES;
-}
-
 interface CommandOutput {
   readonly stdout?: string;
   readonly stderr?: string;
-  readonly stdoutTruncated?: true;
-  readonly stderrTruncated?: true;
 }
 
 function isCommandOutput(result: unknown): result is CommandOutput {

@@ -87,6 +87,6 @@ async function drainHost(
     if (written === 'written') return;
     if (written !== 'changed_meanwhile') break;
   }
-  const advice = 'Upgrade the masters and try again. "reeve masters" lists them.';
-  throw new ReeveError({ code: 'not_initialised', advice }, 'No running master supports draining hosts.');
+  const advice = 'Start a master, and try again.';
+  throw new ReeveError({ code: 'not_initialised', advice }, 'No master has created the folder of hosts yet.');
 }

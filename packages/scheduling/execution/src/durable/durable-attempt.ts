@@ -222,7 +222,7 @@ export class DurableAttempt {
     const { attempt, retriesLeft = 0 } = this.#attempt.message;
     const kept = attempt === 1 ? findEarlierRuns(this.#loaded.entries)?.kept : undefined;
     if (kept !== undefined) await this.#warnOfKept(kept);
-    const mayLackRecord = this.#isFromOldWorker && retriesLeft < this.#loaded.retry.attemptsMax - 1;
+    const mayLackRecord = this.#lacksRunEnds && retriesLeft < this.#loaded.retry.attemptsMax - 1;
     const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
     const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
     const passed = await run(handler);
@@ -256,8 +256,8 @@ export class DurableAttempt {
     if (kept.length > 0) logger.warn(describeKeptOutcomes(taskId, kept));
   }
 
-  /** Whether a worker of version 1.2 or earlier has begun the journal. */
-  get #isFromOldWorker(): boolean {
+  /** Whether the journal is of the stored kind without `hasSchema`, which records no end of a run. */
+  get #lacksRunEnds(): boolean {
     return this.#loaded.hasSchema === undefined;
   }
 
@@ -285,8 +285,8 @@ export class DurableAttempt {
       const replaced = describeReplacedFailures(replay, roles);
       if (replaced !== undefined) replay.warn(replaced);
       if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
-      // Without the record, a retry assumes that the run was cut off, or that it ended on a worker of version 1.2.
-      const isRequired = (end.kind !== 'returned' && hasCallsToRepeat(replay)) || (isGuarded && this.#isFromOldWorker);
+      // Without the record, a retry assumes that the run was cut off, or that its journal records no ends.
+      const isRequired = (end.kind !== 'returned' && hasCallsToRepeat(replay)) || (isGuarded && this.#lacksRunEnds);
       await recordRunEnd(replay, { roles, isRequired });
       return end;
     };

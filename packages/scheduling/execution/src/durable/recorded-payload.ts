@@ -42,7 +42,7 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
   if (recorded !== undefined) return restore(decodeRecipe(recorded.value as RecordedPayload), request);
   // A task that began without a schema needs no entry, which saves a write.
   if (!(loaded.hasSchema ?? schema !== undefined)) return input;
-  // Version 1.2 recorded no payload, and a task that has only waited for its children has no entry either.
+  // A journal without `hasSchema` has no payload, and a task that has only waited for its children has no entry either.
   const hasBegun = !isBlankJournal(loaded.entries) || (loaded.hasSchema === undefined && attempt > 1);
   // A schema may change its input in place.
   const original = copy(input);

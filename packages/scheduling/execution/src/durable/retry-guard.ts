@@ -27,7 +27,7 @@ export class RetryGuard implements Gate {
   /**
    * Returns undefined unless an earlier attempt threw after a clean-up, or ended during one.
    *
-   * @param mayLackRecord whether an attempt may have thrown on a worker of version 1.2, which records nothing about that
+   * @param mayLackRecord whether an attempt may have thrown without a record of that
    */
   static create(replay: Replay, { mayLackRecord }: { readonly mayLackRecord: boolean }): RetryGuard | undefined {
     const { all } = replay.entries;
@@ -121,7 +121,7 @@ function guardsCalls({ guarded, guardedChild }: RunEnd): boolean {
 }
 
 /**
- * Guesses the record that a worker of version 1.2 did not write. If the attempt cleaned up, its last outcome is a step
+ * Guesses the record that a journal without `hasSchema` lacks. If the attempt cleaned up, its last outcome is a step
  * of that clean-up, so that step is guarded. A pending entry shows that the attempt was suspended and did not throw.
  */
 function assumeRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {

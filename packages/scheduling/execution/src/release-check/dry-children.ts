@@ -79,7 +79,7 @@ export class DryChildren {
     const key = mark !== undefined && 'key' in mark ? mark.key : childKey;
     const link = this.#links.get(key);
     if (link?.isJoined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
-    // Without a link, derive the child's id: workers of version 1.2 wrote no links.
+    // Without a link, derive the child's id, because the migration does not know the keys of children.
     const given = mark ? (link?.taskId ?? childId({ taskId: parent, redriven: journal.childRun }, mark)) : task.id;
     const taskId = link?.taskId ?? (given as TaskId);
     const child = await this.#read(taskId);

@@ -76,7 +76,7 @@ export class StepHistory {
     return earlier !== undefined && (outcome === 'succeeded' || earlier.link.run === record.run);
   }
 
-  /** Whether a step has had tasks, and all are deleted. That is how a client of version 1.2 starts a step over. */
+  /** Whether a step has had tasks, and all are deleted. A stored run may have started the step over in this way. */
   async isErased(name: StepName, sinceRun: number): Promise<boolean> {
     const { record } = this.#runLog;
     const links = [...record.keys].flatMap((key) => (readKeyStep(key) === name ? record.listTasks(key, sinceRun) : []));

@@ -185,8 +185,7 @@ export class WorkflowAttempt {
     if (this.#isStoppedByParent && !hasOwnFailure) return this.#fail(abortError('cancelled'));
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
-    // The run halted, yet no step has failed: a client of an earlier release retried the failed task by its id before
-    // the workflow finished, and this replay found it succeeded.
+    // The run halted, yet no step has failed: the failed task of a stored run was retried by its id, and has succeeded.
     if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
     try {
       const result = resolveResult(this.#options.run.workflow.result, this.#state.scope);
@@ -258,7 +257,7 @@ export class WorkflowAttempt {
     this.#state.halt();
     this.#halted.abort();
     this.#tasks.halt();
-    // Workflows that use neither version 3 nor undo steps keep the behaviour of earlier releases: a step that only
+    // In a workflow that uses neither version 3 nor undo steps, a step that only
     // waits, for example for a signal, is left to finish like any running step.
     if (this.#isStoppedByParent || hasBranching(this.#options.run.workflow) || [...this.#undos.pairs].length > 0)
       this.#tasks.stopWaiting(this.#idleTasks);

@@ -21,8 +21,7 @@ interface Timer {
 }
 
 /**
- * Measures a workflow run across its suspensions and workers, and enforces its timeout. The start is kept in the checkpoint,
- * which unlike a journal also works under a master of an earlier release.
+ * Measures a workflow run across its suspensions and workers, and enforces its timeout. The start is kept in the checkpoint.
  */
 export class WorkflowTimer {
   readonly #options: WorkflowTimerOptions;

@@ -141,7 +141,7 @@ export function awaitsCancellation({ cancelRequested, pending }: TaskView): bool
   return cancelRequested && pending?.isCleaningUp !== true;
 }
 
-/** Whether a deleted task has left its family record or request. Earlier releases also leave a journal, signals or streams. */
+/** Whether a deleted task has left its family record, request, journal, signals or streams. */
 export function hasOrphanedJournal(view: TaskView): boolean {
   if (view.hasSpec || view.finished) return false;
   return view.hasJournal || view.hasSignals || view.hasStreams || view.hasLinks || view.hasRequest;

@@ -128,7 +128,7 @@ function findFirst(
   return undefined;
 }
 
-/** Tasks of one transaction share a zxid. Those of earlier releases and of schedules have no position, but ordered ids. */
+/** Tasks of one transaction share a zxid. Some, such as those of schedules, have no position, but ordered ids. */
 function wasSubmittedFirst(a: PendingTask, b: PendingTask): boolean {
   if (a.submission.zxid !== b.submission.zxid) return a.submission.zxid < b.submission.zxid;
   if (a.submission.position !== b.submission.position) return a.submission.position < b.submission.position;

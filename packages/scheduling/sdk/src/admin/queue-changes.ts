@@ -60,7 +60,7 @@ interface KeysLimit {
 /** The settings to change. `none` removes one. */
 type QueueUpdate = { readonly [Name in 'limit' | 'lateMs' | 'maxBacklog']?: number | 'none' | undefined };
 
-/** Changes the settings of a queue. Each has its own subtree, so that masters of earlier releases can parse `queues`. */
+/** Changes the settings of a queue. Each has its own subtree. */
 export async function updateQueue(
   client: Coordination,
   layout: Layout,

@@ -156,7 +156,7 @@ async function readRecords(target: Target, task: FamilyTask, request: RequestOpt
   return { ...records, leftWork };
 }
 
-/** Nothing is inferred: a process of version 1.2, which writes no record, knows no undo either. */
+/** A task without a record has no children with an undo. */
 async function readOwnRecords(target: Target, task: FamilyTask, request: RequestOptions) {
   const { readStoredRun } = await import('@reeve/workflows');
   const { taskId, kind, status, finishedZxid, leftovers } = task;

@@ -70,8 +70,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
   const members = { ...parts, run: Object.assign(parts.run.bind(parts), { [HANDLER_SOURCE]: parts.run }) };
   const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
-  // A worker without durable functions must not offer this handler. It would offer an object with the mark of
-  // `handler()`, and each enumerable function of a default export. Some schemas are functions too.
+  // Each enumerable function of a default export counts as a plain handler. Some schemas are functions too.
   for (const [key, value] of Object.entries(members)) {
     Object.defineProperty(durable, key, { value, enumerable: typeof value !== 'function' });
   }
@@ -80,7 +79,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
 
 type StepCause = Error & {
   /** A string or a number, as in the original error. */
-  // biome-ignore lint/suspicious/noExplicitAny: callers compare it with numbers, and those written for 1.1 assign it to strings.
+  // biome-ignore lint/suspicious/noExplicitAny: callers compare it with numbers, and assign it to strings.
   readonly code?: any;
   readonly status?: string | number;
   readonly statusCode?: string | number;

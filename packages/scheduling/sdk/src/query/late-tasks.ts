@@ -28,7 +28,7 @@ export async function findLateTasks(client: Coordination, query: LateQuery): Pro
   return (isOrdered ? tails : lists).flat();
 }
 
-/** False on Apache ZooKeeper, and on coordinators older than version 1.3. */
+/** False on Apache ZooKeeper. */
 async function listsInOrder(client: Coordination, request: RequestOptions): Promise<boolean> {
   const [found] = await client.multiRead([{ op: 'getData', path: FEATURES_PATH }], { ...request, ignoreChroot: true });
   return found !== undefined && 'data' in found && String(found.data).split('\n').includes('ordered-children');

@@ -613,7 +613,7 @@ export async function isSameTask(
 
 /**
  * Whether two specs describe the same task, ignoring when and by whom they were submitted and later moves. Ignores the
- * tags and fairness keys of children, because workers of earlier releases do not pass on those of the parent.
+ * tags and fairness keys of children, because a stored child may lack those of its parent.
  */
 export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const given = {
@@ -628,7 +628,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     position: undefined,
     // A child is detached if its parent submits it while cleaning up, and the parent's retry submits it on its normal path.
     attached: undefined,
-    // Earlier releases do not store it.
+    // A stored task may lack it.
     explicit: undefined,
     // A deployment may add paths between a submit and its repetition.
     sensitive: undefined,
@@ -637,7 +637,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   };
   const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined, fairnessKey: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
-  // Earlier releases do not store a backoff without retries either.
+  // Likewise a backoff without retries.
   const unretried = a.retry.attemptsMax === 1 && b.retry.attemptsMax === 1 ? { retry: undefined } : {};
   // The primary has applied the `once` of the handler.
   const once = (a.handlerOnce ?? b.handlerOnce) && { handlerOnce: undefined, repeat: undefined, retry: undefined };

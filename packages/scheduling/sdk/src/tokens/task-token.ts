@@ -49,7 +49,7 @@ async function readSecret(client: Coordination, path: string, request: RequestOp
     await client.create(path, randomBytes(SECRET_BYTES), request).catch((error: unknown) => {
       if (codeOf(error) === 'node_exists') return;
       if (codeOf(error) !== 'no_auth') throw error;
-      const advice = 'Start a console of version 1.3 with the operator role, which creates it.';
+      const advice = 'Start a console with the operator role, which creates it.';
       throw new ReeveError({ code: 'refused', reason: 'no_auth', advice }, 'The key of task tokens is missing.');
     });
   }

@@ -1,4 +1,4 @@
-/* Finds the values whose content JSON drops, such as a `Map`. It is a warning, because released applications may pass one. */
+/* Finds the values whose content JSON drops, such as a `Map`. That is a warning. */
 import { emitWarning } from '../options/emit-warning.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 

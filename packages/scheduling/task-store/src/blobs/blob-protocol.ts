@@ -28,7 +28,7 @@ export interface BlobResponse {
 
 /**
  * `missing` is final. It is not 404, which a proxy may answer although the blob exists. `lost`: a restore may bring the
- * blob back. Clients of version 1.2 take that for an outage, so their tasks wait too.
+ * blob back, so tasks wait for it.
  */
 export const BLOB_STATUS = {
   ok: 200,

@@ -57,7 +57,7 @@ const ROUTES: ReadonlyMap<string, readonly [Choice, string?, string?]> = new Map
   }),
 );
 
-/** Derives the action and the object of an HTTP request from its route and details, which is all that version 1.2 stores. */
+/** Derives the action and the object of an HTTP request from its route and details. */
 export function describeRoute(call: string, about: AuditDetails): Pick<AuditEvent, 'action' | 'object'> {
   const [choice = 'api.request', kind, field = kind] = ROUTES.get(call) ?? [];
   if (choice === 'task.submit' && typeof about.command === 'string')

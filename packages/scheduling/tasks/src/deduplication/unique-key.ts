@@ -38,8 +38,7 @@ export interface UniqueKey {
   /** When the first of the tasks that it replaced was submitted. It has that task's place in the start order. */
   readonly since?: number;
   /**
-   * The task's own delay, and the end of its maximum wait by the coordinators' clock. For earlier releases, `notBefore` has
-   * the result by the submitters' clocks.
+   * The task's own delay, and the end of its maximum wait by the coordinators' clock. `notBefore` has the result by the submitters' clocks.
    */
   readonly due?: { readonly delayMs: number; readonly latestAt: number };
   /** The cancelled task from which it took the key. It starts after that task has finished. */
@@ -55,20 +54,18 @@ export interface UniqueKey {
 export interface UniqueRecord {
   readonly taskId: TaskId;
   readonly while?: 'waiting';
-  /** The end of its throttle by the submitters' clocks. Earlier releases read and write only this. */
-  readonly takenUntil?: number;
   /** The end of its throttle by the coordinators' clock. */
   readonly storedUntil?: number;
   /** Its throttle also lasts for this long after this record's write. A reader adds that to `storedUntil`. */
   readonly storedForMs?: number;
   /** When the first of the replaced tasks was submitted. */
   readonly since?: number;
-  /** `since` by the coordinators' clock. 0 stands for the time of this record's write. Earlier releases omit it. */
+  /** `since` by the coordinators' clock. 0 stands for the time of this record's write. */
   readonly storedSince?: number;
   /** The task that has to finish before the holder starts. */
   readonly follows?: TaskId;
   /**
-   * The `after` of a debounced holder. Absent if the holder was submitted by an earlier release, or retried manually while
+   * The `after` of a debounced holder. Absent if it is not recorded, or the holder was retried manually while
    * another task of the key may have been running. Its start then says nothing about the other tasks.
    */
   readonly after?: TaskId | 'none' | 'unknown';
@@ -81,7 +78,7 @@ export interface UniqueRecord {
 /** A key's holder and the state of its task, which is `started` from its first assignment on. */
 export interface KeyHolder extends UniqueRecord {
   readonly task: 'waiting' | 'started' | 'finished' | 'gone';
-  /** Set if the task is being cancelled or, with `takenUntil`, if its outcome has ended the throttle. */
+  /** Set if the task is being cancelled or, with `storedUntil`, if its outcome has ended the throttle. */
   readonly isCancelled?: boolean;
   /** Set if the unfinished task has missed a deadline by the coordinators' clock, so that the primary will end it. */
   readonly isOverdue?: boolean;
@@ -157,6 +154,6 @@ export function resolveThrottle({ storedForMs, ...record }: UniqueRecord, writte
 }
 
 /** Returns 0 for a key without a throttle. */
-export function findThrottleEnd({ storedUntil, takenUntil }: UniqueRecord): number {
-  return storedUntil ?? takenUntil ?? 0;
+export function findThrottleEnd({ storedUntil }: UniqueRecord): number {
+  return storedUntil ?? 0;
 }

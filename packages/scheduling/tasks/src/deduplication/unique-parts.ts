@@ -153,17 +153,15 @@ function buildRecord({ taskId, spec, found, isRerun, hasJournal, storedAt }: Cla
 
 /** Combines the task's own throttle with the one that it inherits from `found`. */
 function buildThrottle({
-  spec: { unique, submittedAt },
+  spec: { unique },
   found,
   storedAt,
-}: Omit<Claim, 'taskId'>): Pick<UniqueRecord, 'takenUntil' | 'storedUntil' | 'storedForMs'> {
+}: Omit<Claim, 'taskId'>): Pick<UniqueRecord, 'storedUntil' | 'storedForMs'> {
   const forMs = unique?.forMs;
-  const takenUntil = Math.max(found?.takenUntil ?? 0, forMs === undefined ? 0 : submittedAt + forMs);
-  if (takenUntil === 0) return {};
   const storedUntil = found === undefined ? 0 : findThrottleEnd(found);
-  if (forMs === undefined) return { takenUntil, storedUntil };
-  if (storedAt !== undefined) return { takenUntil, storedUntil: Math.max(storedUntil, storedAt + forMs) };
-  return { takenUntil, storedUntil, storedForMs: forMs };
+  if (forMs === undefined) return storedUntil === 0 ? {} : { storedUntil };
+  if (storedAt !== undefined) return { storedUntil: Math.max(storedUntil, storedAt + forMs) };
+  return { storedUntil, storedForMs: forMs };
 }
 
 /** Builds the status of a waiting task that another task replaced. */

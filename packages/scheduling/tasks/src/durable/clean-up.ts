@@ -149,8 +149,7 @@ export function listCleanUp(entries: readonly JournalEntry[]): CleanUpSteps {
 }
 
 /**
- * The steps after the last failure of a finished task whose handler has not described its end. It was forced to stop, has
- * crashed, or ran on a worker of version 1.2.
+ * The steps after the last failure of a finished task whose handler has not described its end. It was forced to stop, has crashed, or has a journal that records no ends.
  */
 export function guessCleanUp(entries: readonly JournalEntry[]): readonly number[] {
   if (entries.some(({ name }) => name === RUN_END_ENTRY || name === INTERRUPTION_ENTRY)) return [];

@@ -3,7 +3,7 @@
 /** Starts the names of the entries that only steer a replay. They are not steps, and are not displayed. */
 export const ORDER_PREFIX = 'reeve:order ';
 
-/** The entry that holds the output of the payload schema. Earlier releases hide it too, because of its prefix. */
+/** The entry that holds the output of the payload schema. Its prefix hides it. */
 export const PAYLOAD_ENTRY = `${ORDER_PREFIX}of the payload`;
 
 /** Places a cancellation among the outcomes. Its value is the number of calls that the handler had made. */

@@ -59,7 +59,7 @@ export function isSignalName(value: unknown): value is string {
   return typeof value === 'string' && /^[A-Za-z0-9][\w.:-]{0,127}$/.test(value);
 }
 
-/** Starts the znode name of an answer. Workers of earlier releases take it for a receipt, so they give it to no wait. */
+/** Starts the znode name of an answer. */
 const ANSWER_PREFIX = '~answer~';
 
 /** Returns the znode name of an answer: a signal that was sent to one wait. */

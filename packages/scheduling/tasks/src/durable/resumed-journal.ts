@@ -55,7 +55,7 @@ export function applyRepeatCaught(
  * Returns the journal with which a manual retry begins. Undone steps and failures are discarded, except for the failures
  * that the handler has built on. An entry that does not change keeps its identity.
  *
- * A signal timeout counts as a failure only after an undo. Handlers of version 1.2 rely on a retry to continue past one at once.
+ * A signal timeout counts as a failure only after an undo. Otherwise a retry continues past it at once.
  * A wait that has lost a race to a failure begins again with that call.
  */
 export function toResumedJournal(entries: readonly JournalEntry[]): readonly JournalEntry[] {

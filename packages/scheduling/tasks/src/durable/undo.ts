@@ -196,7 +196,7 @@ export function listStepsToUndo(
   toPosition = (order: number): number => order,
 ): readonly JournalEntry[] {
   const ended = new Set(entries.filter(({ state }) => state !== 'pending').map(({ name }) => name));
-  // Results that an earlier release recorded without a number precede all others.
+  // Results that are stored without a number precede all others.
   const toUnnumbered = ({ state }: JournalEntry) => (state === 'succeeded' ? 0 : Number.MAX_SAFE_INTEGER);
   const toPlace = (entry: JournalEntry) => (entry.order === undefined ? toUnnumbered(entry) : toPosition(entry.order));
   return entries

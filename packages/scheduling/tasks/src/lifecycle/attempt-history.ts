@@ -59,7 +59,7 @@ function abbreviate(message: string): string {
 export function pastAttempts({ status, retry }: PastRecords): readonly PastAttempt[] {
   if (status === undefined) return retry?.history ?? [];
   const { attempts, workerId, host, release, startedAt, finishedAt, error } = status;
-  // A worker of an older release leaves the history in the retry record.
+  // A stored status may have left the history in the retry record.
   const history = status.history ?? retry?.history ?? [];
   if (workerId === undefined) return history;
   const last: PastAttempt = {

@@ -18,7 +18,7 @@ export interface Retried {
   readonly discarded?: readonly { readonly signal: string; readonly run: number }[];
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
-  /** Written only by version 1.2, for the task of a step: the last run that its workflow finished while this task had not succeeded. */
+  /** Only the migration reads it. For the task of a step: the last run that its workflow finished while this task had not succeeded. */
   readonly failedInRun?: number;
   /** The run of the workflow or durable parent for which this task was retried. */
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };
@@ -51,7 +51,7 @@ export function decodeRetried(data: Uint8Array | null): Retried | undefined {
   return record.safeParse(tryParseObject(data)).data?.retried;
 }
 
-/** The id of the call that wrote the manual retry. Version 1.2 and the primary write none. */
+/** The id of the call that wrote the manual retry. The primary writes none. */
 export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }

@@ -200,7 +200,7 @@ function toWakeable(wake: WakeConditions, now: number): WakeConditions {
   return canWake ? wake : { ...wake, until: now + UNCONDITIONAL_SUSPENSION_MS };
 }
 
-/** Without a timer, `notBefore` is far ahead, because a master of an earlier release sees only that. */
+/** Without a timer, `notBefore` is far ahead, so that the task never counts as due. */
 function buildSuspension(ended: Attempt, wake: WakeConditions, now: number): Completion {
   const suspended = toWakeable(wake, now);
   const { history, startedAt, progress, logged = ended.resumed?.output?.logged } = ended;

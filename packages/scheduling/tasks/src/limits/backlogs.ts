@@ -1,6 +1,6 @@
 import { isRecord, tryParseJson } from '@reeve/base';
 
-/** The config subtree of maximum backlogs, by queue. It is apart from `queues`, whose schema earlier masters enforce. */
+/** The config subtree of maximum backlogs, by queue. */
 export const BACKLOGS = 'backlogs';
 
 /** A number of waiting tasks for each queue. */

@@ -10,7 +10,7 @@ export type Canceller = (typeof CANCELLERS)[number];
 const CANCELLERS = ['operator', 'handler', 'parent', 'deadline', 'replacement'] as const;
 
 /*
- * Version 1.1 identifies a deadline and a cascade only by these reasons, and drops `source` when it copies a request. So
+ * A request without `source` identifies a deadline and a cascade by these reasons. So
  * the reasons are part of the stored format.
  */
 export const DEADLINE_EXCEEDED = 'deadline_exceeded';

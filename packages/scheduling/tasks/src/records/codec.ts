@@ -153,7 +153,7 @@ function withDefaults(raw: Raw): Raw {
 
 /**
  * A change to a task: a new queue, the removal of its delay, its pin, a restart, or the `once` of its handler. That leaves the stored
- * `repeat` alone, because a client of an earlier release compares it when it repeats the submit.
+ * `repeat` alone, because a client compares it when it repeats the submit.
  */
 export type SpecChange =
   | { readonly queue: string }
@@ -281,7 +281,10 @@ export function encodeUnique(record: UniqueRecord): Buffer {
 }
 
 export function decodeUnique(data: Uint8Array | null): UniqueRecord {
-  return validate('unique', open('unique', data));
+  const raw = open('unique', data);
+  // A stored key may have the end of its throttle only by the submitters' clocks.
+  if (raw.storedUntil === undefined && raw.takenUntil !== undefined) raw.storedUntil = raw.takenUntil;
+  return validate('unique', raw);
 }
 
 export function encodePrimary(record: PrimaryRecord): Buffer {
@@ -360,7 +363,7 @@ function encode(record: object, blob?: BlobReference): Buffer {
   return toBytes(withVersion(record, blob));
 }
 
-/** A record with a blob is version 2, so that an earlier release does not take its value for absent. */
+/** A record with a blob is version 2. */
 function withVersion(record: object, blob: BlobReference | undefined): { readonly v: number } {
   return { v: blob === undefined ? PAYLOAD_VERSION : 2, ...record };
 }

@@ -47,7 +47,7 @@ export interface CountsRecord {
   readonly zxid: number;
   /** Absent if they are too many to store. */
   readonly queues?: QueueTallies | undefined;
-  /** The unfinished pinned tasks. Absent if they are too many to store, or the primary is of an earlier release. */
+  /** The unfinished pinned tasks. Absent if they are too many to store. */
   readonly pins?: readonly PinCount[] | undefined;
   /** The largest groups of tasks that were handed back. Beside `pins`, it is absent only if there are none. */
   readonly missingChanges?: readonly MissingChangeCount[] | undefined;

@@ -94,7 +94,7 @@ export interface BlobStoreRecord {
   readonly guard?: string | undefined;
   /** The size of the blobs of the tasks in the tree, which counts towards the namespace's quota. */
   readonly bytes: number;
-  /** Only at the cluster root, from the first upload on. History of version 1.2 drops it and the fields below. */
+  /** Only at the cluster root, from the first upload on. */
   readonly store?: BlobStoreIdentity | undefined;
   /** Set while there is no `store`, once a search of all tasks has found no blob. */
   readonly isUnused?: true | undefined;
@@ -125,7 +125,7 @@ export interface HistoryGap {
    */
   readonly reason: 'retention' | 'retried' | 'unreadable';
   /**
-   * Refines `reason`, whose values are fixed because earlier releases discard a list with an unknown one.
+   * Refines `reason`.
    * `database_restored`: the database lost them. `coordinators_restored`: a restore discarded them, so `count` is
    * unknown and 0. `interrupted`: the tree had no cursor to hold back retention, so `count` is 0 too.
    * `rejected`: the database refuses their values.

@@ -67,7 +67,7 @@ export interface JournalEntry extends CodeStamp {
   readonly errorProperties?: Readonly<Record<string, string | number>>;
   /**
    * The position of its outcome among those that the handler has received. A replay delivers them in this order. Absent
-   * while it is pending, and if a worker of version 1.1 recorded it.
+   * while it is pending, and in some stored journals.
    */
   readonly order?: number;
   /** When a sleep ends, a signal wait times out, or a step is tried again. */
@@ -154,7 +154,7 @@ export interface JournalRecord extends CodeStamp {
   readonly firstRun: number;
   /** The run that last loaded the journal. */
   readonly run: number;
-  /** Whether the handler that began it had a payload schema. Absent for a workflow, and before version 1.3. */
+  /** Whether the handler that began it had a payload schema. Absent for a workflow, and in some stored journals. */
   readonly hasSchema?: boolean;
   /** Set if a console has begun it for an HTTP worker. */
   readonly isHosted?: true;
@@ -167,6 +167,6 @@ export interface SignalRecord extends ReceivedSignal {
   /** For an answer, whose znode is `~answer~<hash of the entry's name>~<name>`: the wait and the run that it was sent to. */
   readonly wait?: string;
   readonly run?: number;
-  /** The run of a workflow in which it was sent. Absent for an answer, and before version 1.3. */
+  /** The run of a workflow in which it was sent. Absent for an answer. Default: 0. */
   readonly sentIn?: number;
 }

@@ -356,7 +356,6 @@ const fullness = z.object({ bound: z.enum(['tasks', 'bytes']), max: positive });
 const unique = z.object({
   taskId: z.string().refine(isTaskId),
   while: z.literal('waiting').exactOptional(),
-  takenUntil: count.exactOptional(),
   storedUntil: z.number().exactOptional(),
   storedForMs: count.exactOptional(),
   follows: z.string().refine(isTaskId).exactOptional(),

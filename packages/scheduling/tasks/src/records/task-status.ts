@@ -90,7 +90,7 @@ export interface TaskStatus {
   readonly cancellation?: Cancellation;
   /**
    * The task that submitted it. This task is retained while its parent is unfinished. The worker copies it from the
-   * spec, so it is missing if no worker finished the task, or one of an earlier release did.
+   * spec, so it is missing if no worker finished the task, and in some stored statuses.
    */
   readonly parent?: TaskId;
   /** The retention time for this outcome that the worker knew, which may be a default of the handler. */
@@ -123,7 +123,7 @@ export interface PastAttempt {
   readonly code: string;
   /** The start of its error message. */
   readonly message?: string;
-  /** The exit code of a command that has failed. Version 1.2 records none. */
+  /** The exit code of a command that has failed, if it is recorded. */
   readonly exitCode?: number;
 }
 

@@ -88,8 +88,7 @@ const workers = z.record(z.string(), worker);
 /** Validates the `queues` configuration, keyed by queue name. */
 export const queueSettings: SettingsReader<QueueSettings> = queues;
 /**
- * Validates the `pauses` and `handler-pauses` configuration. Pauses are separate from the queue settings, so that
- * masters of earlier releases can still read those.
+ * Validates the `pauses` and `handler-pauses` configuration.
  */
 export const pauseSettings: SettingsReader<Record<string, QueuePause>> = pauses;
 /** Validates the `late` configuration: the queue latency threshold in milliseconds, keyed by queue name. */

@@ -17,7 +17,7 @@ const SHORT_LOG_PAGES = 2_048;
 const PAGE_BYTES = 32 * 1024;
 /** Void chunks stay in a log up to this size, so that a reader within them needs only the reset of their step. */
 const COMPACT_FROM_BYTES = STREAM_BYTES_MAX;
-/** A smaller log stays readable for version 1.2. */
+/** Packing the headers of a smaller log saves too little. */
 const PACK_FROM_BYTES = 2 * STREAM_BYTES_MAX;
 /** What one change writes to erase void chunks. */
 const ERASURE_BYTES_MAX = 96 * 1024;

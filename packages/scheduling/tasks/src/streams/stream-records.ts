@@ -24,7 +24,7 @@ export interface StreamPage {
   readonly segments: StreamSegment[];
   /** In a head, the last entry of the previous page. A reader that has passed it needs no sealed page. */
   readonly follows?: StreamCursor | undefined;
-  /** Whether it is stored with each distinct header once. Version 1.2 cannot read such a page. */
+  /** Whether it is stored with each distinct header once. */
   readonly isPacked?: true | undefined;
 }
 

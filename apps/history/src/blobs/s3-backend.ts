@@ -4,8 +4,9 @@ import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { type BlobBackend, finishWrites, type HeldBlob, type ListedBlob, parseBlobId } from './blob-backend.ts';
 import { type BlobContent, type BlobUpload, collect } from './blob-content.ts';
 import { S3Client } from './s3-client.ts';
-import { readElement, S3Error } from './s3-error.ts';
+import { S3Error } from './s3-error.ts';
 import type { S3Location, S3Place } from './s3-location.ts';
+import { parseXml } from './s3-xml.ts';
 
 /** A value up to this size is received first, so that history can repeat its request. The client repeats a larger one. */
 const HELD_BYTES_MAX = 1024 * 1024;
@@ -85,17 +86,11 @@ export class S3Backend implements BlobBackend {
     const query = new URLSearchParams({ 'list-type': '2', prefix: prefix + folder });
     if (token !== undefined) query.set('continuation-token', token);
     const { chunks } = await this.#client.send({ method: 'GET', url: `${bucketUrl}?${query}` });
-    const xml = (await collect(chunks)).toString();
-    const next = readElement(xml, 'IsTruncated') === 'false' ? undefined : readElement(xml, 'NextContinuationToken');
-    if (next === '' || xml.includes('<ListAllMyBucketsResult'))
+    const page = parseXml((await collect(chunks)).toString()).ListBucketResult;
+    const next = page?.IsTruncated === 'false' ? undefined : (page?.NextContinuationToken ?? '');
+    if (next === '')
       throw new S3Error({ code: 'InvalidListing', isTransient: false }, 'S3 sent no complete listing of the bucket');
-    const blobs = xml
-      .split('<Contents>')
-      .slice(1)
-      .map((item) => ({
-        key: readElement(item, 'Key').slice(prefix.length),
-        bytes: Number(readElement(item, 'Size')),
-      }));
+    const blobs = (page?.Contents ?? []).map(({ Key, Size }) => ({ key: Key.slice(prefix.length), bytes: Number(Size) }));
     return { blobs, next };
   }
 

@@ -32,7 +32,10 @@ export interface S3Request {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Signs, sends and repeats requests to S3. */
+/**
+ * Signs, sends and repeats requests to S3. AWS's own client would not do: it cannot limit only the waits for S3, and
+ * takes a proxy's page with the status 200 for the object.
+ */
 export class S3Client {
   readonly #region: string;
   readonly #silenceMsMax: number;

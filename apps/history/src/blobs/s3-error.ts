@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import { CodedError, codeOf, messageOf } from '@reeve/base';
+import { parseXml } from './s3-xml.ts';
 
 /** Amazon answers these with a 4xx status or with 200, although a retry can succeed. */
 const TRANSIENT_CODES = ['RequestTimeout', 'OperationAborted', 'SlowDown', 'InternalError', 'KMS.ThrottlingException'];
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 const ADVICE: Readonly<Record<string, string>> = {
   'GET AccessDenied': 'Reading needs s3:GetObject, s3:ListBucket, and with a KMS key, kms:Decrypt.',
   'PUT AccessDenied':
@@ -20,13 +20,14 @@ export function toResponseError(
   { statusCode: status = 0, headers }: IncomingMessage,
   { method, region, xml }: { readonly method: string; readonly region: string; readonly xml: string },
 ): S3Error {
-  const code = readElement(xml, 'Code') || 'InvalidResponse';
-  const actual = headers['x-amz-bucket-region'] ?? readElement(xml, 'Region');
+  const { Code, Message, Region = '' } = parseXml(xml).Error ?? {};
+  const code = Code || 'InvalidResponse';
+  const actual = headers['x-amz-bucket-region'] ?? Region;
   const advice =
     actual === '' || actual === region
       ? (ADVICE[`${method} ${code}`] ?? ADVICE[code] ?? '')
       : `The bucket is in the region ${actual}: add region=${actual} to --blobs.`;
-  const message = (readElement(xml, 'Message') || xml.replace(/<[^>]*>/g, ' ')).replace(/\s+/g, ' ').trim();
+  const message = (Message || xml.replace(/<[^>]*>/g, ' ')).replace(/\s+/g, ' ').trim();
   return new S3Error(
     { code, isTransient: status >= 500 || status === 429 || TRANSIENT_CODES.includes(code) },
     `S3 answered ${method} with ${status} ${code}: ${message.slice(0, 200).replace(/\.?$/, '.')} ${advice}`.trim(),
@@ -38,11 +39,4 @@ export function toNetworkError(cause: unknown): S3Error {
   const advice = isUntrusted ? '. For a private CA, set AWS_CA_BUNDLE, or add "ca" to --blobs.' : '';
   const message = `Cannot reach S3: ${messageOf(cause) || codeOf(cause)}${advice}`;
   return new S3Error({ code: 'Unreachable', isTransient: true }, message, { cause });
-}
-
-export function readElement(xml: string, name: string): string {
-  const [, text = ''] = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml) ?? [];
-  return text.replace(/&(#?)(\w+);/g, (all, isNumeric: string, entity: string) =>
-    isNumeric ? String.fromCharCode(Number(`0${entity}`)) : (ENTITIES[entity] ?? all),
-  );
 }

@@ -68,8 +68,6 @@ test.each([
   await expect(read(fileWith(`steps: { a: { task: ${task} } }`))).rejects.toThrow(message);
 });
 
-test('Latin-1 is tolerated in comment lines only', async () => {
-  const latin1 = (text: string) => fileWith(Buffer.from(text, 'latin1'));
-  expect(await read(latin1(`# Größe\n${ONE}`))).toMatchObject({ name: 'flow' });
-  await expect(read(latin1(`${ONE}\nresult: Größe`))).rejects.toMatchObject({ code: 'text_unreadable' });
+test('a file in Latin-1 is refused with its line', async () => {
+  await expect(read(fileWith(Buffer.from(`# Größe\n${ONE}`, 'latin1')))).rejects.toThrow('line 1 is not UTF-8');
 });

@@ -172,7 +172,7 @@ export async function readConfiguredFiles(file: string): Promise<ZooCfgFiles> {
 async function readConfigText(file: string): Promise<string> {
   try {
     // Java reads properties files as Latin-1, so fall back to it.
-    return decodeText(await readFile(file), { source: file, otherwise: 'Latin-1' });
+    return decodeText(await readFile(file), { source: file });
   } catch (error) {
     throw new CoordinatorError({ code: 'config_unreadable', file, reason: messageOf(error) }, { cause: error });
   }

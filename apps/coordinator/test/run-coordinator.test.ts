@@ -62,7 +62,6 @@ describe('runCoordinator()', () => {
   test.each<[string, (text: string) => Buffer]>([
     ['by Notepad, with a byte order mark', (text) => Buffer.from(`\uFEFF${text}`)],
     ['by PowerShell, as UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['as Java reads it, in Latin-1', (text) => Buffer.from(text, 'latin1')],
   ])('reads a zoo.cfg that was saved %s', async (_how, saved) => {
     const file = join(temporaryDirectory(), 'zoo.cfg');
     writeFileSync(file, saved('dataDir=/srv/käse\r\nclientPort=2181\r\n'));

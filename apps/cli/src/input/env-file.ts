@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import { readCommentedText } from './text-input.ts';
+import { readText } from './text-input.ts';
 
 /** Matches a blank line, a comment, or an assignment. Only a quoted value can span lines. */
 const ENTRY =
@@ -26,7 +26,7 @@ export async function loadEnvFiles(files: readonly string[], env: NodeJS.Process
   // A shell sets `_` to the program that it has started.
   const lookUp = (name: string) => (Object.hasOwn(env, name) && name !== '_' ? env[name] : loaded.get(name));
   for (const file of files) {
-    for (const [name, written] of parseAssignments(await readCommentedText(file), file)) {
+    for (const [name, written] of parseAssignments(await readText(file), file)) {
       if (env[name] !== undefined) continue;
       const value = unquote(written);
       loaded.set(name, written.startsWith("'") ? value : expand(value, { lookUp, place: `${name} in ${file}` }));

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { decodeText, decodeUtf8, messageOf, TextError, textForm } from '@reeve/base';
+import { decodeText, messageOf, TextError } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
 import { contents, contentsSync, inputName } from './contents.ts';
 
@@ -38,19 +38,6 @@ export function readTextSync(file: string): string {
   } catch (error) {
     return fail(file, error);
   }
-}
-
-/** Like `readText`, but tolerates Latin-1 in `#` comment lines, which old editors leave behind. @throws CliError `usage` */
-export async function readCommentedText(file: string): Promise<string> {
-  const source = inputName(file);
-  const bytes = await contents(file).catch((error) => fail(source, error));
-  if (textForm(bytes).encoding !== 'UTF-8') return decodeText(bytes, { source });
-  // Latin-1 maps each byte to one character, so other lines pass through unchanged.
-  const repaired = bytes.toString('latin1').replace(/^[ \t]*#.*$/gm, (line) => {
-    const isUtf8 = decodeUtf8(Buffer.from(line, 'latin1')) !== undefined;
-    return isUtf8 ? line : Buffer.from(line).toString('latin1');
-  });
-  return decodeText(Buffer.from(repaired, 'latin1'), { source });
 }
 
 function fail(what: string, error: unknown, advice?: string): never {

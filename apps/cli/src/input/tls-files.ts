@@ -1,4 +1,4 @@
-import { decodeText, messageOf } from '@reeve/base';
+import { decodePem, messageOf } from '@reeve/base';
 import { type ClientTls, followTlsFiles } from '@reeve/client/tls';
 import { usageError } from '../cli-error.ts';
 import { contentsSync } from './contents.ts';
@@ -16,10 +16,9 @@ export function clientTls(files: TlsFiles | undefined): { readonly tls?: ClientT
   return files === undefined ? {} : { tls: followTlsFiles(files, (field, file) => readPem(`--tls-${field}`, file)) };
 }
 
-/** A PEM file can contain comments in any encoding around its blocks. */
 export function readPem(option: string, file: string): Buffer {
   try {
-    return Buffer.from(decodeText(contentsSync(file), { source: file, otherwise: 'Latin-1' }));
+    return Buffer.from(decodePem(contentsSync(file)));
   } catch (error) {
     throw usageError(`Cannot read ${option} ${file}: ${messageOf(error)}`);
   }

@@ -9,7 +9,7 @@ import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { inputName, isStandardInput } from './contents.ts';
 import { defined } from './defined.ts';
 import { readTask, TASK_FIELDS } from './task-object.ts';
-import { readCommentedText } from './text-input.ts';
+import { readText } from './text-input.ts';
 import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -57,7 +57,7 @@ export async function readUncheckedWorkflow(
   { name: override, warn }: ReadOptions,
 ): Promise<NamedWorkflow> {
   const source = inputName(file);
-  const text = await readCommentedText(file);
+  const text = await readText(file);
   const read = readYaml(text, { classify: classifyInWorkflow, warn: (warning) => warn(`${source}: ${warning}`) });
   if ('problem' in read) throw invalidFile(`${source}: ${read.problem}`);
   const [value, ...others] = read.value.filter((document) => document !== null);

@@ -15,10 +15,11 @@ describe('decodeText()', () => {
 
   test('rejects another encoding with the line number and file name', () => {
     const bytes = Buffer.from('{\n"é": 1}', 'latin1');
-    expect(() => decodeText(bytes, { source: 'a.json' })).toThrow(
-      'a.json cannot be read as text: line 2 is not UTF-8, but perhaps Windows-1252 (ANSI)',
-    );
-    expect(decodeText(bytes, { source: 'a.json', otherwise: 'Latin-1' })).toBe('{\n"é": 1}');
+    expect(() => decodeText(bytes, { source: 'a.json' })).toThrow('a.json cannot be read as text: line 2 is not UTF-8');
+  });
+
+  test('rejects UTF-16 without a byte order mark', () => {
+    expect(() => decodeText(Buffer.from('{}', 'utf16le'), { source: 'a.json' })).toThrow('without a byte order mark');
   });
 
   test('accepts a genuine replacement character', () => {

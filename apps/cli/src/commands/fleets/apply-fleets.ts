@@ -20,7 +20,7 @@ import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { inputName } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { readCommentedText } from '../../input/text-input.ts';
+import { readText } from '../../input/text-input.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { count, formatBytes } from '../../output/format.ts';
 
@@ -57,7 +57,7 @@ export async function applyFleets(context: Context, files: readonly string[], ra
 }
 
 async function readFile(file: string): Promise<readonly FleetFile[]> {
-  return readFleets(await readCommentedText(file), inputName(file));
+  return readFleets(await readText(file), inputName(file));
 }
 
 async function packFleet({ name, spec, ships, allowSecrets }: FleetFile): Promise<PackedFleet> {

@@ -5,7 +5,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { inputName, isStandardInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
-import { readCommentedText } from '../../input/text-input.ts';
+import { readText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
@@ -19,7 +19,7 @@ export interface RawApply {
 
 export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<ExitCode> {
   const { output } = context;
-  const requests = await readSchedules(await readCommentedText(file), inputName(file), output.warn);
+  const requests = await readSchedules(await readText(file), inputName(file), output.warn);
   const source = raw.source ?? (isStandardInput(file) ? undefined : basename(file));
   const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source });
   if (output.format === 'json') for (const report of reports) await output.json(report);

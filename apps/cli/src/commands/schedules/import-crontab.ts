@@ -15,7 +15,7 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { inputName, isStandardInput } from '../../input/contents.ts';
 import { userName } from '../../input/local-identity.ts';
-import { readCommentedText } from '../../input/text-input.ts';
+import { readText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
@@ -71,7 +71,7 @@ async function readFrom(file: string, raw: RawImportCrontab & { readonly zone: s
     throw usageError(`Invalid time zone ${(cause as Error).message}`, 'Example: --zone Europe/Berlin.');
   }
   const form = raw.form ?? (isOfSystem ? 'system' : undefined);
-  const crontab = readCrontab(await readCommentedText(file), { timeZone: raw.zone, form, prefix: raw.prefix });
+  const crontab = readCrontab(await readText(file), { timeZone: raw.zone, form, prefix: raw.prefix });
   if (crontab.wrong.length === 0) return crontab;
   const lines = crontab.wrong.map(
     ({ line, text, reason }) => `${inputName(file)}: line ${line}${text && ` (${text})`}: ${reason}`,

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import { usageError } from '../../cli-error.ts';
-import { readCommentedText } from '../../input/text-input.ts';
+import { readText } from '../../input/text-input.ts';
 import { readYaml, textBelow } from '../../input/yaml.ts';
 import { type Problem, toProblems } from './problems.ts';
 import { createJsonSchema, createSchema, type ServeConfig } from './schema.ts';
@@ -25,7 +25,7 @@ export async function readServeConfig(file: string): Promise<ServeConfig> {
 
 /** @throws CliError `usage` */
 export async function readConfigFile(file: string): Promise<ConfigFile> {
-  return parseConfigFile(await readCommentedText(file), { file, env: process.env });
+  return parseConfigFile(await readText(file), { file, env: process.env });
 }
 
 /** Parses YAML or JSON, and reads the secrets that it names. @throws CliError `usage` that lists all problems */

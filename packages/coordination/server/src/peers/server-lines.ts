@@ -23,7 +23,7 @@ export interface ServerLine extends ConfigLine {
 export type ReadText = (file: string) => string;
 
 /** Reads from the file system. */
-export const readText: ReadText = (file) => decodeText(readFileSync(file), { source: file, otherwise: 'Latin-1' });
+export const readText: ReadText = (file) => decodeText(readFileSync(file), { source: file });
 
 const IDS = { min: 1, max: 255 } as const;
 const LINE_ALLOWED = 'must be host:peerPort:electionPort[:role][;clientPort], such as zk1:2888:3888:participant;2181';

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { codeOf, decodeText, messageOf } from '@reeve/base';
+import { codeOf, decodePem, decodeText, messageOf } from '@reeve/base';
 import type { StoreConfig } from './security-config.ts';
 import { SecurityError, type SecurityFacts } from './security-error.ts';
 
@@ -56,12 +56,11 @@ async function contents(store: StoreConfig): Promise<Contents> {
   const password =
     passwordPath === undefined
       ? store.password
-      : decode(await read(setting.replace('location', 'passwordPath'), passwordPath)).replace(
-          /(?<![\r\n])[\r\n]+$/,
-          '',
-        );
-  const ownKey = keyLocation === undefined ? '' : decode(await read('--tls-key', keyLocation));
-  if (detectType(store, bytes) === 'PEM') return { pems: `${ownKey}\n${decode(bytes)}`, password };
+      : decodeText(await read(setting.replace('location', 'passwordPath'), passwordPath), {
+          source: passwordPath,
+        }).replace(/(?<![\r\n])[\r\n]+$/, '');
+  const ownKey = keyLocation === undefined ? '' : decodePem(await read('--tls-key', keyLocation));
+  if (detectType(store, bytes) === 'PEM') return { pems: `${ownKey}\n${decodePem(bytes)}`, password };
   try {
     // Loaded lazily, because node-forge is as large as this whole package.
     const { pkcs12Contents } = await import('./pkcs12.ts');
@@ -69,10 +68,6 @@ async function contents(store: StoreConfig): Promise<Contents> {
   } catch (error) {
     throw unusable(store, `not a PKCS12 file, or the password is wrong: ${messageOf(error)}`, error);
   }
-}
-
-function decode(bytes: Buffer): string {
-  return decodeText(bytes, { source: 'a key store', otherwise: 'Latin-1' });
 }
 
 async function read(setting: string, file: string): Promise<Buffer> {

@@ -109,7 +109,7 @@ function digestModules(jaas: JaasConfig): readonly LoginModule[] {
 
 function readJaasFile({ file }: JaasConfig): string {
   try {
-    return decodeText(readFileSync(file), { source: file, otherwise: 'Latin-1' });
+    return decodeText(readFileSync(file), { source: file });
   } catch (error) {
     const reason = `cannot read the file: ${messageOf(error)}`;
     throw new SecurityError({ code: 'security_file_unreadable', setting: SETTING, file, reason }, { cause: error });

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { copyArgument, decodeText, messageOf, type TextSource } from '@reeve/base';
+import { copyArgument, decodePem, decodeText, messageOf } from '@reeve/base';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { followTlsFiles } from '@reeve/client/tls';
 import { requireKnownOptions } from '../options/known-options.ts';
@@ -35,7 +35,7 @@ export function resolveSecurity(
 
 function parseAuth(text: string): readonly AuthInfo[] {
   const entries = splitLines(text).flatMap((line) =>
-    line.startsWith('@') ? splitLines(readFile('REEVE_AUTH', { source: line.slice(1) })) : [line],
+    line.startsWith('@') ? splitLines(readFile('REEVE_AUTH', line.slice(1), decodeText)) : [line],
   );
   return entries.map((entry) => {
     const colon = entry.indexOf(':');
@@ -63,16 +63,15 @@ function readTls(env: Environment): ClientTls | undefined {
   return followTlsFiles(paths, (field, file) => readPem(`REEVE_TLS_${field.toUpperCase()}`, file));
 }
 
-/** A PEM file can contain comments in any encoding around its blocks. */
 function readPem(variable: string, file: string): string {
-  if (!file.includes('-----BEGIN')) return readFile(variable, { source: file, otherwise: 'Latin-1' });
+  if (!file.includes('-----BEGIN')) return readFile(variable, file, decodePem);
   // The value may be a private key, so the message does not quote it.
   throw invalid(`${variable} contains PEM text instead of a file path.`, 'Pass PEM text with the `tls` option.');
 }
 
-function readFile(variable: string, file: TextSource): string {
+function readFile(variable: string, source: string, decode: typeof decodeText): string {
   try {
-    return decodeText(readFileSync(file.source), file);
+    return decode(readFileSync(source), { source });
   } catch (error) {
     const message = `Cannot read the file in ${variable}: ${messageOf(error).slice(0, 200)}`;
     throw invalid(message, `Correct the path, or unset ${variable}.`);

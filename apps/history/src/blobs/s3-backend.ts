@@ -90,7 +90,10 @@ export class S3Backend implements BlobBackend {
     const next = page?.IsTruncated === 'false' ? undefined : (page?.NextContinuationToken ?? '');
     if (next === '')
       throw new S3Error({ code: 'InvalidListing', isTransient: false }, 'S3 sent no complete listing of the bucket');
-    const blobs = (page?.Contents ?? []).map(({ Key, Size }) => ({ key: Key.slice(prefix.length), bytes: Number(Size) }));
+    const blobs = (page?.Contents ?? []).map(({ Key, Size }) => ({
+      key: Key.slice(prefix.length),
+      bytes: Number(Size),
+    }));
     return { blobs, next };
   }
 

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
+import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { type AttemptContext, durableHandler, handler, type TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
@@ -94,22 +95,35 @@ describe('sensitive values', () => {
     const browser = await startBrowser();
     const open = (link: string) =>
       openPage(browser, link.replace('/#', `/tasks/${task.taskId}#`), { onError: () => {} });
-    const countReveals = async () =>
-      JSON.stringify(await web.ask('/audit?action=task.reveal')).split('GET /tasks/{id}/logs').length - 1;
+    const listEntries = async () => (await web.ask<AuditLog>(`/audit?object=${task.taskId}`)).entries;
+    const countReveals = async () => (await listEntries()).reduce((sum, { times }) => sum + times, 0);
+    const refusals = () => web.ask('/audit?outcome=refused');
+    const before = await refusals();
+    await open(`${new URL(web.link).origin}/#`);
     const page = await open(web.link);
     await page.getByText('This log may quote sensitive values').waitFor();
     await expectFlawless(page);
     expect(await page.content()).not.toContain(SECRET);
     expect(await countReveals()).toBe(0);
-    await page.getByRole('button', { name: 'Reveal' }).click();
+    await page.getByRole('button', { name: 'Reveal' }).first().click();
     await page.getByText(`'card-${SECRET}'`).waitFor();
-    await eventuallyPasses(async () => expect(await countReveals()).toBeGreaterThan(0));
     await page.getByRole('button', { name: 'Mask' }).click();
     await page.getByText('Sensitive values are masked').waitFor();
     expect(await page.content()).not.toContain(SECRET);
+    expect(await countReveals()).toBe(1);
+    await page.getByRole('button', { name: 'Reveal' }).last().click();
+    await page.getByText(`'card-${SECRET}'`).waitFor();
+    await page.getByRole('link', { name: 'Audit entries' }).click();
+    await page
+      .getByRole('cell', { name: /task\.reveal/ })
+      .first()
+      .waitFor();
+    expect(await countReveals()).toBe(2);
     const other = await open(web.readOnlyLink);
     await other.getByText('Sensitive values are masked').waitFor();
     expect(await other.getByRole('button', { name: 'Reveal' }).count()).toBe(0);
+    await other.getByText('This log may quote sensitive values').waitFor();
+    expect(await refusals()).toEqual(before);
   });
 
   test('that a task has only from a step or a child stay out of its errors and logs, also in history', async () => {

@@ -1,6 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { eachLimited } from '@reeve/base';
 import type { AuditLog } from '@reeve/console/answers';
+import { connect } from '@reeve/sdk';
+import { queryAuditArchive } from '@reeve/sdk/audit';
+import { getSession } from '@reeve/sdk/following';
+import { atTestEnd } from '@reeve/testkit';
 import { startConsole } from '../console-stage.ts';
 import { startAuditStage } from './audit-stage.ts';
 
@@ -30,3 +34,33 @@ test.each(['without', 'with'])(
   },
   240_000,
 );
+
+test('the id of a task finds the bulk changes that changed it, in the coordinators and in history', async () => {
+  const stage = await startAuditStage();
+  const api = await startConsole(stage.address);
+  const app = await connect({ connect: stage.address });
+  atTestEnd(() => app.close());
+  const requests = Array.from({ length: 250 }, () => ({ handler: 'work', queue: 'old' }));
+  const [taskIds, other] = [(await app.submitAll(requests)).map(({ taskId }) => taskId), await app.submit('work')];
+  await app.tasks.move({ queue: 'old' }, { to: 'new' });
+  await stage.run('tasks', 'cancel', '--queue', 'new', '--yes');
+  const headers = { authorization: `Bearer ${api.key}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ do: 'delete', filter: { queue: ['new'] } });
+  expect((await api.send('/api/v1/tasks/change', { method: 'POST', headers, body })).body).toContain('"done":250');
+
+  const object = `task:${taskIds[0]}`;
+  const expected = [
+    { action: 'task.delete', object, by: expect.stringMatching(/^test-/), call: 'POST /tasks/change', outcome: 'ok' },
+    { action: 'task.cancel', object, call: 'reeve tasks cancel', unverified: true },
+    { action: 'task.move', object, by: expect.stringMatching(/^sdk@/), about: { to: 'new' } },
+  ];
+  await stage.untilMoved();
+  const find = async (name = '') => (await api.ask<AuditLog>(`/audit?object=${name}`)).entries;
+  expect(await find(object)).toMatchObject(expected);
+  expect([(await find(taskIds.at(-1)?.toUpperCase())).length, await find(other.taskId)]).toEqual([3, []]);
+  await stage.startHistory();
+  await stage.untilArchived();
+  const queries = [taskIds[0], other.taskId].map((name) => ({ object: name, limit: 10 }));
+  const archive = await queryAuditArchive(getSession(app), queries, {});
+  expect(archive?.listings.map(({ entries }) => entries.length)).toEqual([3, 0]);
+}, 120_000);

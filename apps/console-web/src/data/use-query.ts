@@ -57,7 +57,9 @@ export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 
       void reload();
     };
     void reload();
-    const unfollow = follow === 'news' ? updateCount.follow(() => void reload()) : () => {};
+    // Each repeat of a refused request would be another refusal in the audit log.
+    const refresh = () => void (own.loadError?.problem.status === 403 || reload());
+    const unfollow = follow === 'news' ? updateCount.follow(refresh) : () => {};
     return () => {
       isStale = true;
       unfollow();

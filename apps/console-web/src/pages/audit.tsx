@@ -1,6 +1,7 @@
 import type { AuditLog } from '@reeve/console/answers';
 import { AUDIT_ACTIONS, AUDIT_CATEGORIES, AUDIT_OUTCOMES, describeGap } from '@reeve/tasks/audit-actions';
 import { type Column, Rows } from '../components/tables/rows.tsx';
+import { countText } from '../components/text/format.ts';
 import { Count, Empty, Loading, Time } from '../components/text/text.tsx';
 import { address, navigate } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
@@ -155,6 +156,20 @@ function FilterLink({ name, value }: { readonly name: string; readonly value: st
   return <a href={`/audit?${new URLSearchParams({ [name]: value })}`}>{value}</a>;
 }
 
+function renderObject({ object, taskIds }: Entry) {
+  if (taskIds === undefined) return object && <FilterLink name="object" value={object} />;
+  return (
+    <details>
+      <summary>{countText(taskIds.length, 'task')}</summary>
+      {taskIds.map((taskId) => (
+        <div key={taskId}>
+          <FilterLink name="object" value={`task:${taskId}`} />
+        </div>
+      ))}
+    </details>
+  );
+}
+
 const COLUMNS: readonly Column<Entry>[] = [
   { head: 'Time', cell: ({ firstAt }) => <Time at={firstAt} /> },
   {
@@ -180,7 +195,7 @@ const COLUMNS: readonly Column<Entry>[] = [
       </>
     ),
   },
-  { head: 'Object', cell: ({ object }) => object && <FilterLink name="object" value={object} /> },
+  { head: 'Object', cell: renderObject },
   {
     head: 'Outcome',
     cell: ({ outcome, reason }) => (

@@ -1,5 +1,6 @@
 import type { PersonReport } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { AuditLink } from '../components/buttons/audit-link.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
@@ -46,9 +47,7 @@ export function PersonPage({ name }: { readonly name: string }) {
   return (
     <>
       <PageHeader title={person.name} parents={PARENTS} status={person.removed && <span class="danger">Removed</span>}>
-        <a class="button quiet" href={`/audit?${new URLSearchParams({ by: person.users[0] ?? person.name })}`}>
-          Audit log
-        </a>
+        <AuditLink by={person.users[0] ?? person.name} />
         {offered.map((one) => (
           <GuardedButton key={one} needs="admin" onClick={() => setAction(one)}>
             {ACTIONS[one].verb}…

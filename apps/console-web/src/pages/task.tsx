@@ -2,6 +2,7 @@ import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskReport } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
 import { useMemo, useState } from 'preact/hooks';
+import { AuditLink } from '../components/buttons/audit-link.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { lazy } from '../components/layout/lazy.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
@@ -43,10 +44,11 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
     return (
       <>
         <h1>Task not found</h1>
-        <Empty title="The task was never submitted here, or its retention period has ended">
+        <Empty title="The task was never submitted here, was deleted, or its retention period has ended">
           <a class="button" href="/tasks">
             All tasks
-          </a>
+          </a>{' '}
+          <AuditLink object={`task:${taskId}`} />
         </Empty>
       </>
     );
@@ -79,6 +81,7 @@ function Report({ run, reload }: ReportProps) {
         parents={parent === undefined ? [LIST] : [LIST, [`/tasks/${parent}`, `Parent ${shortId(parent)}`]]}
         status={<StatusBadge is={toBadgeStatus(toStatusFields(task), Date.now())} />}
       >
+        <AuditLink object={`task:${task.taskId}`} />
         <RunActions task={task} journal={journal} hasChildren={(family?.counts.tasks ?? 0) > 0} onDone={finish} />
       </PageHeader>
       <p role="status" class="notice">
@@ -93,7 +96,9 @@ function Report({ run, reload }: ReportProps) {
         <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} queue={task.spec.queue} />
       )}
       <Input task={task} />
-      {attempts > 0 && !isHidden(task) && <TaskLog key={task.retried?.at} taskId={task.taskId} attempts={attempts} />}
+      {attempts > 0 && !isHidden(task) && (
+        <TaskLog key={task.retried?.at} taskId={task.taskId} queue={task.spec.queue} attempts={attempts} />
+      )}
       <RunFacts task={task} />
     </article>
   );

@@ -1,6 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
-import { revealedTask } from '../data/revealed.ts';
+import { reveal, revealedTask } from '../data/revealed.ts';
 import type { Run } from '../data/run-events.ts';
 import { useStore } from '../data/store.ts';
 
@@ -24,7 +24,7 @@ export function MaskedNotice({ taskId, queue, text }: Readonly<Record<'taskId' |
   return (
     <p class="row-actions">
       <span class="detail">{text}</span>
-      <GuardedButton needs="reveal" queues={[queue]} onClick={() => revealedTask.set(taskId)}>
+      <GuardedButton needs="reveal" queues={[queue]} onClick={() => reveal(taskId)}>
         Reveal
       </GuardedButton>
     </p>

@@ -2,12 +2,13 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { Section } from '../components/layout/section.tsx';
 import { countText, numberText, sizeText } from '../components/text/format.ts';
 import { TerminalText } from '../components/text/text.tsx';
-import { BACKGROUND_REFRESH, fetchLog } from '../data/api.ts';
+import { BACKGROUND_REFRESH, fetchLog, type RequestError } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
 import { searchLog } from '../data/log-search.ts';
 import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
 import { toMaskQuery } from '../data/revealed.ts';
 import { useStore } from '../data/store.ts';
+import { MaskedNotice } from './reveal-button.tsx';
 
 /** Bytes fetched per request, starting from the end of the log. */
 const WINDOW_BYTES = 64 * 1024;
@@ -17,23 +18,37 @@ const POLL_MS = 1_000;
 
 interface Props {
   readonly taskId: string;
+  readonly queue: string;
   /** Number of attempts that have started. */
   readonly attempts: number;
 }
 
 /** Shows the tail of an attempt's log, follows it, searches it, and loads earlier output on request. */
-export function TaskLog({ taskId, attempts }: Props) {
+export function TaskLog({ queue, ...props }: Props) {
+  const [isMasked, setMasked] = useState(false);
+  return (
+    <Section title="Log">
+      {isMasked ? (
+        <MaskedNotice taskId={props.taskId} queue={queue} text="This log may quote sensitive values." />
+      ) : (
+        <LogViewer {...props} onMasked={() => setMasked(true)} />
+      )}
+    </Section>
+  );
+}
+
+function LogViewer({ taskId, attempts, onMasked }: Omit<Props, 'queue'> & Pick<LogOptions, 'onMasked'>) {
   const [chosen, choose] = useState<number>();
   const [follows, setFollows] = useState(true);
   const [wanted, setWanted] = useState('');
   const attempt = chosen ?? attempts;
-  const { log, errorText, showEarlier } = useLog({ taskId, attempt, follows });
+  const { log, errorText, showEarlier } = useLog({ taskId, attempt, follows, onMasked });
   const isSearching = wanted !== '' && log !== undefined;
   useEffect(() => {
     if (isSearching) showEarlier(SEARCHED_BYTES - log.bytes.length);
   }, [isSearching]);
   return (
-    <Section title="Log">
+    <>
       <div class="bar log-tools">
         <input
           type="search"
@@ -77,7 +92,7 @@ export function TaskLog({ taskId, attempts }: Props) {
       {errorText && <p class="error-text">{errorText}</p>}
       {log !== undefined && <MissingOutput log={log} />}
       {log !== undefined && (isSearching ? <LogMatches log={log} wanted={wanted} /> : <LogText log={log} />)}
-    </Section>
+    </>
   );
 }
 
@@ -131,8 +146,15 @@ function LogText({ log }: { readonly log: LogWindow }) {
   );
 }
 
+interface LogOptions {
+  readonly taskId: string;
+  readonly attempt: number;
+  readonly follows: boolean;
+  readonly onMasked: () => void;
+}
+
 /** Loads a window of the log and polls for more while `follows` is set. */
-function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number; follows: boolean }) {
+function useLog({ taskId, attempt, follows, onMasked }: LogOptions) {
   const [log, setLog] = useState<LogWindow>();
   const [errorText, setErrorText] = useState('');
   const shown = useRef<LogWindow | undefined>(undefined);
@@ -162,8 +184,12 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
         hasFailed = false;
       } catch (error) {
         if (isStale) return;
+        const { code, status } = (error as Partial<RequestError>).problem ?? {};
+        if (code === 'log_masked') return onMasked();
         hasFailed = true;
         setErrorText((error as Error).message);
+        // Each repeat of a refused request would be another refusal in the audit log.
+        if (status === 403) return;
       }
       if (follows && !isHeld && shown.current?.state !== 'over')
         timer = setTimeout(() => void poll(BACKGROUND_REFRESH), POLL_MS);

@@ -14,6 +14,7 @@ export type ApiErrorCode =
   | 'too_large'
   | 'too_many_requests'
   | 'method_not_allowed'
+  | 'log_masked'
   | 'sign_out_unstored'
   | 'token_exists'
   | 'token_unknown';
@@ -33,6 +34,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   method_not_allowed: 405,
   task_exists: 409,
   token_exists: 409,
+  log_masked: 409,
   task_duplicate: 409,
   task_finished: 409,
   task_not_finished: 409,

@@ -80,6 +80,8 @@ export async function auditChange<T>(change: Change, run: () => Promise<T>): Pro
 export function auditProblem({ state, guard }: ServerOptions, request: FastifyRequest, error: unknown): void {
   if (recorded.has(Object(error))) return;
   const { status, code } = toProblemDetails(error);
+  // A page that reads without a session is asking its user to sign in. It has presented no key that could be wrong.
+  if (status === 401 && request.method === 'GET' && request.headers.authorization === undefined) return;
   // The pattern, because the URL of a request can hold any text.
   const path = request.routeOptions.url?.replace(/^\/api\/v1/, '').replaceAll(/:(\w+)/g, '{$1}') ?? '(unknown route)';
   const call = `${request.method} ${path}`;

@@ -17,6 +17,9 @@ const MARK_INTERVAL_MS = 10_000;
 const CONFIRM_INTERVAL_MS = 60_000;
 /** An entry that has waited for longer shows that the console cannot store them. */
 const BACKLOG_MS = 30_000;
+/** A client chooses the id of `noteOnce`, so it must not hide the requests of another day. */
+const ONCE_MS = 3_600_000;
+const NOTED_MAX = 10_000;
 
 export interface Actor {
   readonly name: string;
@@ -38,6 +41,7 @@ export class Audit {
   readonly #reeve: Reeve;
   readonly #logger: Logger;
   readonly #writer: AuditWriter;
+  readonly #noted = new Map<string, { readonly at: number; readonly stored: Promise<void> }>();
   #timer: NodeJS.Timeout | undefined;
   #marking: Promise<void> | undefined;
   #confirmedAt = Date.now();
@@ -67,10 +71,23 @@ export class Audit {
       firstAt: __,
       lastAt: ___,
       category,
+      taskIds,
       ...entry
     } = toAuditEntry(event, { id: '', firstAt: 0, lastAt: 0 });
-    if (!isCounted(category)) this.#logger.info({ event: 'console_changed', ...entry }, 'change made over HTTP');
+    if (!isCounted(category) && taskIds === undefined)
+      this.#logger.info({ event: 'console_changed', ...entry }, 'change made over HTTP');
     return this.#writer.add(event);
+  }
+
+  /** Like `note`, for the requests that make up one action of a user. Only the first with this `id` is recorded. */
+  noteOnce(id: string, note: AuditNote): Promise<void> {
+    const key = JSON.stringify([id, note.caller.name, note.caller.address, note.action, note.object]);
+    const [known, now] = [this.#noted.get(key), Date.now()];
+    if (known !== undefined && now - known.at < ONCE_MS) return known.stored;
+    if (this.#noted.size >= NOTED_MAX) this.#noted.clear();
+    const stored = this.note(note);
+    this.#noted.set(key, { at: now, stored });
+    return stored;
   }
 
   read(request: AuditRequest, options: { readonly signal?: AbortSignal }): Promise<AuditReport> {

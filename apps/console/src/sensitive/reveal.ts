@@ -17,9 +17,17 @@ export const maskedField = {
     .transform((text) => text !== 'false')
     .optional()
     .meta({ description: 'Mask sensitive values, even with the "reveal" right.' }),
+  view: z
+    .string()
+    .max(64)
+    .optional()
+    .meta({ description: 'Requests with the same value share one reveal in the audit log, for up to an hour.' }),
 };
 
-export type ViewContext = RequestContext<{ readonly masked?: boolean | undefined }, unknown>;
+export type ViewContext = RequestContext<
+  { readonly masked?: boolean | undefined; readonly view?: string | undefined },
+  unknown
+>;
 
 /** Marks a view in which something is masked. */
 export type Marked<View> = View & { readonly masked?: true };
@@ -28,10 +36,14 @@ export function wantsRealValues({ caller, query }: ViewContext, queue: string): 
   return query.masked !== true && hasRight(caller, 'reveal', queue) && hasRight(caller, 'payloads', queue);
 }
 
-type RevealContext = Pick<ViewContext, 'state' | 'call'> & { readonly caller: Actor };
+type RevealContext = Pick<ViewContext, 'state' | 'call'> & {
+  readonly caller: Actor;
+  readonly query?: ViewContext['query'];
+};
 
-export function auditReveal({ state, caller, call }: RevealContext, of: 'task' | 'schedule', id: string) {
-  return state.audit.note({ caller, action: `${of}.reveal`, object: `${of}:${id}`, call });
+export function auditReveal({ state, caller, call, query }: RevealContext, of: 'task' | 'schedule', id: string) {
+  const note = { caller, action: `${of}.reveal`, object: `${of}:${id}`, call } as const;
+  return query?.view === undefined ? state.audit.note(note) : state.audit.noteOnce(query.view, note);
 }
 
 interface ViewOptions<View> {

@@ -11,6 +11,7 @@ import {
   listObjectKeys,
   mergeListings,
   selectCategories,
+  toAuditedTask,
   toMatcher,
   toSearchKey,
 } from '@reeve/tasks/audit';
@@ -21,6 +22,8 @@ const DELETED_PER_STEP = 1_000;
 const SCANNED_MAX = 5_000;
 const ROWS_PER_READ = 1_000;
 const KEY_MAX = 200;
+/** The `object_key` of the entries that list tasks. A row for each task would be ten times as large. */
+const MANY_TASKS = '(tasks)';
 /** The numbers, the id and the entries of four indexes. */
 const ROW_OVERHEAD_BYTES = 300;
 
@@ -111,21 +114,31 @@ export async function listAudit(sql: Sql, namespace: string, query: AuditQuery):
   const [column = '', ...values] = byName || ['category', ...categories];
   const listings: AuditListing[] = [];
   for (const value of values) listings.push(await scan(sql, { namespace, column, value: toKey(value) }, query));
+  const taskId = toAuditedTask(object);
+  if (taskId !== undefined)
+    listings.push(await scan(sql, { namespace, column, value: MANY_TASKS, containing: taskId }, query));
   return mergeListings(listings, query.limit);
 }
 
-async function scan(sql: Sql, range: Record<'namespace' | 'column' | 'value', string>, query: AuditQuery) {
+interface Range extends Record<'namespace' | 'column' | 'value', string> {
+  /** Text without wildcards that the entries contain. */
+  readonly containing?: string;
+}
+
+async function scan(sql: Sql, range: Range, query: AuditQuery) {
   const { since = 0, until = Number.MAX_SAFE_INTEGER, limit } = query;
   const matches = toMatcher(query);
   // Other entries span at most an hour, but a gap that reaches into the period may have begun at any time.
   const from = range.value === 'gaps' ? 0 : Math.max(0, since - AUDIT_SPAN_MS_MAX);
+  const patterns = range.containing === undefined ? [] : [`%${range.containing}%`];
   const entries: AuditEntry[] = [];
   let next: AuditPosition = query.before && query.before.firstAt < until ? query.before : { firstAt: until, id: '' };
   for (let [scanned, size] = [0, limit + 1]; entries.length <= limit && scanned < SCANNED_MAX; size = ROWS_PER_READ) {
     const rows = await sql.query<{ entry: string }>(
       `SELECT entry FROM reeve_audit WHERE namespace = ? AND ${range.column} = ? AND first_at >= ?
-        AND (first_at, id) < (?, ?) ORDER BY first_at DESC, id DESC LIMIT ${size}`,
-      [range.namespace, range.value, from, next.firstAt, next.id],
+        AND (first_at, id) < (?, ?) ${patterns.length === 0 ? '' : 'AND entry LIKE ?'}
+        ORDER BY first_at DESC, id DESC LIMIT ${size}`,
+      [range.namespace, range.value, from, next.firstAt, next.id, ...patterns],
     );
     const read = rows.map(({ entry }) => JSON.parse(entry) as AuditEntry);
     entries.push(...read.filter(matches));
@@ -183,7 +196,7 @@ async function addToTotals(
 }
 
 function toRow(namespace: string, entry: AuditEntry) {
-  const { id, category, firstAt, times, by, object } = entry;
+  const { id, category, firstAt, times, by, taskIds, object = taskIds && MANY_TASKS } = entry;
   const json = JSON.stringify(entry);
   const keys = { actor_key: toKey(toSearchKey(by)), object_key: object ? toKey(listObjectKeys(object)[1]) : null };
   const bytes = ROW_OVERHEAD_BYTES + Buffer.byteLength(json) + 2 * Buffer.byteLength(Object.values(keys).join(''));

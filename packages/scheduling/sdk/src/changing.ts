@@ -1,5 +1,5 @@
 /** Bulk changes of tasks, for Reeve's own processes. */
-export { type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
+export { type ChangeOrder, type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
 export { repinTask, requireRepinTarget } from './admin/repin-tasks.ts';
 export { RetryScope } from './admin/retry-scope.ts';
 export { createRecheck, type Selection, selectTasks } from './admin/select-tasks.ts';

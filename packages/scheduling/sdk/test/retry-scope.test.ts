@@ -182,7 +182,11 @@ test('a bulk retry skips a task, and its children, if a rerun replaces it after 
   const choice = { do: 'retry', filter: {}, upTo: Date.now() + 1_000 } as const;
   const selection = await selectTasks(getSession(reeve), choice, { signal });
   for (const retryOf of [replaced, parent]) await reeve.submit('job', 'edited', { retryOf });
-  const { value } = await changeTasks(getSession(reeve), { ...selection, do: 'retry', by: 'ada' }, { signal }).next();
+  const { value } = await changeTasks(
+    getSession(reeve),
+    { ...selection, do: 'retry', by: 'ada', audit: async () => {} },
+    { signal },
+  ).next();
   expect([value, (await reeve.task(kept).describe()).state]).toEqual([
     { tasks: 3, done: 1, skipped: 2, failed: 0 },
     'waiting',
@@ -199,6 +203,6 @@ test('a bulk retry looks for a rerun when it reaches the task, not only when it 
     await reeve.submit('job', 'edited', { retryOf });
     return fitting;
   };
-  const order = { ...selection, do: 'retry', by: 'ada', stillFitting } as const;
+  const order = { ...selection, do: 'retry', by: 'ada', audit: async () => {}, stillFitting } as const;
   expect((await changeTasks(getSession(reeve), order, { signal }).next()).value).toMatchObject({ skipped: 1 });
 });

@@ -16,7 +16,7 @@ import {
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { withThousands } from '../../output/format.ts';
+import { count, withThousands } from '../../output/format.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { plainText } from '../../output/terminal-text.ts';
 
@@ -132,7 +132,11 @@ const COLUMNS: readonly Column<AuditEntry>[] = [
   { head: 'BY', text: ({ by, unverified }) => (unverified ? `${by} (unverified)` : by) },
   { head: 'ADDRESS', text: ({ address = '' }) => address },
   { head: 'ACTION', text: ({ action, times }) => (times === 1 ? action : `${action} (${withThousands(times)} times)`) },
-  { head: 'OBJECT', text: ({ object = '' }) => object, widthMax: 48 },
+  {
+    head: 'OBJECT',
+    text: ({ object = '', taskIds }) => (taskIds ? count(taskIds.length, 'task') : object),
+    widthMax: 48,
+  },
   { head: 'OUTCOME', text: ({ outcome, reason }) => (reason === undefined ? outcome : `${outcome}: ${reason}`) },
   {
     head: 'DETAILS',

@@ -1,6 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
-import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
+import type { ChangeOrder, ChangeProgress, Selection } from '@reeve/sdk/changing';
 import type { Change, ChangeChoice } from '@reeve/task-index';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
@@ -110,7 +110,10 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
     )
       return EXIT_CODES.ok;
     context.onChange?.({ tasks: taskIds.length });
-    return changeAll(context, reeve, { raw, what, upTo, ...selection });
+    const { withBulkAudit } = await import('../../audit/bulk-audit.ts');
+    return withBulkAudit(context, { reeve, what }, (audit) =>
+      changeAll(context, reeve, { raw, what, upTo, audit, ...selection }),
+    );
   });
 }
 
@@ -159,7 +162,7 @@ async function confirm({ output, signal }: Context, question: string): Promise<b
   return false;
 }
 
-interface BulkChange extends Selection {
+interface BulkChange extends Selection, Pick<ChangeOrder, 'audit'> {
   readonly raw: RawChange;
   readonly what: Change;
   readonly upTo: number;
@@ -168,7 +171,7 @@ interface BulkChange extends Selection {
 async function changeAll(
   context: Context,
   reeve: Reeve,
-  { raw, what, upTo, taskIds, finishedUntil, queuedUntil, stillFitting, scope, incomplete }: BulkChange,
+  { raw, what, upTo, audit, taskIds, finishedUntil, queuedUntil, stillFitting, scope, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { getSession, changeTasks } = await import('@reeve/sdk/changing');
@@ -187,6 +190,7 @@ async function changeAll(
     from,
     fromRelease,
     by: localIdentity(),
+    audit,
     taskIds,
     finishedUntil,
     queuedUntil,

@@ -1,5 +1,6 @@
 import {
   addArchivedMatches,
+  type ChangeOrder,
   changeTasks,
   countArchivedMatches,
   createRecheck,
@@ -127,13 +128,17 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         ...inHistory,
       };
       const fields = { ...partial, ...(body.limit === 1 && { taskId: tasks.taskIds[0] }) };
-      const lines = changeTasks(session, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
+      const lines = changeTasks(session, { ...order, ...tasks, ...toAuthor(context) }, { signal });
       // This deletion is bound to fail, and a streamed response would have the status 200.
       if (inHistory.incomplete !== undefined) await Array.fromAsync(lines);
       return withFields(lines, fields);
     },
   }),
 ];
+
+function toAuthor({ state, caller, call }: RequestContext<unknown, unknown>): Pick<ChangeOrder, 'by' | 'audit'> {
+  return { by: formatAuthor(caller), audit: (step) => state.audit.note({ ...step, caller, call }) };
+}
 
 /** Where the first request with an idempotency key has stopped. */
 interface LimitEnd {

@@ -28,7 +28,7 @@ export const FIND_TASK_ROUTE: ApiRoute = route({
   response: taskReport,
   run: async (context) => {
     const { state, signal } = context;
-    const { masked: _, ...query } = context.query;
+    const { masked: _, view: __, ...query } = context.query;
     const task = await state.reeve.find(query, { signal });
     // Deduplication keys can be guessed, so an API key must not learn of those in other queues.
     const report =

@@ -77,14 +77,16 @@ function follows({ query: { follow } }: LogRequest): boolean {
   return follow !== undefined && follow !== 'false';
 }
 
-/** Returns the check before each part of a log, because paths may be declared while it is followed. It throws `not_allowed`. */
+/** Returns the check before each part of a log, because paths may be declared while it is followed. It throws `not_allowed` or `log_masked`. */
 function guardLog(context: LogRequest, report: TaskReport): () => Promise<void> {
   let isRevealed = false;
   return async () => {
     if (isRevealed || (await findMasks(context, report)) === undefined) return;
     if (!wantsRealValues(context, report.spec.queue)) {
       const advice = 'Reveal it with the "reveal" right.';
-      throw new ApiError({ code: 'not_allowed', advice }, 'This log may quote sensitive values.');
+      // A caller that asks for masks has attempted nothing forbidden.
+      const code = context.query.masked === true ? 'log_masked' : 'not_allowed';
+      throw new ApiError({ code, advice }, 'This log may quote sensitive values.');
     }
     isRevealed = true;
     await auditReveal(context, 'task', report.taskId);

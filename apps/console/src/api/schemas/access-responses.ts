@@ -113,6 +113,7 @@ const auditEntry = z
     address: z.string().optional().describe('IP address of an HTTP client.'),
     action: z.string().describe('Such as `key.create`.'),
     object: z.string().optional().describe('Such as `key:ci`.'),
+    taskIds: z.array(z.string()).optional().describe('In place of `object`: the tasks of one step of a bulk change.'),
     outcome: z.enum(AUDIT_OUTCOMES),
     reason: z.string().optional().describe('Error code, or the cause of a gap.'),
     call: z.string().describe('Method and route, command, or SDK method.'),

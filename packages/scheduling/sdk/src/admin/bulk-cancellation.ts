@@ -21,9 +21,9 @@ interface BulkCancellationOptions {
   readonly stop: AbortSignal;
 }
 
-/** How many tasks a part of a cancellation has changed, and how many it has skipped. */
+/** The tasks that a part of a cancellation has changed, and how many it has skipped. */
 interface Cancelled {
-  readonly done: number;
+  readonly done: readonly TaskId[];
   readonly skipped: number;
 }
 
@@ -52,20 +52,21 @@ export class BulkCancellation {
   async cancel(taskIds: readonly TaskId[]): Promise<Cancelled> {
     const { force, cascade } = this.#options;
     const direct: TaskId[] = [];
-    let [left, postponed] = [0, 0];
+    const left: TaskId[] = [];
+    let postponed = 0;
     for (const [taskId, spec] of await this.#readUnspared(taskIds)) {
       const parent = spec?.parent !== undefined && this.#isSelected(spec.parent) ? spec.parent : undefined;
       if (parent === undefined || (force && spec?.attached !== undefined)) direct.push(taskId);
       else if (spec?.attached ?? cascade) {
         this.#leftToParents.set(taskId, parent);
-        left += 1;
+        left.push(taskId);
       } else {
         this.#postponed.set(taskId, parent);
         postponed += 1;
       }
     }
-    const done = left + (await this.#request(direct));
-    return { done, skipped: taskIds.length - postponed - done };
+    const done = [...left, ...(await this.#request(direct))];
+    return { done, skipped: taskIds.length - postponed - done.length };
   }
 
   /** Cancels the postponed children, one generation at a time. Call it after the last `cancel`. */
@@ -80,7 +81,7 @@ export class BulkCancellation {
         if (this.#options.stop.aborted) return;
         const done = await this.#request(some);
         for (const taskId of some) postponed.delete(taskId);
-        yield { done, skipped: some.length - done };
+        yield { done, skipped: some.length - done.length };
       }
     }
   }
@@ -158,7 +159,7 @@ export class BulkCancellation {
     }
   }
 
-  async #request(taskIds: readonly TaskId[], canceller: Canceller = 'operator'): Promise<number> {
+  async #request(taskIds: readonly TaskId[], canceller: Canceller = 'operator'): Promise<readonly TaskId[]> {
     const { connection, layout } = this.#session;
     const { by, reason, force, cascade, queuedUntil, signal } = this.#options;
     const details = {
@@ -169,10 +170,9 @@ export class BulkCancellation {
       ...(force && { force }),
       ...(cascade && { cascade }),
     };
-    const changed = await connection.runGuarded(
+    return connection.runGuarded(
       (client, request) => new TaskChangesStore(client, layout).cancel(taskIds, { ...request, ...details }),
       { signal },
     );
-    return changed.length;
   }
 }

@@ -1,8 +1,9 @@
-import { codeOf, eachLimited, ignoreCodes } from '@reeve/base';
+import { chunk, codeOf, eachLimited, ignoreCodes } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Change } from '@reeve/task-index';
 import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
+import type { AuditEvent } from '@reeve/tasks/audit';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { parseRetryStart } from '../families/retry-start.ts';
 import { isSupersededError } from '../families/superseded.ts';
@@ -14,7 +15,7 @@ import { RetryOrder } from './retry-order.ts';
 import type { RetryScope } from './retry-scope.ts';
 import { TaskDeleter } from './task-deleter.ts';
 
-/** The number of tasks changed between two progress reports. */
+/** The number of tasks changed between two progress reports. It fits into one audit entry. */
 const STEP = 200;
 const IN_FLIGHT = 16;
 
@@ -34,6 +35,8 @@ export interface ChangeOrder {
   readonly fromRelease?: string | undefined;
   /** The author, for the audit trail. */
   readonly by: string;
+  /** Writes the tasks of a step to the audit log. It must not reject. */
+  readonly audit: (step: Pick<AuditEvent, 'action' | 'taskIds' | 'outcome' | 'reason' | 'about'>) => Promise<void>;
 }
 
 export interface ChosenTasks {
@@ -88,15 +91,16 @@ export async function* changeTasks(
     const chosen = (retryOrder ?? taskIds).slice(start, start + size);
     const fitting = await stillFitting(chosen, signal);
     counts.skipped += chosen.length - fitting.length;
-    await CHANGES[order.do]({ session, ...changers, taskIds: fitting, order, signal, stop, counts, erasure });
+    await runStep({ session, ...changers, taskIds: fitting, order, signal, stop, counts, erasure });
     yield { ...counts, tasks: taskIds.length };
     const restMs = (size * 1_000) / perSecond - (performance.now() - startedAt);
     if (restMs > 0 && start + size < taskIds.length) await sleep(restMs, { signal: stop }).catch(() => {});
   }
   if (taskIds.length === 0) yield { ...counts, tasks: 0 };
   for await (const { done, skipped } of cancellation.cancelPostponed()) {
-    counts.done += done;
+    counts.done += done.length;
     counts.skipped += skipped;
+    await auditTasks(order, done);
     yield { ...counts, tasks: taskIds.length };
   }
   if (order.do === 'cancel' && counts.done > 0) await cancellation.finish();
@@ -112,7 +116,32 @@ interface Step extends Required<ChangeSignals> {
   readonly taskIds: readonly TaskId[];
   readonly order: ChangeOrder & Pick<ChosenTasks, 'finishedUntil' | 'queuedUntil' | 'scope'>;
   readonly counts: { done: number; skipped: number; failed: number };
+  /** Receives the tasks that the step has changed. */
+  readonly changed: TaskId[];
   readonly erasure: { isPending: boolean };
+}
+
+/** Applies one step, and records its tasks. After an error, any of the others may have changed too. */
+async function runStep(step: Omit<Step, 'changed'>): Promise<void> {
+  const changed: TaskId[] = [];
+  try {
+    await CHANGES[step.order.do]({ ...step, changed });
+  } catch (error) {
+    const others = step.taskIds.filter((taskId) => !changed.includes(taskId));
+    await auditTasks(step.order, others, { outcome: 'unknown', reason: codeOf(error) ?? 'error' });
+    throw error;
+  } finally {
+    step.counts.done += changed.length;
+    await auditTasks(step.order, changed);
+  }
+}
+
+async function auditTasks(
+  { do: verb, to, audit }: ChangeOrder,
+  all: readonly TaskId[],
+  ending: Pick<AuditEvent, 'outcome' | 'reason'> = {},
+): Promise<void> {
+  for (const taskIds of chunk(all, STEP)) await audit({ action: `task.${verb}`, taskIds, about: { to }, ...ending });
 }
 
 /** Retries the tasks of a `serial` key one by one, because the first to be waiting may start at once. */
@@ -123,7 +152,8 @@ async function retryAll(step: Step): Promise<void> {
     const retried = Promise.all(keys.map((key) => lastByKey.get(key))).then(async () => {
       if (step.stop.aborted) return;
       const outcome = await retryOne(step, taskId);
-      step.counts[outcome] += 1;
+      if (outcome === 'done') step.changed.push(taskId);
+      else step.counts[outcome] += 1;
     });
     for (const key of keys) lastByKey.set(key, retried);
     return retried;
@@ -154,35 +184,35 @@ export function toRetryOutcome(code: string | undefined): 'skipped' | 'failed' |
   return code === 'key_taken' || code === 'task_not_resumable' ? 'failed' : undefined;
 }
 
-async function cancelAll({ cancellation, taskIds, counts }: Step): Promise<void> {
+async function cancelAll({ cancellation, taskIds, counts, changed }: Step): Promise<void> {
   const { done, skipped } = await cancellation.cancel(taskIds);
-  counts.done += done;
+  changed.push(...done);
   counts.skipped += skipped;
 }
 
-async function moveAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {
+async function moveAll({ session, taskIds, order, signal, counts, changed }: Step): Promise<void> {
   const { to = '', queuedUntil } = order;
   const moved = await session.connection.runGuarded(
     (client, request) => new TaskChangesStore(client, session.layout).move(taskIds, to, { ...request, queuedUntil }),
     { signal },
   );
-  counts.done += moved.length;
+  changed.push(...moved);
   counts.skipped += taskIds.length - moved.length;
 }
 
-async function repinAll({ session, taskIds, order, signal, counts }: Step): Promise<void> {
+async function repinAll({ session, taskIds, order, signal, counts, changed }: Step): Promise<void> {
   const { to, queuedUntil } = order;
-  const changed = await session.connection.runGuarded(
+  const repinned = await session.connection.runGuarded(
     (client, request) => new TaskChangesStore(client, session.layout).repin(taskIds, to, { ...request, queuedUntil }),
     { signal },
   );
-  counts.done += changed.length;
-  counts.skipped += taskIds.length - changed.length;
+  changed.push(...repinned);
+  counts.skipped += taskIds.length - repinned.length;
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
 async function deleteAll(step: Step): Promise<void> {
-  const { session, deleter, taskIds, order, signal, counts, erasure } = step;
+  const { session, deleter, taskIds, order, signal, counts, changed, erasure } = step;
   const options = { signal, finishedUntil: order.finishedUntil };
   const removed = await deleter.delete(taskIds, options);
   const others = taskIds.filter((taskId) => !removed.includes(taskId));
@@ -190,9 +220,9 @@ async function deleteAll(step: Step): Promise<void> {
   const erased =
     gone.length === 0 ? 'no_history' : await session.history.erase(gone, { ...options, isBehind: erasure.isPending });
   erasure.isPending ||= erased === 'pending';
-  const done = erased === 'no_history' ? removed.length : gone.length;
-  counts.done += done;
-  counts.skipped += taskIds.length - done;
+  const done = erased === 'no_history' ? removed : gone;
+  changed.push(...done);
+  counts.skipped += taskIds.length - done.length;
 }
 
 /** Returns the tasks that have left the tree, except those that history shows to have finished again since the selection. */

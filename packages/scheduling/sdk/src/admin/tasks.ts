@@ -1,7 +1,7 @@
 import { copyArgument, findTimeAdvice, toDateIfTemporal } from '@reeve/base';
 import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
-import { type AuditedCall, audited } from '../audit/audited.ts';
+import { type AuditedCall, audited, recordEvent } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { listWithArchived } from '../history/list-archived.ts';
@@ -20,7 +20,7 @@ import {
 } from '../submit/argument-checks.ts';
 import { taskIdOf } from '../submit/task-id.ts';
 import { LargeValues } from '../values/large-values.ts';
-import { changeTasks } from './change-tasks.ts';
+import { type ChangeOrder, changeTasks } from './change-tasks.ts';
 import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';
 import { selectTasks } from './select-tasks.ts';
 
@@ -218,7 +218,10 @@ export class Tasks {
       limit,
     });
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
-    const order = { ...rest, ...selected, ...(incomplete && { incomplete }), do: action, by };
+    const target = { connection: this.#session.connection, root: this.#session.layout.root };
+    const audit: ChangeOrder['audit'] = (step) =>
+      recordEvent(target, { ...step, call: `tasks.${action}()`, by: options.by });
+    const order = { audit, ...rest, ...selected, ...(incomplete && { incomplete }), do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
     if (signal.aborted)
       throw new ReeveError(

@@ -55,7 +55,7 @@ export async function audited<Result>(
 ): Promise<Result> {
   const opening = openWriter(target);
   if (opening === undefined) return change();
-  const event = { ...facts, by: typeof by === 'string' ? by : `sdk@${hostname()}`, unverified: true } as const;
+  const event = { ...facts, by: toAuthor(by), unverified: true } as const;
   try {
     const result = await change();
     if (isChange?.(result) !== false) await (await opening).add(event);
@@ -68,6 +68,19 @@ export async function audited<Result>(
     if (!INVALID.includes(reason)) void writer.add({ ...event, outcome: toOutcome(reason), reason });
     throw error;
   }
+}
+
+/** Records an event that has happened. */
+export async function recordEvent(
+  target: Target,
+  { by, ...facts }: Omit<AuditEvent, 'by'> & Pick<AuditedCall<unknown>, 'by'>,
+): Promise<void> {
+  await (await openWriter(target))?.add({ ...facts, by: toAuthor(by), unverified: true });
+}
+
+/** The name under which a change of the SDK is recorded. */
+export function toAuthor(by: unknown): string {
+  return typeof by === 'string' ? by : `sdk@${hostname()}`;
 }
 
 function openWriter({ connection, root, mayBeForeign = false }: Target): Promise<AuditWriter> | undefined {

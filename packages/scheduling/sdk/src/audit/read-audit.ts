@@ -10,6 +10,7 @@ import {
   listSections,
   mergeListings,
   selectCategories,
+  toAuditedTask,
   toMatcher,
 } from '@reeve/tasks/audit';
 import type { CallOptions } from '../connection/call.ts';
@@ -59,7 +60,8 @@ export async function readAudit(
 ): Promise<AuditReport> {
   const { connection, layout } = session;
   const { since = 0, until = Number.POSITIVE_INFINITY, before, limit } = query;
-  const categories = selectCategories(query);
+  // An overview has the entry of each bulk change, and so needs no lists of tasks.
+  const categories = selectCategories(query).filter((name) => !perCategory || name !== 'bulk' || query.object);
   const { index, entries, marks } = await connection.run(async (client) => {
     const recent = await new AuditLogStore(client, layout).read(({ from, to }, category) => {
       const isWanted = categories.includes(category as AuditCategory) && from <= (before?.firstAt ?? until);
@@ -79,7 +81,9 @@ export async function readAudit(
   const shortened = categories.filter((_, at) => listings[at]?.next !== undefined);
   const ends = stored?.endsAt ?? Object.fromEntries(listSections(index).map(([name, one]) => [name, one.droppedTo]));
   const absentConsoles = marks.filter(({ isConnected }) => !isConnected).map(({ host }) => host);
-  const merged = listings.map((listing) => (perCategory ? { entries: listing.entries } : listing));
+  const merged = listings
+    .map((listing) => narrowToTask(listing, toAuditedTask(query.object)))
+    .map((listing) => (perCategory ? { entries: listing.entries } : listing));
   return {
     ...mergeListings(merged, limit * merged.length),
     ...(perCategory && shortened.length > 0 && { shortened }),
@@ -91,6 +95,15 @@ export async function readAudit(
     ...(archive && 'incomplete' in archive && { incomplete: archive.incomplete }),
     ...(absentConsoles.length > 0 && { absentConsoles }),
   };
+}
+
+/** Shows a step of a bulk change as a change of the task that was asked for. */
+function narrowToTask(listing: AuditListing, taskId: string | undefined): AuditListing {
+  if (taskId === undefined) return listing;
+  const entries = listing.entries.map(({ taskIds, ...entry }) =>
+    taskIds ? { ...entry, object: `task:${taskId}` } : entry,
+  );
+  return { ...listing, entries };
 }
 
 /** Returns undefined without history. @throws ReeveError `history_unavailable` */

@@ -5,6 +5,7 @@ export const AUDIT_CATEGORIES = [
   'sessions',
   'commands',
   'tasks',
+  'bulk',
   'signals',
   'reveals',
   'submits',
@@ -66,9 +67,10 @@ interface Classified {
   readonly action: string;
   readonly outcome: AuditOutcome;
   readonly unverified?: true;
+  readonly taskIds?: readonly string[] | undefined;
 }
 
-export function categorize({ by, action, outcome, unverified }: Classified): AuditCategory {
+export function categorize({ by, action, outcome, unverified, taskIds }: Classified): AuditCategory {
   if (outcome === 'refused' || outcome === 'failed') {
     if (by === ANONYMOUS) return 'anonymous';
     return outcome === 'refused' ? 'refusals' : 'failures';
@@ -76,13 +78,13 @@ export function categorize({ by, action, outcome, unverified }: Classified): Aud
   // Applications can send signals and cancellations at any rate and under any name, so they must not evict verified
   // entries.
   if (unverified && (action === 'task.signal' || action === 'task.cancel')) return 'unverified';
-  return CATEGORY_BY_ACTION.get(action) ?? 'changes';
+  return taskIds === undefined ? (CATEGORY_BY_ACTION.get(action) ?? 'changes') : 'bulk';
 }
 
 /** Returns the categories in which entries of these actions can be. */
 export function findCategories(actions: readonly string[]): readonly AuditCategory[] {
   const own = actions.map((action) => CATEGORY_BY_ACTION.get(action) ?? 'changes');
-  return [...new Set([...own, 'unverified' as const, ...UNSUCCESSFUL])];
+  return [...new Set([...own, 'bulk' as const, 'unverified' as const, ...UNSUCCESSFUL])];
 }
 
 /** Whether repeats in a category are counted instead of listed. */

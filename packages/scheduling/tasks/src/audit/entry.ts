@@ -12,6 +12,7 @@ import {
 const NAME_MAX = 400;
 const ABOUT_MAX = 2_000;
 const MASK = '[omitted]';
+export const AUDIT_TASKS_MAX = 200;
 /** A counted entry covers at most this period. */
 export const AUDIT_SPAN_MS_MAX = 3_600_000;
 
@@ -26,6 +27,8 @@ export interface AuditEvent {
   readonly action: AuditAction;
   /** Such as `key:ci`. */
   readonly object?: string | undefined;
+  /** In place of `object`: the tasks that one step of a bulk change has changed, at most `AUDIT_TASKS_MAX`. */
+  readonly taskIds?: readonly string[] | undefined;
   /** Default: `ok`. */
   readonly outcome?: AuditOutcome;
   /** The error code of another outcome than `ok`, or the cause of a gap. */
@@ -59,6 +62,7 @@ const entrySchema = z.object({
   address: name.exactOptional(),
   action: name,
   object: name.exactOptional(),
+  taskIds: z.array(z.string().max(36)).max(AUDIT_TASKS_MAX).exactOptional(),
   outcome: z.enum(AUDIT_OUTCOMES),
   reason: name.exactOptional(),
   call: name,
@@ -70,7 +74,19 @@ const entrySchema = z.object({
 
 /** Builds an entry of a bounded size. */
 export function toAuditEntry(event: AuditEvent, place: Pick<AuditEntry, 'id' | 'firstAt' | 'lastAt'>): AuditEntry {
-  const { by, unverified, address, action, object, outcome = 'ok', reason, call, about = {}, times = 1 } = event;
+  const {
+    by,
+    unverified,
+    address,
+    action,
+    object,
+    taskIds,
+    outcome = 'ok',
+    reason,
+    call,
+    about = {},
+    times = 1,
+  } = event;
   return {
     ...place,
     category: categorize({ ...event, outcome }),
@@ -79,6 +95,7 @@ export function toAuditEntry(event: AuditEvent, place: Pick<AuditEntry, 'id' | '
     ...(address !== undefined && { address: shorten(address) }),
     action,
     ...(object !== undefined && { object: shorten(object) }),
+    ...(taskIds !== undefined && { taskIds }),
     outcome,
     ...(reason !== undefined && { reason: shorten(reason) }),
     call: shorten(call),

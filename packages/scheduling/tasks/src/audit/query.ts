@@ -48,6 +48,11 @@ export function toMatcher(query: Omit<AuditQuery, 'limit'>): (entry: AuditEntry)
   const { since = 0, until = Number.POSITIVE_INFINITY, action, outcome, before } = query;
   const categories = selectCategories(query);
   const [by, object] = [query.by, query.object].map((text) => text && toSearchKey(text));
+  const taskId = toAuditedTask(query.object);
+  const hasObject = (entry: AuditEntry, key: string) =>
+    entry.object === undefined
+      ? entry.taskIds?.includes(taskId ?? '') === true
+      : listObjectKeys(entry.object).includes(key);
   return (entry) =>
     categories.includes(entry.category) &&
     entry.lastAt >= since &&
@@ -56,7 +61,12 @@ export function toMatcher(query: Omit<AuditQuery, 'limit'>): (entry: AuditEntry)
     action?.includes(entry.action) !== false &&
     outcome?.includes(entry.outcome) !== false &&
     (!by || toSearchKey(entry.by) === by) &&
-    (!object || (entry.object !== undefined && listObjectKeys(entry.object).includes(object)));
+    (!object || hasObject(entry, object));
+}
+
+/** Returns the task that the `object` of a filter names, if it names one. */
+export function toAuditedTask(object = ''): string | undefined {
+  return /^(?:task:)?([0-9a-f-]{36})$/.exec(toSearchKey(object))?.[1];
 }
 
 export function toSearchKey(text: string): string {

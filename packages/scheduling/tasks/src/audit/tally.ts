@@ -108,8 +108,8 @@ export class AuditTally {
   }
 }
 
-function toKey({ by, address, action, object, outcome, reason, call, about }: AuditEntry): string {
-  return JSON.stringify([by, address, action, object, outcome, reason, call, about]);
+function toKey({ by, address, action, object, taskIds, outcome, reason, call, about }: AuditEntry): string {
+  return JSON.stringify([by, address, action, object, taskIds, outcome, reason, call, about]);
 }
 
 function merge(entry: AuditEntry, { lastAt, times }: AuditEntry): AuditEntry {

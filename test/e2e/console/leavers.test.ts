@@ -126,7 +126,10 @@ async function run(...words: string[]) {
 
     const page = await open(sso, await signIn('grace@example.com'), '/access');
     await page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'ada@example.com' }).click();
-    await page.getByRole('row', { name: /nightly.*hooks\.example\.com$/ }).waitFor();
+    const schedule = page.getByRole('row', { name: /^nightly (Kind )?Schedule (Posts to )?hooks\.example\.com$/ });
+    await schedule.getByRole('link').click();
+    await page.getByText('https://hooks.example.com').waitFor();
+    await page.getByRole('main').getByRole('link', { name: 'ada@example.com' }).click();
     await page.getByRole('button', { name: 'Hand over billing' }).click();
     await page.getByLabel('New owner').fill('grace@example.com');
     await page.getByRole('button', { name: 'Hand over', exact: true }).click();
@@ -164,7 +167,11 @@ test('reeve console sign-out ends the links of an identity, their sessions and t
   const link = async () => (await run('console', 'link', '--auth', 'digest:eve:a-password')).stdout.trim();
   const [session, unused] = [{ cookie: await enter(sso.send, await link()) }, await link()];
   const key = await createKey(sso, session, 'by-link');
-  expect((await run('console', 'sign-out', 'digest:eve')).code).toBe(0);
+  const auth = ['--auth', 'digest:eve:a-password'];
+  await run('schedules', 'put', 'of-eve', 'report', '--every', '1d', ...auth);
+  await run('notify', 'add', 'alerts', `http://127.0.0.1:${sso.port}/secret`, ...auth);
+  const { stdout } = await run('console', 'sign-out', 'digest:eve');
+  expect(stdout).toContain(`schedule of-eve: kept\n  problem webhook alerts: kept, posts to 127.0.0.1:${sso.port}\n`);
   expect([await statusOf(sso, session), await enter(sso.send, unused)]).toEqual([401, '']);
   await eventuallyPasses(async () => expect(await statusOf(sso, bearer(key))).toBe(401));
 });

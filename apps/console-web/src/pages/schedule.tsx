@@ -10,7 +10,7 @@ import { RecentTasks } from '../components/tables/recent-tasks.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { clockText, countText, durationText, numberText, zone } from '../components/text/format.ts';
 import { JsonView } from '../components/text/json-view.tsx';
-import { HandlerLink, QueueLink } from '../components/text/name-links.tsx';
+import { HandlerLink, PersonLink, QueueLink } from '../components/text/name-links.tsx';
 import { Empty, Time } from '../components/text/text.tsx';
 import { TextWithTasks } from '../components/text/text-with-tasks.tsx';
 import { useStore } from '../data/store.ts';
@@ -82,6 +82,8 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
             ? ['Handler', <HandlerLink key="" name={work.handler} />]
             : ['Command', <code key="">{work.shell ?? work.argv.join(' ')}</code>, 'wide'],
           ['Queue', <QueueLink key="" name={queue} />],
+          ['Author', schedule.by?.[0] && <PersonLink key="" name={schedule.by[0]} />],
+          ['Webhook', describeWebhook(schedule), 'wide'],
           ['On overlap', OVERLAP_TEXTS[overlap]],
           ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
           [
@@ -99,6 +101,10 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
       />
     </div>
   );
+}
+
+function describeWebhook({ task, omitted }: ScheduleReport & { readonly omitted?: readonly string[] }) {
+  return omitted?.includes('notify') ? 'Set. Its address requires the "payloads" right.' : task.notify;
 }
 
 /** Shows the times in the viewer's time zone and, where it differs, in the schedule's. */

@@ -3,16 +3,21 @@ import { FleetStore } from '@reeve/task-store/fleets';
 import { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
 import type { PersonReport } from '../api/schemas/responses.ts';
-import { hasName } from '../auth/users/person.ts';
+import { hasName, type Person } from '../auth/users/person.ts';
 import { NotifyStore } from '../notifications/notify-store.ts';
 
 type Creations = Pick<PersonReport, 'schedules' | 'unattributed' | 'webhooks' | 'fleets'>;
 
-/** Lists the things of a person that keep running without them. */
+/**
+ * Lists the things of a person that keep running without them. Webhooks and fleets record only user@host, so the
+ * person's keys, links and schedules supply that name.
+ *
+ * @param options.owners the owners of the namespace's keys and links
+ */
 export async function readCreations(
   client: Coordination,
   layout: Layout,
-  names: readonly string[],
+  { names, owners }: { readonly names: Person; readonly owners: readonly (Person | undefined)[] },
 ): Promise<Creations> {
   const store = new ScheduleStore(client, layout);
   const [stored, targets, fleets] = await Promise.all([
@@ -21,18 +26,20 @@ export async function readCreations(
     new FleetStore(client, layout.root).fleets(),
   ]);
   const schedules = stored.flatMap((one) => (one === undefined ? [] : [one.schedule]));
+  const people = [...owners, ...schedules.map(({ by }) => by)].filter((person) => hasName(person, names));
+  const related = [...new Set([...names, ...people.flatMap((person) => person ?? [])])];
   const summarize = ({ name, task }: (typeof schedules)[number]) => ({
     name,
     ...(task.notify !== undefined && { webhook: toHost(task.notify) }),
   });
   return {
-    schedules: [],
-    unattributed: schedules.filter(({ task }) => task.notify !== undefined).map(summarize),
+    schedules: schedules.filter(({ by }) => hasName(by, names)).map(summarize),
+    unattributed: schedules.filter(({ by, task }) => by === undefined && task.notify !== undefined).map(summarize),
     webhooks: targets
-      .filter(({ createdBy = '' }) => hasName([createdBy], names))
+      .filter(({ createdBy = '' }) => hasName([createdBy], related))
       .map(({ name, url }) => ({ name, webhook: toHost(url) })),
     fleets: fleets
-      .filter(({ record }) => hasName([record.revisions.at(-1)?.author ?? ''], names))
+      .filter(({ record }) => hasName([record.revisions.at(-1)?.author ?? ''], related))
       .map(({ name }) => name),
   };
 }

@@ -107,7 +107,8 @@ export class People {
     const names = expandName(name, seen);
     const keys = tokens.filter(({ owner }) => hasName(owner, names));
     const otherKeys = tokens.filter((one) => !keys.includes(one) && hasName([one.createdBy ?? ''], names));
-    const creations = await readCreations(this.#client, new Layout(this.#root), names);
+    const owners = [...tokens, ...links].map(({ owner }) => owner);
+    const creations = await readCreations(this.#client, new Layout(this.#root), { names, owners });
     const removed = isRemoved(signOuts, names);
     const known = [
       ...[LINK_USER_NAME, VISITOR_NAME, ...tokens.flatMap((token) => [token.name, `key:${token.name}`])],

@@ -40,6 +40,7 @@ const schedule = z.object({
   paused: z.object({ since: z.number(), reason: z.string().exactOptional() }).exactOptional(),
   afterPause: z.literal('missed').exactOptional(),
   source: z.string().exactOptional(),
+  by: z.array(z.string()).exactOptional(),
   task: z.record(z.string(), z.unknown()).transform(decodeTask),
 });
 

@@ -41,6 +41,8 @@ export interface Schedule extends ScheduleRule {
   readonly afterPause?: 'missed';
   /** The source, such as a file name, that it was applied from. Pruning deletes schedules by source. */
   readonly source?: string;
+  /** The names of the person or application that last changed the definition. */
+  readonly by?: readonly string[];
   readonly task: ScheduledTask;
 }
 

@@ -90,7 +90,7 @@ export type {
   TaskSteps,
   UnreversedStep,
 } from './results/task-handle.ts';
-export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules/schedule-apply.ts';
+export { type ApplyOptions, type ApplyReport, checkSchedules, type PutOptions } from './schedules/schedule-apply.ts';
 export type { ScheduleReport } from './schedules/schedule-report.ts';
 export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
 export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';

@@ -167,7 +167,7 @@ test.each(['retry', 'delete'] as const)(
       await stage.finish([taskId], { outcome: 'succeeded', finishedAt: 3 });
       return [taskId];
     };
-    const order = { do: action, by: 'ada', taskIds: [taskId], finishedUntil: 2, stillFitting };
+    const order = { do: action, by: 'ada', audit: async () => {}, taskIds: [taskId], finishedUntil: 2, stillFitting };
     const { value } = await changeTasks(getSession(reeve), order, new AbortController()).next();
     expect([value.skipped, (await reeve.task(taskId).describe()).state]).toEqual([1, 'succeeded']);
   },

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
-import { type Context, withReeve } from '../../context.ts';
+import { type Context, withClient, withReeve } from '../../context.ts';
+import { readPerson } from '../../input/read-person.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { inputName, isStandardInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
@@ -34,12 +35,13 @@ export function toApplyOptions({ prune, dryRun }: RawApply): ApplyOptions {
 }
 
 /** Validates all schedules before it writes any. */
-export function applyAll(
+export async function applyAll(
   context: Context,
   requests: Readonly<Record<string, ScheduleRequest>>,
   options: ApplyOptions,
 ): Promise<readonly ApplyReport[]> {
-  return withReeve(context, ({ schedules }) => schedules.apply(requests, { ...options, signal: context.signal }));
+  const by = await withClient(context, readPerson);
+  return withReeve(context, ({ schedules }) => schedules.apply(requests, { ...options, by, signal: context.signal }));
 }
 
 /** Prints the notes that follow the result table. */

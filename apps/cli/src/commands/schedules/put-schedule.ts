@@ -1,7 +1,8 @@
 import { timeZone as offsetsIn } from '@reeve/schedules';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
 import { usageError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
+import { type Context, withClient, withReeve } from '../../context.ts';
+import { readPerson } from '../../input/read-person.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
 import { readPayload } from '../../input/json-input.ts';
@@ -47,7 +48,8 @@ export interface ScheduleLine {
 export async function putSchedule(context: Context, line: ScheduleLine): Promise<ExitCode> {
   const { output, signal } = context;
   const request = await buildScheduleRequest(line, output.warn);
-  const report = await withReeve(context, (reeve) => reeve.schedules.put(line.name, request, { signal }));
+  const by = await withClient(context, readPerson);
+  const report = await withReeve(context, (reeve) => reeve.schedules.put(line.name, request, { signal, by }));
   await output.show(report, () => {
     const { result, name, next, timeZone, reason } = report;
     const head = `${name} ${result}: ${describeRule(report)}`;

@@ -204,7 +204,10 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller, params, body, signal } = context;
       await authorizeSubmit(context, body.task as TaskRequest);
-      const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
+      const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, {
+        signal,
+        by: caller.person ?? caller.name,
+      });
       state.caches.schedules.expire();
       return (await showSchedules({ state, caller }, [report]))[0];
     },

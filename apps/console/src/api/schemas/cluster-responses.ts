@@ -219,6 +219,7 @@ export const schedule = z
     timeZone: z.string(),
     next: z.array(recordTime).describe('The next run times.'),
     paused: z.looseObject({ since: recordTime, reason: z.string().optional() }).optional(),
+    by: z.array(z.string()).optional().describe('The names of the person who last changed the definition.'),
     reason: reason.optional().describe('Why the schedule is not submitting tasks.'),
   })
   .meta({ id: 'Schedule' });

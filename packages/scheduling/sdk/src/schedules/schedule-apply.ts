@@ -19,8 +19,14 @@ export interface ApplyReport {
   readonly next: readonly number[];
 }
 
+/** Options of `schedules.put()`. */
+export interface PutOptions extends CallOptions {
+  /** The author of a change, or several names of one author. Default: `sdk@HOST`. */
+  readonly by?: string | readonly string[] | undefined;
+}
+
 /** Options of `schedules.apply()`. */
-export interface ApplyOptions extends CallOptions {
+export interface ApplyOptions extends PutOptions {
   /** Identifies this set of schedules, such as a file name. Default: `apply`. */
   readonly source?: string | undefined;
   /** `refuse`: changes nothing if a different schedule from another source has one of the names. */
@@ -36,6 +42,8 @@ const SOURCE_DEFAULT = 'apply';
 const WRITES_IN_FLIGHT = 100;
 
 export interface WriteContext {
+  /** Recorded with each definition that changes. */
+  readonly by?: readonly string[];
   readonly store: ScheduleStore;
   readonly library: Library;
   readonly layout: Layout;
@@ -65,19 +73,21 @@ export async function buildSchedules(
 
 /** Replaces the version that was read, unless nothing changed. @throws WriteConflict */
 export async function putSchedule(
-  { store, library, layout }: WriteContext,
+  { store, library, layout, by }: WriteContext,
   schedule: Schedule,
   { before, mode }: { readonly before: StoredSchedule | undefined; readonly mode?: 'dry' | undefined },
 ): Promise<PutResult> {
-  // The pause and the source are not part of a definition, so they are kept.
+  // The pause, the source and the author are not part of a definition, so they are kept.
   const { paused, afterPause, source } = before?.schedule ?? {};
   const kept = { ...(paused && { paused }), ...(afterPause && { afterPause }), ...(source && { source }) };
-  const wanted = { ...kept, ...schedule };
+  const wanted = { ...kept, ...(before?.schedule.by && { by: before.schedule.by }), ...schedule };
   const isSame = (known: Schedule) => library.encodeSchedule(wanted).equals(library.encodeSchedule(known));
   if (before !== undefined && isSame(before.schedule)) return 'unchanged';
-  if (mode !== 'dry') await requireWritten(store.write(wanted, before), layout);
+  const isMoved =
+    before !== undefined && isSame({ ...before.schedule, ...(wanted.source && { source: wanted.source }) });
+  if (mode !== 'dry') await requireWritten(store.write(isMoved || !by ? wanted : { ...wanted, by }, before), layout);
   if (before === undefined) return 'created';
-  return isSame({ ...before.schedule, ...(wanted.source && { source: wanted.source }) }) ? 'unchanged' : 'changed';
+  return isMoved ? 'unchanged' : 'changed';
 }
 
 /** Writes schedules, and prunes or reports the others from the same source. */

@@ -3,12 +3,13 @@ import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import { TaskChangesStore } from '@reeve/task-store';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout, TaskId } from '@reeve/tasks';
-import { type AuditedCall, audited } from '../audit/audited.ts';
+import { type AuditedCall, audited, toAuthor } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { UsedIdFinder } from '../history/used-ids.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { readTaskFates } from '../results/task-fates.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
 import {
   type BackfilledTick,
   type BackfillOptions,
@@ -22,6 +23,7 @@ import {
   type ApplyReport,
   applyAll,
   buildSchedules,
+  type PutOptions,
   type PutResult,
   putSchedule,
   type WriteContext,
@@ -52,6 +54,8 @@ export interface PutReport extends ScheduleReport {
 export type { BackfilledTick, BackfillOptions };
 
 const TICKS_SHOWN = 5;
+const AUTHOR_NAMES_MAX = 20;
+const AUTHOR_LENGTH_MAX = 1_000;
 
 type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T>;
 
@@ -76,15 +80,16 @@ export class Schedules {
   put<Input, Payload, Result>(
     name: string,
     request: HandlerScheduleRequest<Input, Payload, Result>,
-    options?: CallOptions,
+    options?: PutOptions,
   ): Promise<PutReport>;
-  put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport>;
-  async put(name: string, request: AnyScheduleRequest, given?: CallOptions): Promise<PutReport> {
-    const options = takeOptions(given, 'schedules.put()');
+  put(name: string, request: ScheduleRequest, options?: PutOptions): Promise<PutReport>;
+  async put(name: string, request: AnyScheduleRequest, given: PutOptions = {}): Promise<PutReport> {
+    const { by: author, ...options } = takeOptions(given, 'schedules.put()', ['by']);
+    const by = parseAuthor(author);
     const schedule = await buildSchedule(name, request);
     return this.#audited(
-      { action: 'schedule.put', call: 'schedules.put()', object: `schedule:${name}`, isChange: isChanged },
-      () => this.#change(name, options, (context, before) => putSchedule(context, schedule, { before })),
+      { action: 'schedule.put', call: 'schedules.put()', by: by[0], object: `schedule:${name}`, isChange: isChanged },
+      () => this.#change(name, options, (context, before) => putSchedule({ ...context, by }, schedule, { before })),
     );
   }
 
@@ -228,16 +233,19 @@ export class Schedules {
     requests: Readonly<Record<string, AnyScheduleRequest>>,
     given: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
-    const options = takeOptions(given, 'schedules.apply()', ['source', 'conflicts', 'prune', 'mode']);
+    const options = takeOptions(given, 'schedules.apply()', ['by', 'source', 'conflicts', 'prune', 'mode']);
+    const by = parseAuthor(options.by);
     const wanted = await buildSchedules(requests);
     return this.#audited(
       {
         action: 'schedule.apply',
         call: 'schedules.apply()',
+        by: by[0],
         about: { names: wanted.map(({ name }) => name) },
         isChange: (reports) => options.mode !== 'dry' && reports.some(isChanged),
       },
-      () => this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout }, wanted, options)),
+      () =>
+        this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout, by }, wanted, options)),
     );
   }
 
@@ -304,6 +312,15 @@ async function buildReports(
 async function buildOneReport(stored: StoredSchedule, reporting: ReportContext): Promise<ScheduleReport> {
   const [report] = await buildReports([stored], reporting);
   return report as ScheduleReport;
+}
+
+function parseAuthor(by: PutOptions['by'] = toAuthor(undefined)): readonly string[] {
+  const names = [by].flat();
+  const isName = (name: unknown) => typeof name === 'string' && name !== '' && name.length <= AUTHOR_LENGTH_MAX;
+  if (names.length > 0 && names.length <= AUTHOR_NAMES_MAX && names.every(isName)) return names;
+  throw invalidArgument(
+    `"by" must be a name, or up to ${AUTHOR_NAMES_MAX} names, of 1 to ${AUTHOR_LENGTH_MAX} characters.`,
+  );
 }
 
 function isChanged({ result }: { readonly result: string }): boolean {

@@ -85,7 +85,8 @@ const startCommand = (line: string) => async (data: string, port: number) => [
 
     const refused = await run([...AS_OTHER_USER, ...reeve(...line.split(' '))], env);
     expect(refused).toMatchObject({ code: 5, stdout: '', stderr: expect.stringMatching(/owner\.auth.*REEVE_AUTH/) });
-    expect(await run([...AS_OTHER_USER, ...reeve('worker', '--commands')], env)).toMatchObject({ code: 5 });
+    const guessed = await run([...AS_OTHER_USER, ...reeve('worker', '--commands', '--auth', 'digest:a:b')], env);
+    expect(guessed).toMatchObject({ code: 5, stderr: expect.stringMatching(/^reeve: .*owner\.auth.*REEVE_AUTH/m) });
     const ports = listPorts(processes);
     expect(ports).toContain(port);
     const probed = await run([...AS_OTHER_USER, process.execPath, PROBE, JSON.stringify({ ports, directory })]);

@@ -108,8 +108,8 @@ export class Pipeline {
     this.#requeue([...again, ...this.#waiting.takeAll()]);
   }
 
-  failAll(code: 'session_expired' | 'client_closed' | 'auth_failed'): void {
-    for (const request of [...this.#sent.takeAll(), ...this.#waiting.takeAll()]) request.fail(code);
+  failAll(code: 'session_expired' | 'client_closed' | 'auth_failed', detail?: string): void {
+    for (const request of [...this.#sent.takeAll(), ...this.#waiting.takeAll()]) request.fail(code, detail);
   }
 
   /** Fails the requests whose deadline has passed. Scans the queues only when a deadline is due. */

@@ -96,6 +96,8 @@ export class Session implements ConnectionHandler {
   /** Consecutive failed connection attempts. */
   #failures = 0;
   #lastFailure = '';
+  /** The reason to give if the server requires authentication. */
+  #missingCredentials = 'it requires a credential that it knows. Set REEVE_AUTH, such as sasl:USER:PASSWORD';
   #lastSentAt = 0;
   #lastReceivedAt = 0;
   /** The send time of the last answered request. The server renewed the session no earlier than this. */
@@ -161,7 +163,7 @@ export class Session implements ConnectionHandler {
 
   /** Queues a request, and sends it as soon as the connection allows. */
   submit(request: Request): void {
-    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state));
+    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state), this.#rejection);
     if (this.#closing !== undefined) return request.fail('client_closed');
     if (!this.#pipeline.enqueue(request)) return request.fail('too_many_requests');
     if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
@@ -224,8 +226,7 @@ export class Session implements ConnectionHandler {
     const err = reader.int();
     if (zxid > this.#lastZxid) this.#lastZxid = zxid;
     if (this.#login !== undefined) return this.#onSaslResponse(this.#login, err, reader);
-    if (err === ERRORS.session_closed_require_sasl_auth.code)
-      return this.#failAuthentication('the server requires SASL authentication');
+    if (err === ERRORS.session_closed_require_sasl_auth.code) return this.#failAuthentication(this.#missingCredentials);
     switch (xid) {
       case SPECIAL_XIDS.notification:
         return this.#onNotification(reader, zxid);
@@ -301,6 +302,13 @@ export class Session implements ConnectionHandler {
     return this.#settings.connectTimeoutMs ?? defaultConnectTimeoutMs(shared);
   }
 
+  /** Why the server has rejected the client, if it has. */
+  get #rejection(): string | undefined {
+    return this.#state === 'auth_failed'
+      ? `authentication with the coordinator failed: ${this.#lastFailure}`
+      : undefined;
+  }
+
   /** Makes the session usable on this connection. */
   #begin(): void {
     this.#restoreAuthAndWatches();
@@ -327,6 +335,7 @@ export class Session implements ConnectionHandler {
       case 'no_credentials':
         if (this.#authentication.isEmpty) return this.#failAuthentication(step.reason);
         // The server may know the client's digest password.
+        this.#missingCredentials = step.reason;
         this.#endLogin();
         return this.#begin();
       case 'failed':
@@ -523,7 +532,7 @@ export class Session implements ConnectionHandler {
     this.#endLogin();
     this.#connection?.finish();
     this.#connection = undefined;
-    this.#pipeline.failAll(code);
+    this.#pipeline.failAll(code, this.#rejection);
     this.#authentication.failAll(code);
     this.watches.end();
   }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -31,7 +31,7 @@ export interface ServeBench {
 interface Server {
   readonly process: Measured;
   readonly connect: string;
-  readonly url: string;
+  readonly metrics: Request;
   readonly readyS: number;
 }
 
@@ -61,16 +61,18 @@ async function withServer<T>(work: (server: Server) => Promise<T>, config?: stri
   const startedMs = performance.now();
   const process = new Measured('serve', [...words, '--json', ...(config === undefined ? [] : ['--config', file])]);
   try {
-    const { connect, url } = JSON.parse(await process.said(/\{"connect".*\}/)) as Server;
-    return await work({ process, connect, url, readyS: (performance.now() - startedMs) / 1_000 });
+    const { connect, url } = JSON.parse(await process.said(/\{"connect".*\}/)) as Record<'connect' | 'url', string>;
+    const token = readFileSync(join(directory, 'data/serve/metrics-token'), 'utf8').trim();
+    const metrics = new Request(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } });
+    return await work({ process, connect, metrics, readyS: (performance.now() - startedMs) / 1_000 });
   } finally {
     await process.stop();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function measureIdle({ process, url }: Server, say: Say): Promise<void> {
-  await readMetric(url, 'reeve_component_up');
+async function measureIdle({ process, metrics }: Server, say: Say): Promise<void> {
+  await readMetric(metrics, 'reeve_component_up');
   await sleep(IDLE_MS / 2);
   const cpuBefore = process.cpuS;
   await sleep(IDLE_MS / 2);
@@ -78,7 +80,7 @@ async function measureIdle({ process, url }: Server, say: Say): Promise<void> {
   say(`idle after a scrape: ${describeMemory(process)}; ${percent.toFixed(1)} % of a core`);
 }
 
-async function measureLoad({ process, connect, url }: Server, rounds: number, say: Say): Promise<void> {
+async function measureLoad({ process, connect, metrics }: Server, rounds: number, say: Say): Promise<void> {
   const library = await loadBundle();
   let handled = 0;
   const noop = () => {
@@ -102,9 +104,9 @@ async function measureLoad({ process, connect, url }: Server, rounds: number, sa
       const cpuUs = Math.round(((process.cpuS - cpuBefore) / STEADY.tasks) * 1e6);
       say(`round ${round}: ${rate} tasks/s, ${cpuUs} µs of CPU each; ${describeMemory(process)}`);
     }
-    while ((await readMetric(url, 'reeve_history_pending_runs')) > 0) await sleep(SAMPLE_MS);
-    const archived = await readMetric(url, 'reeve_history_archived_total');
-    const restarts = await readMetric(url, 'reeve_component_restarts_total');
+    while ((await readMetric(metrics, 'reeve_history_pending_runs')) > 0) await sleep(SAMPLE_MS);
+    const archived = await readMetric(metrics, 'reeve_history_archived_total');
+    const restarts = await readMetric(metrics, 'reeve_component_restarts_total');
     say(`peak ${Math.round(peakMb)} MiB; ${archived} of ${handled} tasks archived; ${restarts} restarts`);
   } finally {
     clearInterval(sampling);
@@ -119,8 +121,8 @@ function describeMemory({ memoryMb, privateMbByCommand }: Measured): string {
 }
 
 /** Returns the sum of a metric's series. */
-async function readMetric(url: string, name: string): Promise<number> {
-  const lines = (await (await fetch(`${url}/metrics`)).text()).split('\n');
+async function readMetric(metrics: Request, name: string): Promise<number> {
+  const lines = (await (await fetch(metrics)).text()).split('\n');
   return lines
     .filter((line) => line.startsWith(`${name}{`))
     .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);

@@ -34,7 +34,7 @@ describeWith(
   let server: Server;
 
   beforeAll(async () => {
-    server = await startServer({ history: { minFree: 0 } });
+    server = await startServer({ history: { minFree: 0 }, metrics: { public: true } });
     const handlers = {
       inbox,
       echo: (payload: unknown) => payload,

@@ -4,6 +4,7 @@ admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 maxClientCnxns=0
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+metricsProvider.httpHost=*
 metricsProvider.httpPort=7000
 {{- if .Values.tls.secretName }}
 secureClientPort=2181

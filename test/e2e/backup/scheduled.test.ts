@@ -37,7 +37,8 @@ const listIds = async (from: string): Promise<string[]> =>
 
 test('serve takes and prunes backups, and reports them when they fail or are stale', async () => {
   const to = join(temporaryDirectory(), 'backups');
-  const file = writeConfig({ coordinator: { port: await freePort() }, backup: { to, every: '3s', keep: 2 } });
+  const backup = { to, every: '3s', keep: 2 };
+  const file = writeConfig({ coordinator: { port: await freePort() }, backup, metrics: { public: true } });
   const server = serve(file);
   const { connect, httpPort } = await readFacts(server);
   const env = { REEVE_CONNECT: connect };

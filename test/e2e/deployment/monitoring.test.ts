@@ -68,7 +68,15 @@ class Cluster {
     const serveMember = async ({ id }: { readonly id: number }) => {
       const [dataDir, http] = [temporaryDirectory(), { port: Number(await this.addTarget()) }];
       const history = id === 1 && { dataDir: temporaryDirectory(), minFree: '0' };
-      const config = { id, members, dataDir, http, history, master: { sessionTimeout: '4s' } };
+      const config = {
+        id,
+        members,
+        dataDir,
+        http,
+        history,
+        metrics: { public: true },
+        master: { sessionTimeout: '4s' },
+      };
       const server = await this.start('serve', '--config', this.write(`${id}.yaml`, JSON.stringify(config)));
       // Its components would outlive a kill, and write to their directories.
       atTestEnd(async () => void (await server.stop(60_000)));

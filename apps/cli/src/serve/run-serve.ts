@@ -74,11 +74,11 @@ async function supervise(context: Context, options: SupervisorOptions): Promise<
   }
 }
 
-/** Metrics name queues, handlers and tenants, so only this machine reads them without a token. */
+/** Metrics name queues, handlers and tenants, so they need a token, except on an open server's own machine. */
 function chooseMetricsToken(config: ServeConfig, state: StateDirectory): string | undefined {
   const { publicUrl, behindProxy } = config.console || {};
   const isLocal = isLoopback(locateHttp(config).host) && (publicUrl ?? behindProxy) === undefined;
-  const { token, public: isPublic = isLocal } = config.metrics ?? {};
+  const { token, public: isPublic = isLocal && config.allowAnonymous } = config.metrics ?? {};
   return token ?? (isPublic ? undefined : state.readMetricsToken());
 }
 

@@ -65,7 +65,7 @@ type OperatorConfig = Pick<
 
 const DEFAULTS = { adminPort: 8080, metricsPort: 7000 } as const;
 
-/** Builds the operations settings. The defaults match ZooKeeper's, except for purging and the admin server's address. */
+/** Builds the operations settings. The defaults match ZooKeeper's, except for purging and the listen addresses. */
 export function operatorConfig(values: OperatorValues, file: string): OperatorConfig {
   return {
     admin: adminConfig(values),
@@ -80,7 +80,7 @@ export function operatorConfig(values: OperatorValues, file: string): OperatorCo
 function adminConfig(values: OperatorValues): OperatorConfig['admin'] {
   if (values['admin.enableServer'] === 'no') return undefined;
   return {
-    host: anyAddress(values['admin.serverAddress'] ?? (values.allowAnonymous === 'yes' ? '*' : '127.0.0.1')),
+    host: toListenHost(values['admin.serverAddress'], values),
     port: values['admin.serverPort'] ?? DEFAULTS.adminPort,
     commandUrl: values['admin.commandURL'] ?? ADMIN_DEFAULTS.commandUrl,
     idleMs: values['admin.idleTimeout'] ?? ADMIN_DEFAULTS.idleMs,
@@ -91,13 +91,14 @@ function metricsConfig(values: OperatorValues): OperatorConfig['metrics'] {
   const provider = values['metricsProvider.className'];
   if (provider === undefined || PROVIDERS[provider] === 'none') return undefined;
   return {
-    host: anyAddress(values['metricsProvider.httpHost']),
+    host: toListenHost(values['metricsProvider.httpHost'], values),
     port: values['metricsProvider.httpPort'] ?? DEFAULTS.metricsPort,
     ofProcess: values['metricsProvider.exportJvmInfo'] === 'no' ? 'left_out' : 'exported',
   };
 }
 
-function anyAddress(address = '0.0.0.0'): string {
+function toListenHost(address: string | undefined, { allowAnonymous }: OperatorValues): string {
+  if (address === undefined) return allowAnonymous === 'yes' ? '*' : '127.0.0.1';
   return address === '0.0.0.0' ? '*' : address;
 }
 

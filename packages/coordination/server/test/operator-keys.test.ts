@@ -26,7 +26,11 @@ admin.idleTimeout=500`;
 
   test('enable Prometheus metrics, on port 7000 by default', () => {
     const prometheus = provider('prometheus.PrometheusMetricsProvider');
-    expect(configOf(prometheus).metrics).toEqual({ host: '*', port: 7000, ofProcess: 'exported' });
+    expect(configOf(prometheus).metrics).toEqual({ host: '127.0.0.1', port: 7000, ofProcess: 'exported' });
+    expect(configOf(`${prometheus}allowAnonymous=true`)).toMatchObject({
+      metrics: { host: '*' },
+      admin: { host: '*' },
+    });
     const placed = `${prometheus}metricsProvider.httpHost=127.0.0.1
 metricsProvider.httpPort=7001
 metricsProvider.exportJvmInfo=false`;

@@ -430,6 +430,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['keep-order'],
     plan: 'keep-order.plan',
   },
+  'key-of-handler': {
+    bug: 'tasks that are submitted by name overlap, although their handler has a serial key',
+    patches: [{ find: 'if (this.isEmpty) return undefined;', replace: 'if (true) return undefined;' }],
+    rules: ['serial-overlap'],
+    plan: 'key-of-handler.plan',
+  },
+  'key-after-timeout': {
+    bug: 'a handler that ignores its timeout runs beside the next task of its serial key',
+    patches: [{ find: 'code !== undefined && spec.holdsLimits &&', replace: 'false &&' }],
+    rules: ['overlap'],
+    plan: 'key-after-timeout.plan',
+  },
   'once-of-handler': {
     bug: 'a task that is submitted by name runs again after a crash, although its handler has the default once',
     patches: [{ find: 'if (onceHandlers === undefined ||', replace: 'if (true ||' }],

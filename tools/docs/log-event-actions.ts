@@ -148,6 +148,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',
   pin_not_recorded: 'Run `reeve access apply`.',
   once_not_recorded: 'Run `reeve access apply`.',
+  defaults_not_recorded: 'Run `reeve access apply`.',
   open_to_everybody: 'Apply [roles](../operations/access-control.md), unless the network is trusted.',
   primary_failed: 'See `reason`. The master starts a new term on its own.',
   primary_failing:

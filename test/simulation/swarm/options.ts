@@ -10,6 +10,7 @@ export const PRESETS: readonly { readonly name: string; readonly defaults: Optio
   { name: 'preset-plain', defaults: { retries: 2, backoffMs: 400, timeoutMs: 1_200 } },
   { name: 'once-plain', defaults: { once: 1 } },
   { name: 'ordered-plain', defaults: { retries: 2, backoffMs: 400, keepOrder: 1 } },
+  { name: 'serial-plain', defaults: { retries: 2, backoffMs: 400, serial: 4, keepOrder: 1 } },
 ];
 export const REPLACE_WITHIN_MS = 600;
 
@@ -110,7 +111,8 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   backoffMaxMs: ({ backoffMaxMs }) => backoffMaxMs,
   repeat: ({ once }) => (once ? 'once' : undefined),
   keys: (args, lineage) => (listKeys(args, lineage).length > 0 ? listKeys(args, lineage) : undefined),
-  keepOrder: ({ keepOrder }) => (keepOrder ? true : undefined),
+  // It is the default, also for the presets from 3 on.
+  keepOrder: ({ keepOrder, serial, preset = 0 }) => (serial && !keepOrder && preset < 3 ? false : undefined),
   cost: ({ cost, tokens }) => (cost ? { [tokens === 2 ? 'tokens:2' : 'tokens']: cost } : undefined),
   unique: toUnique,
   debounce: ({ debounceMs, maxWaitMs }, lineage) =>
@@ -178,6 +180,8 @@ export function dropConflicts(given: OptionArgs, lineage: Lineage): OptionArgs {
   drop(args.delayMs || lineage !== '', 'runInMs');
   drop(args.durable, 'once');
   drop(args.durable || args.metered || args.once, 'preset');
+  // The keys of a submit would replace that of the handler.
+  drop(args.preset === 4, 'serial', 'pair', 'tuned', 'tokens', 'slow');
   drop(args.once, 'retries', 'backoffMs', 'backoffMaxMs');
   drop(!args.tokens || (args.debounceMs && args.serial && args.pair && args.tuned), 'cost');
   drop(!args.serial, 'keepOrder');

@@ -328,6 +328,13 @@ const LIMITS: readonly Pattern[] = [
       100 submit $ count=2 (work ms=200)`,
   },
   {
+    shared: 'preset=4',
+    plan: `0 submit $ count=3 (work ms=300 failures={0|1})
+      {0|100} submit $ {|priority=2} count=2 (work ms=200)
+      200 submit serial=4 keepOrder=1 (work ms=100)
+      {|100 ${FAILOVER}|500 ${FAILOVER}}`,
+  },
+  {
     shared: 'serial=1 {keepOrder=1|keepOrder=1 durable=1|preset=3}',
     plan: `0 submit $ retries=2 backoffMs=1600 (work {failures=1|failures=2|failures=3|defers=1 deferMs=2500})
       100 submit serial=1 {|priority=2|keepOrder=1} count=2 (work ms=200)

@@ -1,7 +1,8 @@
 import { messageOf } from '@reeve/base';
 import type { RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
-import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { pickStartOptions, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { toDeclaredOptions } from '@reeve/sdk/requests';
 import { type Declarations, FALLBACK_HANDLER, findPathProblem, RELEASE_LABEL } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Registration } from './turn-schemas.ts';
@@ -44,10 +45,13 @@ function toDefaults({ handlers, defaults = {} }: Registration): RunOptionsByHand
       new ApiError({ code: 'invalid_argument' }, `Invalid defaults of the handler "${name.slice(0, 200)}": ${reason}`);
     if (!handlers.includes(name)) throw refuse('it is not listed in "handlers"');
     try {
-      return [name, { defaults: toAttemptOptions(given as HandlerDefaults) }] as const;
+      const defaults = toAttemptOptions(given as HandlerDefaults);
+      const picked = pickStartOptions(given as HandlerDefaults);
+      if (picked.start !== undefined) toDeclaredOptions(picked.start);
+      return [name, { ...(Object.keys(defaults).length > 0 && { defaults }), ...picked }] as const;
     } catch (error) {
       throw refuse(messageOf(error));
     }
   });
-  return Object.fromEntries(entries.filter(([, options]) => Object.keys(options.defaults).length > 0));
+  return Object.fromEntries(entries.filter(([, options]) => Object.keys(options).length > 0));
 }

@@ -37,7 +37,7 @@ export const registration = z
       .record(z.string(), z.strictObject(taskOptions))
       .optional()
       .describe(
-        'Task options by handler. `retries`, `backoff`, `backoffMax`, `timeout`, `once`, `keepOrder` and `retain` apply to tasks that were submitted without them. `sensitive` applies to all tasks of the handler, from then on.',
+        'Task options by handler. They apply to tasks that were submitted without them. Only a submit can apply `unique`, `debounce`, `shards`, `eachHost` and `notify`, so a task that lacks one fails. `sensitive` applies to all tasks of the handler, from then on.',
       ),
     durable: z
       .record(

@@ -54,6 +54,7 @@ import type { MasterSettings } from '../master-options.ts';
 import { RestoreGuard } from '../restore/restore-guard.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
+import { DefaultsWriter } from '../scheduling/defaults-writer.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
 import { chooseFamilyBytes, chooseRetentionLimits } from '../scheduling/retention-limits.ts';
@@ -410,6 +411,7 @@ export class MasterSession {
       state,
       store,
       assigner,
+      defaults: new DefaultsWriter({ ...parts, store, state, logger }),
       restore,
       specs: this.#specs,
       reader: this.#reader,

@@ -31,6 +31,7 @@ import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
 import type { RestoreGuard } from '../restore/restore-guard.ts';
 import type { Assigner } from './assigner.ts';
+import type { DefaultsWriter } from './defaults-writer.ts';
 import type { Limits, LimitsFollower } from './limits-follower.ts';
 import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
 import type { SpecReader } from './spec-reader.ts';
@@ -82,6 +83,7 @@ export interface SchedulerOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
+  readonly defaults: DefaultsWriter;
   /** Undefined unless the namespace was restored from a backup. */
   readonly restore: RestoreGuard | undefined;
   readonly specs: SpecCache;
@@ -104,6 +106,7 @@ export class Scheduler {
   readonly #state: SchedulerState;
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
+  readonly #defaults: DefaultsWriter;
   readonly #restore: RestoreGuard | undefined;
   readonly #specs: SpecCache;
   readonly #reader: SpecReader;
@@ -123,6 +126,7 @@ export class Scheduler {
   #assigns = 0;
   #reads = 0;
   #uncountedReads = 0;
+  #defaultsWrites = 0;
   #isLoadingKeys = false;
   #isLoadingWorkers = false;
   #nextPass: NodeJS.Immediate | undefined;
@@ -139,6 +143,7 @@ export class Scheduler {
     this.#state = state;
     this.#store = store;
     this.#assigner = assigner;
+    this.#defaults = options.defaults;
     this.#restore = options.restore;
     this.#specs = specs;
     this.#reader = options.reader;
@@ -265,6 +270,7 @@ export class Scheduler {
     this.#assign();
     // Specs found in the cache can be assigned immediately.
     if (this.#read()) this.#assign();
+    this.#writeDefaults();
     this.#loadKeys();
     this.#runRepairs();
     this.#runControllers();
@@ -283,6 +289,18 @@ export class Scheduler {
         const found = await this.#store.readTasks(tasks);
         for (const [at, task] of tasks.entries()) this.#state.reads.learnQueue(task, found[at] as TaskRecords);
         this.#uncountedReads -= 1;
+      });
+    }
+  }
+
+  #writeDefaults(): void {
+    while (this.#defaultsWrites < READS_IN_FLIGHT) {
+      const tasks = this.#state.reads.takeIncomplete(Math.min(TASKS_PER_READ, this.#reader.batchSize));
+      if (tasks.length === 0) return;
+      this.#defaultsWrites += 1;
+      this.#run(async () => {
+        await this.#defaults.write(tasks);
+        this.#defaultsWrites -= 1;
       });
     }
   }

@@ -103,7 +103,7 @@ describe('toCheckedJournal()', () => {
 describe('ReleaseScope', () => {
   const release = {
     handlers: ['checkout', 'mail'],
-    runOptions: { checkout: { durable: true, queue: 'shop' } },
+    runOptions: { checkout: { durable: true, start: { queue: 'shop' } } },
   } as const;
   const classify = (task: string, options: Partial<ReleaseScopeOptions> & Pick<TaskSpec, 'on' | 'pinnedTo'> = {}) => {
     const [handler = '', queue = 'default', begun] = task.split(' ');

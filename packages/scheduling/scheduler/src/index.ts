@@ -3,7 +3,7 @@ export type { KeptRecords } from './backlog/kept-records.ts';
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
 export { SubmitLinger } from './backlog/submit-linger.ts';
-export type { TaskRecords } from './backlog/task-reads.ts';
+export type { IncompleteTask, TaskRecords } from './backlog/task-reads.ts';
 export { ClusterState, type ClusterStateListener, type Folder, type JournalFolder } from './cluster/cluster-state.ts';
 export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';

@@ -1,5 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { KeyLimits, Refusal, TaskId } from '@reeve/tasks';
+import { HandlerDeclarations } from './backlog/handler-declarations.ts';
 import { KeptRecords } from './backlog/kept-records.ts';
 import type { PackedTask } from './backlog/pending-task.ts';
 import { ReadyQueues } from './backlog/ready-queues.ts';
@@ -73,6 +74,9 @@ export class SchedulerState implements ClusterStateListener {
   readonly #assignedTwice: TaskId[] = [];
   /** Waiting tasks that this master read before this term, and has yet to adopt. */
   readonly #preloaded: PreloadedRecords;
+  readonly #declarations = new HandlerDeclarations();
+  /** The tasks that were unpacked since the last plan. A worker may have declared defaults while they were packed. */
+  readonly #unpacked: TaskView[] = [];
   readonly #lastStarts = new LastStarts();
   /** Whether the last plan reached its bound before it had decided anything. */
   #isPlanUnfinished = false;
@@ -110,6 +114,7 @@ export class SchedulerState implements ClusterStateListener {
       gates: this.#gates,
       deadlines: this.#deadlines,
       records: this.records,
+      declarations: this.#declarations,
     };
     const [repairs, readyQueues, workerLoads] = [this.#repairs, this.#readyQueues, this.#workerLoads];
     const specs = new TaskSpecs({ ...shared, preloaded, cancellations, expiringTasks, census });
@@ -127,7 +132,12 @@ export class SchedulerState implements ClusterStateListener {
       census,
       outcomes,
     });
-    this.workers = new WorkerRoster({ cluster, loads: workerLoads, gates: this.#gates, repairs });
+    this.workers = new WorkerRoster({
+      ...shared,
+      loads: workerLoads,
+      repairs,
+      onDeclared: () => this.#checkDefaults(),
+    });
     this.statistics = new BacklogStatistics({
       ...shared,
       readyQueues,
@@ -141,6 +151,10 @@ export class SchedulerState implements ClusterStateListener {
     });
     for (const view of cluster.tasks()) this.#adopt(view);
     cluster.listener = this;
+  }
+
+  #checkDefaults(): void {
+    for (const view of listAdoptedTasks(this.#cluster)) this.reads.checkDefaults(view);
   }
 
   #createPacker(): TaskPacker {
@@ -189,6 +203,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#clock.now = now;
     this.reads.adoptRequested();
     this.#packer.unpack(now);
+    if (this.#unpacked.length > 0) for (const view of this.#unpacked.splice(0)) this.reads.checkDefaults(view);
     this.#waiting.wake(now);
     this.#packer.pack(now);
     const { shares, resources } = this;
@@ -301,6 +316,7 @@ export class SchedulerState implements ClusterStateListener {
 
   taskUnpacked(view: TaskView, packed: PackedTask): void {
     this.#packer.restore(view, packed);
+    if (!this.#declarations.isEmpty) this.#unpacked.push(view);
   }
 
   taskSucceeded(view: TaskView): void {

@@ -1,5 +1,5 @@
 import { hash32 } from '@reeve/base';
-import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { newTaskId, scheduleLimitKey, TASK_ID_RANDOM_BYTES, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { Schedule } from './schedule.ts';
 import type { PlannedTick } from './tick-plan.ts';
 
@@ -11,7 +11,7 @@ export type ScheduleTick = NonNullable<TaskSpec['schedule']>;
 
 /** The concurrency key that serializes the tasks of a schedule, unless they may overlap. */
 export function serialKey(name: string): string {
-  return `serial:schedule/${name}`;
+  return scheduleLimitKey(name);
 }
 
 /**

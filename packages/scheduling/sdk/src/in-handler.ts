@@ -18,6 +18,7 @@ export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler
 export { checkStored } from './handlers/stored-value.ts';
 export { checkHandler, listSensitive, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { requireKnownOptions, takeOptions } from './options/known-options.ts';
+export { pickStartOptions, type StartOptions } from './options/start-options.ts';
 export { warnOnce } from './options/warnings.ts';
 export { ReeveError, type ReeveFacts } from './reeve-error.ts';
 export { CANCEL_OPTIONS, RETRY_OPTIONS } from './results/handle-options.ts';

@@ -15,6 +15,7 @@ export { type CancelledTask, CascadeStore, readAncestors } from './cascade-store
 export * from './change-zxid.ts';
 export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
+export { type DefaultsResult, storeDefaults } from './defaults-writes.ts';
 export type { KeyedChild } from './families/child-keys.ts';
 export { type Family, FamilyStore, findChildIds, isResumedFor, toFamily } from './families/family-store.ts';
 export { type FamilyTask, readFamilyOutlines, readFamilyTask } from './families/family-task.ts';

@@ -89,7 +89,7 @@ const TRANSIT_MS_MAX = 100;
  * wrong. If both clocks agree, the written due time is kept.
  *
  * Deadlines count from the due time, so a spec that has one gets that time as `notBefore`. A manual retry, move or start
- * writes the znode, and so restarts them. The writes of `handlerOnce`, of a pin and of a restart do not.
+ * writes the znode, and so restarts them. The writes of a handler's defaults, of a pin and of a restart do not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
   const decoded = toRecordResult('spec', result, decodeSpec);
@@ -105,9 +105,9 @@ export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskS
 }
 
 /** Returns the time of the last write that restarted the task's deadlines. */
-function findRestartTime({ handlerOnce, pinWrite, restarted }: TaskSpec, znode: Znode): number {
+function findRestartTime({ handlerOnce, defaultsWrite, pinWrite, restarted }: TaskSpec, znode: Znode): number {
   if (restarted?.version === znode.stat.version) return restarted.dueAt;
-  const quiet = [handlerOnce, pinWrite].find((write) => write?.version === znode.stat.version);
+  const quiet = [handlerOnce, defaultsWrite, pinWrite].find((write) => write?.version === znode.stat.version);
   return quiet?.previousWriteAt ?? readOriginalTimes(znode).mtime;
 }
 

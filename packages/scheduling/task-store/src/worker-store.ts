@@ -208,6 +208,7 @@ export class WorkerStore {
             ...will,
             handlers: [],
             onceHandlers: [],
+            declared: {},
             pinnedHandlers: [],
             awaitingStore: [],
             awaitingBlob: [],

@@ -17,6 +17,7 @@ export * from './families/need.ts';
 export * from './lifecycle/attempt-history.ts';
 export * from './lifecycle/coordinator-clock.ts';
 export * from './lifecycle/deadlines.ts';
+export * from './lifecycle/declared-options.ts';
 export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/handler-failures.ts';
 export * from './lifecycle/resumptions.ts';

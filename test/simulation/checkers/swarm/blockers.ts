@@ -1,7 +1,8 @@
 /* The reference model of limits: what may keep a due task from starting. A task holds only what the guides say. */
 import { findKeyRate, LIMITS, OFFER, OWN_LIMIT, RATES, type Rate, TUNED } from '../../settings.ts';
+import type { Execution } from '../../swarm/observations.ts';
 import { isResumption } from '../task.ts';
-import { listWaits, type Wait } from './due.ts';
+import { findEndMs, listWaits, type Wait } from './due.ts';
 import { type Evidence, findCancellation, type Subject } from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, overlap, type Period, timeOf } from './timing.ts';
 
@@ -61,6 +62,20 @@ export function listLimits(subject: string, period: Period, { limitChanges, calm
   return changes
     .filter(({ start }, i) => overlap({ from: start.atMs, to: ends[i] ?? NEVER }, period))
     .map(({ limit }) => limit);
+}
+
+/** Until when code may keep its attempt open. Beyond its grace period, it does so only in a task that holds limits. */
+export function findHeldUntilMs(execution: Execution, subject: Subject, evidence: Evidence): number {
+  const { keys, args } = subject;
+  const assigned = subject.assignments.findLast(({ from }) => from <= execution.start.atMs) ?? subject;
+  const isLimited = (queue: string) => Math.min(...listLimits(`queue ${queue}`, assigned, evidence)) < NEVER;
+  const holdsLimits =
+    keys.length > 0 ||
+    args.debounceMs ||
+    args.cpu ||
+    args.gpu ||
+    listQueues(subject, execution.start.atMs).some(isLimited);
+  return holdsLimits ? timeOf(execution.end) : findEndMs(execution);
 }
 
 /** A concurrency limit or pause of the task, and the tasks that count towards it. */
@@ -238,7 +253,13 @@ function* listWorkerBlockers({ subject, others, window }: Competition, evidence:
     if (cpu + gpu > 0 && others.some(isReserving)) return 'resources';
     if ((cpu > 0 && lacks('cpu', OFFER.resources.cpu)) || (gpu > 0 && lacks('gpu', OFFER.devices.gpu.length)))
       return 'resources';
-    return own.length >= evidence.slots ? 'slots' : undefined;
+    // Code that ignores its abort signal keeps its slot after its attempt has ended.
+    const abandoned = evidence.subjects
+      .flatMap(({ passes }) => passes.filter(({ process }) => process === name))
+      .filter(({ executions }) =>
+        executions.some((one) => one.abort && overlap({ from: findEndMs(one), to: timeOf(one.end) }, window)),
+      );
+    return own.length + abandoned.length >= evidence.slots ? 'slots' : undefined;
   });
   if (!blockers.includes(undefined)) yield* blockers as Blocker[];
 }

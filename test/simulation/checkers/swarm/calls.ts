@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
+import { findHeldUntilMs } from './blockers.ts';
 import { mayKeepStepFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
@@ -59,7 +60,9 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
       (other) => other.parent === subject || pass.calls.some(({ taskIds }) => taskIds?.includes(other.task.id)),
     );
     const isWorking = (window: Period) =>
-      pass.executions.some((execution) => overlap({ from: execution.start.atMs, to: findEndMs(execution) }, window)) ||
+      pass.executions.some((execution) =>
+        overlap({ from: execution.start.atMs, to: findHeldUntilMs(execution, subject, evidence) }, window),
+      ) ||
       pass.calls.some(({ end }) => overlap({ from: timeOf(end), to: timeOf(end) }, window)) ||
       awaited.some(({ to }) => overlap({ from: to, to }, window)) ||
       [...evidence.signals, ...evidence.answers].some(

@@ -1,7 +1,7 @@
 /* Guarantees 3 and 5: a cancellation, deadline or timeout ends a task in time, and its clean-up completes. */
 import { GRACE_MS } from '../../settings.ts';
 import type { Pass } from '../../swarm/observations.ts';
-import { listBlockers } from './blockers.ts';
+import { findHeldUntilMs, listBlockers } from './blockers.ts';
 import { findEndMs, findReplayPauseMs, findSettleMs, hasFailed, listWaits } from './due.ts';
 import {
   type Evidence,
@@ -25,7 +25,9 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
   const isCleaningUp = (window: Period) => window.from < forcedMs && hasCleanUp({ subject, window }, evidence);
   const isInGrace = (window: Period) =>
     passes.some(({ executions }) =>
-      executions.some((one) => one.abort && overlap({ from: one.abort.atMs, to: findEndMs(one) }, window)),
+      executions.some(
+        (one) => one.abort && overlap({ from: one.abort.atMs, to: findHeldUntilMs(one, subject, evidence) }, window),
+      ),
     );
   const awaitsChildToUndo = (window: Period) =>
     window.from < forcedMs &&
@@ -222,11 +224,13 @@ function* checkStartDeadline(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['deadline-late', `had neither started nor expired ${formatMs(endMs - due.to)} after it was due`];
 }
 
-function* checkTimeouts(subject: Subject, { calm }: Evidence): Generator<Finding> {
+function* checkTimeouts(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { calm } = evidence;
   const timeoutMs = subject.args.timeoutMs ?? NEVER;
   for (const pass of subject.passes) {
     const { from, to } = findPeriod(pass, subject);
-    if (calm.isLate(from + timeoutMs + GRACE_MS, to))
+    const heldMs = pass.executions.map((one) => (one.abort ? findHeldUntilMs(one, subject, evidence) : 0));
+    if (calm.isLate(Math.max(from + timeoutMs + GRACE_MS, ...heldMs), to))
       yield ['timeout', `fence ${pass.fence} ran for ${formatMs(to - from)}`];
     for (const execution of pass.executions) {
       const { name, start, abort, end, instruction } = execution;

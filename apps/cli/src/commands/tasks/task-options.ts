@@ -31,7 +31,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly backoffMax?: number;
   readonly once?: true;
   readonly key?: readonly string[];
-  readonly keepOrder?: true;
+  readonly keepOrder?: boolean;
   readonly cost?: Readonly<Record<string, number>>;
   readonly on?: Pairs;
   readonly memory?: number;
@@ -199,7 +199,10 @@ const TASK_FLAGS = {
     value: (raw) => raw.key,
   },
   keepOrder: {
-    flags: flag('--keep-order', 'Keep later tasks with the same "serial:…" key waiting during retries'),
+    flags: () => [
+      new Option('--keep-order', 'Keep later tasks with the same "serial:…" key waiting during retries (default)'),
+      new Option('--no-keep-order', 'Let later tasks with the same "serial:…" key pass during retries'),
+    ],
     value: (raw) => raw.keepOrder,
   },
   cost: {

@@ -32,19 +32,6 @@ from .task_log import configure_logging, log
 CONCURRENCY, CONCURRENCY_MAX = 10, 1000
 LEASE_MS_MIN, LEASE_MS_MAX = 4_000, 40_000
 
-_WORKER_DEFAULTS = (
-    "retries",
-    "backoffMs",
-    "backoffMaxMs",
-    "timeoutMs",
-    "repeat",
-    "keepOrder",
-    "retain",
-    "retainMs",
-    "sensitive",
-)
-"""The options that also apply to a task that was submitted by name."""
-
 
 class Worker:
     """Takes tasks from a console, and runs their handlers.
@@ -207,8 +194,7 @@ def _choose_queues(given: str | Sequence[str] | None, handlers: Iterable[Handler
 
 
 def _collect_defaults(handlers: Iterable[Handler[Any, Any]]) -> Json:
-    own = {one.name: {key: one.defaults[key] for key in _WORKER_DEFAULTS if key in one.defaults} for one in handlers}
-    return {name: defaults for name, defaults in own.items() if defaults}
+    return {one.name: dict(one.defaults) for one in handlers if one.defaults}
 
 
 def _add_release(labels: Mapping[str, str], release: str | None) -> dict[str, str]:

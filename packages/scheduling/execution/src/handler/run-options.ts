@@ -1,10 +1,17 @@
-import { checkHandler, isDurable, listSensitive, toAttemptOptions } from '@reeve/sdk/in-handler';
+import {
+  checkHandler,
+  isDurable,
+  listSensitive,
+  pickStartOptions,
+  type StartOptions,
+  toAttemptOptions,
+} from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
 import type { HandlerSource } from '../durable/code-identity.ts';
 import type { HostedHandler } from './run-handler.ts';
 
 /** The options of a handler that affect scheduling within a worker. */
-export interface HandlerRunOptions {
+export interface HandlerRunOptions extends StartOptions {
   /** Runs each attempt in a process without other attempts. */
   readonly isolate?: boolean;
   /** Maximum number of concurrent attempts per worker. */
@@ -17,8 +24,6 @@ export interface HandlerRunOptions {
   readonly source?: HandlerSource;
   /** The options of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
-  /** The queue that its tasks are submitted to by default. */
-  readonly queue?: string;
   /** The paths that the console masks. */
   readonly sensitive?: readonly string[];
 }
@@ -43,7 +48,7 @@ function toRunOptions(handler: HostedHandler): HandlerRunOptions {
     ...(isDurable(handler) && { durable: true }),
     ...(handler.pinned === true && isDurable(handler) && { pinned: true }),
     ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
-    ...(defaults?.queue !== undefined && { queue: defaults.queue }),
+    ...(defaults !== undefined && pickStartOptions(defaults)),
     ...(sensitive.length > 0 && { sensitive }),
   };
 }

@@ -7,6 +7,7 @@ import type { RunOptionsByHandler } from '../handler/run-options.ts';
 import type { WaitState } from '../handler/running-attempt.ts';
 import type { Executor, ExecutorGroup, ExecutorHost, Supervisor } from './executor.ts';
 import { HandlerCatalog } from './handler-catalog.ts';
+import { PoolError } from './pool-error.ts';
 import { StartGate } from './start-gate.ts';
 import type { PoolEvents, WorkerPool } from './worker-pool.ts';
 
@@ -58,6 +59,8 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   /** Loads the handlers and returns their names. @throws PoolError */
   async start(): Promise<readonly string[]> {
     await this.#supervisor?.start();
+    const { problem } = this.handlers;
+    if (problem !== undefined) throw new PoolError({ code: 'handlers_unusable' }, problem);
     this.#isStarted = true;
     return this.handlers.names;
   }

@@ -1,9 +1,12 @@
+import { messageOf } from '@reeve/base';
+import { toDeclaredOptions } from '@reeve/sdk/requests';
 import {
   type AttemptOptions,
   type Declarations,
+  type DeclaredOptions,
   FALLBACK_HANDLER,
-  isQueueName,
   isWorkflow,
+  type SubmitOnlyOption,
   type Work,
 } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -18,6 +21,8 @@ export class HandlerCatalog {
   /** The attempts that count against the fallback handler, even if a reload adds a handler with their name. */
   readonly #inFallback = new WeakSet<AttemptSpec>();
   #sensitive: Declarations | undefined;
+  #declared = new Map<string, DeclaredOptions>();
+  #problems = new Map<string, string>();
 
   /** The sensitive paths of the handlers, if any. It is the same object until a reload. */
   get sensitive(): Declarations | undefined {
@@ -28,9 +33,19 @@ export class HandlerCatalog {
     return [...this.#options.keys()];
   }
 
-  /** The handlers' default queues. An invalid name is reported when a task is submitted. */
+  /** The handlers' default queues. */
   get queues(): readonly string[] {
-    return [...this.#options.values()].flatMap((options) => (isQueueName(options?.queue) ? [options.queue] : []));
+    return [...this.#declared.values()].flatMap(({ queue }) => queue ?? []);
+  }
+
+  /** The defaults that the primary applies, by handler. */
+  get declared(): Readonly<Record<string, DeclaredOptions>> | undefined {
+    return this.#declared.size === 0 ? undefined : Object.fromEntries(this.#declared);
+  }
+
+  /** Describes the first handler whose defaults are invalid. A runner leaves that check to its worker, to start fast. */
+  get problem(): string | undefined {
+    return this.#problems.values().next().value;
   }
 
   /** The handlers with the default `once`. */
@@ -52,6 +67,24 @@ export class HandlerCatalog {
     this.#options = new Map(names.map((name) => [name, given.get(name)]));
     const declared = [...given].flatMap(([name, { sensitive }]) => (sensitive ? [[name, sensitive] as const] : []));
     this.#sensitive = declared.length === 0 ? undefined : Object.fromEntries(declared);
+    this.#declared = new Map();
+    this.#problems = new Map();
+    for (const [name, { start }] of given) {
+      try {
+        const options = start && toDeclaredOptions(start);
+        if (options && Object.keys(options).length > 0) this.#declared.set(name, options);
+      } catch (error) {
+        this.#problems.set(name, `Invalid defaults of handler "${name}": ${messageOf(error)}`);
+      }
+    }
+  }
+
+  findProblem(work: HandlerWork): string | undefined {
+    return this.#problems.size === 0 ? undefined : this.#problems.get(this.#resolve(work));
+  }
+
+  findSubmitOnly(work: HandlerWork): readonly SubmitOnlyOption[] | undefined {
+    return this.#options.get(this.#resolve(work))?.submitOnly;
   }
 
   /** Whether the attempt calls a loaded handler. */

@@ -27,7 +27,10 @@ export interface WorkerPool {
   readonly handlers?: Pick<
     HandlerCatalog,
     | 'hasDurableFallback'
+    | 'declared'
     | 'findDefaults'
+    | 'findProblem'
+    | 'findSubmitOnly'
     | 'isDurable'
     | 'isPinned'
     | 'onceNames'

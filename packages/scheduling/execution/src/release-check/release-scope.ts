@@ -46,7 +46,7 @@ export class ReleaseScope {
     }
     const isReplaced = ({ handlers }: Worker) => handlers.some((name) => this.#handlers.has(name));
     this.#foreign = workers.filter((worker) => !isReplaced(worker));
-    const declared = Object.values(release.runOptions).flatMap(({ queue }) => queue ?? []);
+    const declared = Object.values(release.runOptions).flatMap(({ start }) => start?.queue ?? []);
     const served = workers.filter(isReplaced).flatMap((worker) => worker.queues);
     this.#queues = new Set(queues ?? ['default', ...declared, ...served]);
   }

@@ -19,7 +19,7 @@ import { Lateness } from './lateness.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
 import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
-import { withHandlerDefaults } from './task-defaults.ts';
+import { findDefaultsError, withHandlerDefaults } from './task-defaults.ts';
 import type { ValueTransfers } from './value-transfers.ts';
 import type { WorkerRegistration } from './worker-registration.ts';
 
@@ -92,7 +92,9 @@ export class AssignmentIntake {
     if (isPinnedElsewhere(task, receiver.release)) return this.#held.handBackOne(active);
     const { settings, pool } = this.#options;
     const error =
-      validateAssignment(task, this.#workerId, settings.commands) ?? findPinError(task, receiver.release, pool);
+      validateAssignment(task, this.#workerId, settings.commands) ??
+      findPinError(task, receiver.release, pool) ??
+      findDefaultsError(task, { handlers: pool.handlers, hasBegun: active.hasBegun });
     if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
     else if (active.attemptSpec !== undefined) this.#prepare(active, active.attemptSpec, task);

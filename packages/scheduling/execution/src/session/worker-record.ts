@@ -55,13 +55,14 @@ interface SessionState extends Pick<WorkerRecord, 'slots' | 'queues' | 'phase' |
 export function buildSessionRecord(options: WorkerSessionOptions, session: SessionState): WorkerRecord {
   const { settings, handlers, startedAt, pool, remote } = options;
   const { slots, queues, phase, host, awaitingStore, awaitingBlob } = session;
-  const { hasDurableFallback, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
+  const { hasDurableFallback, declared, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
   const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers };
   const record = workerRecord({ ...settings, slots, queues }, state);
   return {
     ...record,
     // HTTP workers cannot run workflows.
     ...(remote === undefined && { workflows: 'run' }),
+    ...(declared && { declared }),
     ...(pool.hasBlockedHolder === true && { hasBlockedHolder: true }),
     ...(awaitingStore.length > 0 && { awaitingStore }),
     ...(awaitingBlob.length > 0 && { awaitingBlob }),

@@ -10,7 +10,15 @@ const REQUIRED = ['repeat', 'on', 'memoryMb', 'needs', 'shard'] as const;
 /** The fields that scheduling ignores. */
 const IGNORED = ['timeoutMs', 'retry', 'tags', 'trace', 'notify', 'schedule', 'by', 'sensitive', 'childKey'] as const;
 /** The fields that only readers and writers of the spec use. */
-const BOOKKEEPING = ['isAbsolute', 'moved', 'retryOf', 'handlerOnce', 'pinWrite', 'inheritsRetain'] as const;
+const BOOKKEEPING = [
+  'isAbsolute',
+  'moved',
+  'retryOf',
+  'handlerOnce',
+  'defaultsWrite',
+  'pinWrite',
+  'inheritsRetain',
+] as const;
 /** Every other field is copied, so that a new one cannot be forgotten. */
 const NOT_COPIED: ReadonlySet<string> = new Set<keyof TaskSpec>([...HELD, ...REQUIRED, ...IGNORED, ...BOOKKEEPING]);
 

@@ -1,4 +1,5 @@
 import {
+  type DeclaredOptions,
   findValue,
   type RecordResult,
   type RetryRecord,
@@ -18,8 +19,9 @@ import type { PreloadedRecords, PreloadedTask } from '../standby/preloaded-recor
 import type { HandlerOutcomes } from '../statistics/handler-outcomes.ts';
 import type { TaskCensus } from '../statistics/task-census.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
+import type { HandlerDeclarations } from './handler-declarations.ts';
 import type { KeptRecords } from './kept-records.ts';
-import type { PendingTask } from './pending-task.ts';
+import type { PendingTask, StoredSpec } from './pending-task.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import type { TaskBacklog } from './task-backlog.ts';
 import type { TaskSpecs } from './task-specs.ts';
@@ -31,6 +33,14 @@ export interface TaskRecords {
   readonly retry?: RecordResult<RetryRecord>;
   /** The names of its pending signals, if it is suspended and waits for one. */
   readonly signals?: readonly string[];
+}
+
+/** A task whose spec lacks defaults of its handler. It counts as unread, and so holds back later tasks with a serial key. */
+export interface IncompleteTask {
+  readonly task: PendingTask;
+  readonly declared: DeclaredOptions;
+  /** That of the declarations. */
+  readonly version: number;
 }
 
 const NONE: readonly never[] = [];
@@ -50,6 +60,7 @@ interface TaskReadsOptions {
   readonly deadlines: Deadlines;
   readonly census: TaskCensus;
   readonly outcomes: HandlerOutcomes;
+  readonly declarations: HandlerDeclarations;
 }
 
 /** Chooses the records that the primary reads next, and applies them. */
@@ -70,6 +81,8 @@ export class TaskReads {
   readonly #deadlines: Deadlines;
   readonly #census: TaskCensus;
   readonly #outcomes: HandlerOutcomes;
+  readonly #declarations: HandlerDeclarations;
+  readonly #incomplete: IncompleteTask[] = [];
   /** Tasks assigned by an earlier primary, whose queues are unread. */
   readonly #inherited: PendingTask[] = [];
 
@@ -88,6 +101,7 @@ export class TaskReads {
     this.#deadlines = options.deadlines;
     this.#census = options.census;
     this.#outcomes = options.outcomes;
+    this.#declarations = options.declarations;
   }
 
   /**
@@ -119,6 +133,11 @@ export class TaskReads {
       this.#backlog.leave(task);
       return 'set aside';
     }
+    const declared = spec?.kind === 'found' && task.isUntried ? this.#declarations.findLacking(spec) : undefined;
+    if (declared !== undefined) {
+      this.#incomplete.push({ task, declared, version: this.#declarations.version });
+      return 'learned';
+    }
     if (retry?.kind === 'found') this.#countRetried(task, retry.value);
     if (retry?.kind === 'found') this.#outcomes.learnRetry(task, retry.value, this.#clock.now);
     if (spec?.kind === 'found') this.#specs.learn(task, spec);
@@ -126,6 +145,33 @@ export class TaskReads {
     else this.#applyRetry(task, findValue(retry), found.signals ?? NONE);
     this.#waiting.checkDeadlines(task);
     return 'learned';
+  }
+
+  /** Takes the tasks whose specs have to be written. Call `learnCompleted` for each. */
+  takeIncomplete(countMax: number): readonly IncompleteTask[] {
+    return this.#incomplete.length === 0 ? NONE : this.#incomplete.splice(0, countMax);
+  }
+
+  /** Applies the spec of a task from `takeIncomplete`. Without one, it is read again. */
+  learnCompleted({ task, version }: IncompleteTask, spec: StoredSpec | undefined): void {
+    if (task.stage !== 'reading') return;
+    if (spec !== undefined && version === this.#declarations.version) this.#specs.learn(task, spec);
+    this.#waiting.enter(task);
+    this.#waiting.checkDeadlines(task);
+  }
+
+  /**
+   * Has a task read again if it may lack defaults of its handler. What the primary keeps of a spec omits options that
+   * the submit has set, so only a read can tell.
+   */
+  checkDefaults(view: TaskView): void {
+    const task = view.pending;
+    const { queue, handler } = task?.requirements ?? {};
+    if (task?.isUntried !== true || queue === undefined || handler === undefined) return;
+    const kept = this.#declarations.find(queue, handler) && this.#records.find(view);
+    if (kept === undefined || this.#declarations.findLacking(kept.spec) === undefined) return;
+    if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
+    else if (view.phase === 'waiting') this.#waiting.reread(view);
   }
 
   /** Suspends a task in the `reading` stage, or adds it to the backlog. `record` is undefined if it no longer exists. */
@@ -220,7 +266,7 @@ export class TaskReads {
     for (const { view, spec, retry } of tasks) {
       const task = ensurePending(view);
       if (task.retryUnread) task.inheritRetry();
-      this.#specs.learn(task, spec);
+      if (!task.isUntried || this.#declarations.findLacking(spec) === undefined) this.#specs.learn(task, spec);
       this.#waiting.update(view);
       // A locked task has its retry record read once it is unlocked.
       if (retry !== undefined && task.stage === 'unread') {

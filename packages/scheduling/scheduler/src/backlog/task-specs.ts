@@ -10,6 +10,7 @@ import type { ExpiringTasks } from '../retention/expiring-tasks.ts';
 import type { PreloadedRecords } from '../standby/preloaded-records.ts';
 import { QueueTally } from '../statistics/queue-tally.ts';
 import type { TaskCensus } from '../statistics/task-census.ts';
+import type { HandlerDeclarations } from './handler-declarations.ts';
 import type { KeptRecords } from './kept-records.ts';
 import type { PendingTask, StoredSpec } from './pending-task.ts';
 import type { TaskBacklog } from './task-backlog.ts';
@@ -25,6 +26,7 @@ interface TaskSpecsOptions {
   readonly cancellations: Cancellations;
   readonly expiringTasks: ExpiringTasks;
   readonly census: TaskCensus;
+  readonly declarations: HandlerDeclarations;
 }
 
 /** Passes a task's spec to every part that depends on it, whether it was read, preloaded or submitted by this primary. */
@@ -41,6 +43,7 @@ export class TaskSpecs {
   readonly #cancellations: Cancellations;
   readonly #expiringTasks: ExpiringTasks;
   readonly #census: TaskCensus;
+  readonly #declarations: HandlerDeclarations;
   /** The specs of tasks that this primary is submitting. */
   readonly #submitting = new Map<TaskId, TaskSpec>();
 
@@ -55,6 +58,7 @@ export class TaskSpecs {
     this.#cancellations = options.cancellations;
     this.#expiringTasks = options.expiringTasks;
     this.#census = options.census;
+    this.#declarations = options.declarations;
   }
 
   /** Registers tasks that this primary is about to submit, which saves reading them. Always follow with `endSubmit`. */
@@ -68,10 +72,11 @@ export class TaskSpecs {
     for (const { taskId } of tasks) this.#submitting.delete(taskId);
   }
 
-  /** Applies the spec of a task if this primary is submitting it. */
+  /** Applies the spec of a task if this primary is submitting it, unless it lacks defaults of its handler. */
   learnOwn(task: PendingTask): void {
     const own = this.#submitting.get(task.taskId);
-    if (own !== undefined) this.learn(task, { value: own, czxid: 0, bytes: measureJson(own.work) });
+    if (own === undefined || this.#declarations.findLacking({ value: own })) return;
+    this.learn(task, { value: own, czxid: 0, bytes: measureJson(own.work) });
   }
 
   /** Like `apply`, for a waiting task. It may be a new submission, or the first task with keys. */

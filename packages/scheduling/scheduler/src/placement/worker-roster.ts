@@ -1,4 +1,5 @@
 import type { WorkerRecord } from '@reeve/tasks';
+import type { HandlerDeclarations } from '../backlog/handler-declarations.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import type { Gates } from '../gates/gates.ts';
@@ -12,6 +13,9 @@ interface WorkerRosterOptions {
   readonly loads: WorkerLoads;
   readonly gates: Gates;
   readonly repairs: PendingRepairs;
+  readonly declarations: HandlerDeclarations;
+  /** Called when waiting tasks may lack defaults of their handlers. */
+  readonly onDeclared: () => void;
 }
 
 /** Follows the workers as they join, change their records and leave. */
@@ -20,6 +24,8 @@ export class WorkerRoster {
   readonly #loads: WorkerLoads;
   readonly #gates: Gates;
   readonly #repairs: PendingRepairs;
+  readonly #declarations: HandlerDeclarations;
+  readonly #onDeclared: () => void;
   /** Live workers whose record must be read. */
   readonly #newcomers = new Set<WorkerView>();
   /** Those that were taken for reading, until the next call of `takeNewcomers`. */
@@ -30,6 +36,8 @@ export class WorkerRoster {
     this.#loads = options.loads;
     this.#gates = options.gates;
     this.#repairs = options.repairs;
+    this.#declarations = options.declarations;
+    this.#onDeclared = options.onDeclared;
     this.#readAll();
   }
 
@@ -52,6 +60,7 @@ export class WorkerRoster {
     const isKnown = this.#loads.get(worker.workerId) !== undefined;
     if (worker.alive) this.#loads.learn(worker, record);
     if (worker.alive) this.#gates.concurrency.setAwaitingStore(worker.workerId, record.awaitingStore);
+    if (worker.alive && this.#declarations.learn(worker.workerId, record)) this.#onDeclared();
     return isKnown ? 'known' : 'new';
   }
 
@@ -73,6 +82,7 @@ export class WorkerRoster {
     }
     this.#newcomers.delete(worker);
     this.#loads.remove(worker.workerId);
+    this.#declarations.remove(worker.workerId);
     this.#gates.concurrency.setAwaitingStore(worker.workerId);
     for (const taskId of worker.tasks) this.#repairs.mark(this.#cluster.task(taskId));
   }

@@ -48,7 +48,7 @@ export function toRetrySpec({ taskId, spec }: ArchivedRun, { now, by }: { now: n
     unique,
     ...kept
   } = spec;
-  const { handlerOnce: _h, restarted: _z, childKey: _k, pinnedTo: _l, pinWrite: _w, ...own } = kept;
+  const { handlerOnce: _h, defaultsWrite: _y, restarted: _z, childKey: _k, pinnedTo: _l, pinWrite: _w, ...own } = kept;
   const retry = { ...own, notBefore: 0, submittedAt: now, retryOf: taskId, ...(by !== undefined && { by }) };
   if (unique === undefined) return retry;
   // An old payload must not replace a newer one that is waiting.

@@ -48,13 +48,14 @@ export function mergeDefaults<T extends SubmitOptions>(handler: Declaring | unde
 
 /** Returns the defaults that a worker applies to every task of the handler. @throws ReeveError `invalid_task` */
 export function toAttemptOptions(defaults: HandlerDefaults): AttemptOptions {
-  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat } = resolveOptions(defaults);
+  const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, trace } = resolveOptions(defaults);
   const given = Object.entries({ retries, backoffMs, backoffMaxMs, timeoutMs }).flatMap(([name, value]) => {
     const max = name === 'retries' ? RETRIES_MAX : Number.MAX_SAFE_INTEGER;
     return value === undefined ? [] : [[name, within(value, { name, min: 0, max })] as const];
   });
   const flags = {
     ...(repeat === 'once' && { repeat }),
+    ...(trace === 'child' && { trace }),
     ...(parseKeepOrder(defaults) && { keepOrder: true as const }),
   };
   return { ...Object.fromEntries(given), ...parseRetain(defaults.retain), ...flags };

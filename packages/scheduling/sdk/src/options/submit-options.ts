@@ -53,8 +53,8 @@ export interface TaskOptions {
    */
   readonly keys?: readonly string[];
   /**
-   * Keeps the task's place under its `serial:` key while it waits for a retry or after `RetryAfter`. Without it, later tasks
-   * with that key pass it meanwhile.
+   * Keeps the task's place under its `serial:` key while it waits for a retry or after `RetryAfter`. With false, later tasks
+   * with that key pass it meanwhile. Default: true if the task has such a key.
    */
   readonly keepOrder?: boolean;
   /** Paths that the console masks in this task, such as `['card', 'user.email']`, besides those of its handler. */

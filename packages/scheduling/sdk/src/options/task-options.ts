@@ -119,10 +119,11 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     },
   },
   keepOrder: {
-    description: 'Whether later tasks with the same "serial:" key wait while this one waits for a retry.',
+    description:
+      'Whether later tasks with the same "serial:" key wait while this one waits for a retry. Default: true.',
     schema: (z) => z.boolean(),
     scope: 'any',
-    onRerun: ({ spec }) => spec.keepOrder,
+    onRerun: ({ spec }) => spec.keepOrder ?? (spec.explicit?.includes('keepOrder') ? false : undefined),
   },
   cost: {
     description: 'Tokens that each start takes from the rate limit of a key, by key or family; 1 by default.',

@@ -238,9 +238,9 @@ const TASK_BYTES_MAX = 1_000_000;
 
 function buildScheduledTask(request: ScheduledTaskRequest, overlap: Schedule['overlap']): ScheduledTask {
   requireTrimmedNames(request);
-  const { keepOrder, ...unordered } = request;
+  const { keepOrder = true, ...unordered } = request;
   // Runs that wait for each other get a serial key from their schedule.
-  const isSerial = keepOrder === true && overlap === 'wait' && request.keys === undefined;
+  const isSerial = keepOrder === true && overlap === 'wait';
   const spec = isSerial ? { ...buildSpec(unordered, 0), keepOrder } : buildSpec(request, 0);
   const bytes = encodeSpec(spec).length;
   if (bytes > TASK_BYTES_MAX)

@@ -498,6 +498,9 @@ function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
 function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): OwnTask {
   const { tags, fairnessKey, retainMs, ancestors, pinnedTo } = inherited;
   const spec: WritableSpec = { parent, ...task.spec };
+  // A handler's default replaces what a child inherits, but not what its submit has set.
+  const own = (['tags', 'fairnessKey'] as const).filter((name) => task.spec[name] !== undefined);
+  if (own.length > 0) spec.explicit = [...(spec.explicit ?? []), ...own];
   if (tags !== undefined && Object.keys(tags).length > 0) spec.tags = tagsWithin(tags, task.spec.tags);
   if (fairnessKey !== undefined) spec.fairnessKey ??= fairnessKey;
   if (retainMs !== undefined && spec.retainMs === undefined) Object.assign(spec, { retainMs, inheritsRetain: true });
@@ -634,6 +637,9 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     sensitive: undefined,
     pinnedTo: undefined,
     pinWrite: undefined,
+    defaultsWrite: undefined,
+    // A stored task with a serial key may lack it.
+    keepOrder: undefined,
   };
   const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined, fairnessKey: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
@@ -642,7 +648,10 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   // The primary has applied the `once` of the handler.
   const once = (a.handlerOnce ?? b.handlerOnce) && { handlerOnce: undefined, repeat: undefined, retry: undefined };
   const retain = (a.inheritsRetain ?? b.inheritsRetain) && { retainMs: undefined, inheritsRetain: undefined };
-  const ignored = { ...given, ...retain, ...inherited, ...moved, ...unretried, ...once };
+  const declared = Object.fromEntries(
+    (a.defaultsWrite ?? b.defaultsWrite)?.fields.map((name) => [name, undefined]) ?? [],
+  );
+  const ignored = { ...given, ...declared, ...retain, ...inherited, ...moved, ...unretried, ...once };
   const hasBlob = (findPayloadBlob(a.work) ?? findPayloadBlob(b.work)) !== undefined;
   const asked = (spec: TaskSpec) => {
     // These depend on the task that held the key before.

@@ -2,6 +2,7 @@ import { copyArgument, DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
   findFanOutKind,
+  hasDeadline,
   isFairnessKey,
   isLabel,
   isLimitKey,
@@ -109,10 +110,25 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
 /** Records options such as `retries: 0`, so that the handler's defaults do not replace them. */
 function markExplicit(spec: TaskSpec, task: TaskRequest): TaskSpec {
   const { retries, backoffMs, backoffMaxMs, timeoutMs, repeat, keepOrder } = task;
-  if ((retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs ?? repeat ?? keepOrder) === undefined) return spec;
-  const explicit: string[] = [...listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs })];
+  const explicit: string[] =
+    (retries ?? backoffMs ?? backoffMaxMs ?? timeoutMs) === undefined
+      ? []
+      : [...listExplicitOptions({ retries, backoffMs, backoffMaxMs, timeoutMs })];
   if (repeat === 'repeatable') explicit.push('repeat');
-  if (keepOrder === false) explicit.push('keepOrder');
+  if (keepOrder !== undefined) explicit.push('keepOrder');
+  if (task.queue === SPEC_DEFAULTS.queue) explicit.push('queue');
+  if (task.priority === SPEC_DEFAULTS.priority) explicit.push('priority');
+  if (task.keys?.length === 0) explicit.push('keys');
+  if (task.cost !== undefined && spec.cost === undefined) explicit.push('cost');
+  if (task.on !== undefined && spec.on === undefined) explicit.push('on');
+  if (task.needs !== undefined && spec.needs === undefined) explicit.push('needs');
+  if (task.tags !== undefined && spec.tags === undefined) explicit.push('tags');
+  if (task.retain !== undefined && spec.retainMs === undefined) explicit.push('retainMs');
+  // Readers give a task with a deadline a `notBefore` of their own.
+  if ((task.delayMs ?? task.runAt) !== undefined && (spec.notBefore === 0 || hasDeadline(spec)))
+    explicit.push('delayMs');
+  if (task.eachHost === false) explicit.push('eachHost');
+  if (task.trace === 'link') explicit.push('trace');
   return explicit.length === 0 ? spec : { explicit, ...spec };
 }
 

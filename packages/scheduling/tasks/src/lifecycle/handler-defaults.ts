@@ -5,7 +5,7 @@ import { type DefaultableOption, SPEC_DEFAULTS, type TaskSpec } from '../records
 export type AttemptOptions = { readonly [Name in DefaultableOption]?: number | undefined } & Pick<
   TaskSpec,
   'retainMs' | 'keepOrder'
-> & { readonly repeat?: 'once' };
+> & { readonly repeat?: 'once'; readonly trace?: 'child' };
 
 const NAMES: readonly DefaultableOption[] = ['retries', 'backoffMs', 'backoffMaxMs', 'timeoutMs'];
 
@@ -29,8 +29,8 @@ export function readAttemptOptions({ retry, timeoutMs, explicit = [] }: TaskSpec
   return Object.fromEntries(NAMES.filter((name) => !unset.includes(name)).map((name) => [name, values[name]]));
 }
 
-/** Whether the submitter has set `once: false` or `keepOrder: false`, which the handler's default does not replace. */
-export function isTurnedOff({ explicit }: TaskSpec, name: 'repeat' | 'keepOrder'): boolean {
+/** Whether the submitter has set an option, such as `once: false`, which the handler's default does not replace. */
+export function isTurnedOff({ explicit }: TaskSpec, name: 'repeat' | 'keepOrder' | 'trace'): boolean {
   return explicit?.includes(name) === true;
 }
 
@@ -43,5 +43,7 @@ export function applyHandlerDefaults(spec: TaskSpec, defaults: AttemptOptions): 
   const retainMs = spec.inheritsRetain
     ? { ...spec.retainMs, ...defaults.retainMs }
     : (spec.retainMs ?? defaults.retainMs);
-  return { ...spec, repeat, retry, timeoutMs, ...(retainMs && { retainMs }), ...(keepOrder && { keepOrder }) };
+  const trace = defaults.trace && spec.trace && !isTurnedOff(spec, 'trace') && { ...spec.trace, as: defaults.trace };
+  const rare = { ...(retainMs && { retainMs }), ...(keepOrder && { keepOrder }), ...(trace && { trace }) };
+  return { ...spec, repeat, retry, timeoutMs, ...rare };
 }

@@ -1,4 +1,5 @@
 /* The records of workers, the primary and namespaces. */
+import type { DeclaredOptions } from '../lifecycle/declared-options.ts';
 import type { TaskId } from './task-id.ts';
 import type { Devices, Resources } from './task-spec.ts';
 
@@ -16,6 +17,8 @@ export interface WorkerRecord {
   readonly handlers: readonly string[];
   /** Those of them that have the default `once`. */
   readonly onceHandlers?: readonly string[];
+  /** The defaults of those handlers that decide when and where a task starts. */
+  readonly declared?: Readonly<Record<string, DeclaredOptions>>;
   /** Those of them that pin their tasks to its release. */
   readonly pinnedHandlers?: readonly string[];
   /** It takes only the tasks that are pinned to its release. */

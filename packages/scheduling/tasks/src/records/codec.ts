@@ -2,6 +2,7 @@ import { CodedError, describeOtherProtocol, isNestedDeeper, isRecord, jsonProble
 import type { Stat, Znode } from '@reeve/client';
 import { compile, type ZodError, type ZodType } from 'zod';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
+import type { DefaultsChange } from '../lifecycle/declared-options.ts';
 import { isWorkflow } from '../lifecycle/workflow-handler.ts';
 import { isQueueName } from '../names/queue-name.ts';
 import { findEntryBlob, withInput } from './blobs.ts';
@@ -91,6 +92,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     explicit,
     repeat: repeat === SPEC_DEFAULTS.repeat ? undefined : repeat,
     handlerOnce: spec.handlerOnce,
+    defaultsWrite: spec.defaultsWrite,
     pinnedTo: spec.pinnedTo,
     pinWrite: spec.pinWrite,
     restarted: spec.restarted,
@@ -160,12 +162,21 @@ export type SpecChange =
   | { readonly notBefore: 0 }
   | ({ readonly pinnedTo: string | undefined } & Required<Pick<TaskSpec, 'pinWrite'>>)
   | ({ readonly pinnedTo: undefined } & Required<Pick<TaskSpec, 'restarted'>>)
+  | (DefaultsChange & Pick<TaskSpec, 'position'> & Required<Pick<TaskSpec, 'defaultsWrite'>>)
   | Required<Pick<TaskSpec, 'handlerOnce'>>;
 
 /** Applies a change to an encoded spec, preserving its version and fields from later releases. */
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
   const { moved, ...raw } = open('spec', data);
-  return toSpecBytes({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
+  const name = findExplicitOption(change);
+  const explicit = name && { explicit: [...new Set([...(Array.isArray(raw.explicit) ? raw.explicit : []), name])] };
+  return toSpecBytes({ ...raw, ...change, ...explicit, moved: (isCount(moved) ? moved : 0) + 1 });
+}
+
+/** Returns the option that a change sets to its built-in default, so that the handler's default does not undo the change. */
+function findExplicitOption(change: SpecChange): string | undefined {
+  if ('queue' in change && change.queue === SPEC_DEFAULTS.queue) return 'queue';
+  return 'notBefore' in change && change.notBefore === 0 ? 'delayMs' : undefined;
 }
 
 /**

@@ -78,11 +78,15 @@ const spec = z.object({
   repeat: z.enum(['repeatable', 'once']),
   keys: z
     .array(z.string().refine(isLimitKey, LIMIT_KEY_RULE))
-    .max(KEYS_MAX + 1)
+    .max(KEYS_MAX + 2)
     .exactOptional(),
   keepOrder: z.literal(true).exactOptional(),
   sensitive: z.array(z.string()).exactOptional(),
   handlerOnce: quietWrite,
+  defaultsWrite: quietWrite
+    .unwrap()
+    .extend({ fields: z.array(z.string()) })
+    .exactOptional(),
   pinnedTo: z.string().exactOptional(),
   pinWrite: quietWrite,
   restarted: z.object({ count, at: z.number(), firstRun: count, version: count, dueAt: z.number() }).exactOptional(),
@@ -301,6 +305,26 @@ const assignment = z.object({
 
 const batch = z.object({ taskIds: z.array(z.string().refine(isTaskId)) });
 
+const declaredOptions = spec
+  .pick({
+    fairnessKey: true,
+    keys: true,
+    cost: true,
+    on: true,
+    memoryMb: true,
+    needs: true,
+    startWithinMs: true,
+    deadlineMs: true,
+    retainMs: true,
+    tags: true,
+  })
+  .extend({
+    queue: queueName.exactOptional(),
+    priority: spec.shape.priority.exactOptional(),
+    keepOrder: z.literal(false).exactOptional(),
+    delayMs: count.exactOptional(),
+  });
+
 const worker = z.object({
   host: z.string(),
   pid: z.int(),
@@ -308,6 +332,7 @@ const worker = z.object({
   queues: z.array(queueName),
   handlers: z.array(z.string()),
   onceHandlers: z.array(z.string()).exactOptional(),
+  declared: z.record(z.string(), declaredOptions).exactOptional(),
   pinnedHandlers: z.array(z.string()).exactOptional(),
   pinnedOnly: z.literal(true).exactOptional(),
   runs: z.array(z.enum(['handlers', 'commands'])),

@@ -90,7 +90,7 @@ export interface QuietWrite {
   readonly previousWriteAt: number;
 }
 
-/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes, `handlerOnce`, restarts and pins rewrite it. */
+/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual changes, a handler's defaults, restarts and pins rewrite it. */
 export interface TaskSpec {
   readonly work: Work;
   /** The queue name: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
@@ -117,6 +117,8 @@ export interface TaskSpec {
   readonly repeat: 'repeatable' | 'once';
   /** Set by the primary if `repeat` is `once` because of the handler's default. It describes the write that set it. */
   readonly handlerOnce?: QuietWrite;
+  /** The last write with which the primary stored defaults of its handler, and all fields that it has set that way. */
+  readonly defaultsWrite?: QuietWrite & { readonly fields: readonly string[] };
   /** The release whose workers alone run it. */
   readonly pinnedTo?: string;
   /** The last write that changed `pinnedTo`. */
@@ -189,7 +191,7 @@ export interface TaskSpec {
   readonly notify?: string;
   /** The span that submitted it. */
   readonly trace?: TraceContext;
-  /** Number of changes while it waited: moves to another queue, immediate starts, `handlerOnce`, restarts and pins. */
+  /** Number of changes while it waited: moves to another queue, immediate starts, a handler's defaults, restarts and pins. */
   readonly moved?: number;
   /** Orders tasks with a serial key that were submitted in one transaction. */
   readonly position?: number;

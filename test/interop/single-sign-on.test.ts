@@ -277,6 +277,14 @@ function testGrants(signIn: (user: string, path: string) => Promise<Page>): void
     async function signIn(user: string, path: string): Promise<Page> {
       const page = await visit(origin + path);
       await provider.logIn(page, user);
+      // Another test may have signed this user out of the cluster.
+      const again = page.getByRole('button', { name: /^Sign in as/ });
+      await again
+        .or(page.getByRole('navigation', { name: 'Main' }))
+        .or(page.getByText('No access'))
+        .first()
+        .waitFor();
+      if (await again.isVisible()) await again.click();
       return page;
     }
 

@@ -4,6 +4,7 @@ import { parseGrant } from '@reeve/console/grants';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventuallyPasses, TestProcess } from '@reeve/testkit';
 import type { Browser, Page } from 'playwright-core';
+import { startCoordinator } from '../../../apps/history/test/cluster.ts';
 import { browserPath, startBrowser } from '../browser.ts';
 import { type Asking, enter, startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
@@ -174,4 +175,23 @@ test('reeve console sign-out ends the links of an identity, their sessions and t
   expect(stdout).toContain(`schedule of-eve: kept\n  problem webhook alerts: kept, posts to 127.0.0.1:${sso.port}\n`);
   expect([await statusOf(sso, session), await enter(sso.send, unused)]).toEqual([401, '']);
   await eventuallyPasses(async () => expect(await statusOf(sso, bearer(key))).toBe(401));
+});
+
+test("an operator's keys outlast a new password, and end with the role", async () => {
+  const { port } = await startCoordinator();
+  const [root, old, ada, bob] = ['root:1', 'ada:1', 'ada:2', 'bob:1'].map((one) => `digest:${one}${'-long'.repeat(5)}`);
+  const runAs = async (identity = '', line = '') => {
+    const child = new TestProcess(reeve(...line.split(' '), '--auth', identity, '--connect', `127.0.0.1:${port}`), {});
+    expect([line, (await child.exited).code]).toEqual([line, 0]);
+    return child.stdout;
+  };
+  await runAs(root, `access grant operator ${root} ${old} ${ada} ${bob}`);
+  await runAs(root, 'access apply');
+  await Promise.all([runAs(old, 'token create of-ada --may read'), runAs(bob, 'token create of-bob --may read')]);
+  await runAs(root, `access revoke operator ${old} ${bob}`);
+  expect(await runAs(root, 'access remove digest:ada')).toContain('role operator: revoked\n  API key of-ada: revoked');
+  expect(await Promise.all([runAs(root, 'token list --json'), runAs(root, 'access list')])).toEqual([
+    '',
+    expect.not.stringContaining('ada'),
+  ]);
 });

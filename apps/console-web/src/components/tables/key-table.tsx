@@ -61,10 +61,10 @@ function listColumns(open: (opened: Opened) => void): readonly Column<TokenSumma
 
 function renderOwner({ owner, createdBy }: TokenSummary) {
   return (
-    <>
+    <div class="owner">
       {owner === undefined ? 'nobody' : <PersonLink name={owner} />}
       {createdBy !== undefined && createdBy !== owner && <div class="detail">created by {createdBy}</div>}
-    </>
+    </div>
   );
 }
 

@@ -12,7 +12,7 @@ import {
 const NAME_MAX = 400;
 const ABOUT_MAX = 2_000;
 const MASK = '[omitted]';
-export const AUDIT_TASKS_MAX = 200;
+const AUDIT_TASKS_MAX = 200;
 /** A counted entry covers at most this period. */
 export const AUDIT_SPAN_MS_MAX = 3_600_000;
 

@@ -6,6 +6,7 @@ import { ApiError } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
 import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
+import { hideForeignTexts } from '../auth/foreign-errors.ts';
 import { redactSchedule, redactTask } from '../auth/redaction.ts';
 import { findMasks, maskView, type ReadContext } from './open-masker.ts';
 import { TaskMasker } from './task-masker.ts';
@@ -65,7 +66,8 @@ export async function showView<View extends object>(
 }
 
 /** Returns a task as the caller may see it. */
-export async function showTask(context: ViewContext, report: TaskReport): Promise<object> {
+export async function showTask(context: ViewContext, found: TaskReport): Promise<object> {
+  const report = await hideForeignTexts(context, found);
   const shown = await showView(context, report, { real: report, mask: (masker) => masker.maskReport(report) });
   return redactTask(context.caller, shown);
 }

@@ -27,8 +27,11 @@ export class TaskMasker {
   /** How often it has changed a value, a reference or a text. */
   changes = 0;
   readonly #masks: Readonly<Record<ValueKind, readonly KeyPath[]>>;
+  readonly #text: string;
 
-  constructor(masks: TaskMasks) {
+  /** @param text replaces the texts */
+  constructor(masks: TaskMasks, text = MASK) {
+    this.#text = text;
     this.#masks = { ...masks, whole: [[]] };
   }
 
@@ -41,7 +44,7 @@ export class TaskMasker {
   maskText(text: string): string {
     if (text === '') return text;
     this.changes += 1;
-    return MASK;
+    return this.#text;
   }
 
   maskReport(report: TaskReport): TaskReport {
@@ -76,6 +79,17 @@ export class TaskMasker {
         ...(signal && { signal: this.#maskPayload(signal, 'whole') }),
       })),
       signals: signals.map((signal) => this.#maskPayload(signal, 'whole')),
+    };
+  }
+
+  maskStepTexts({ entries, signals }: TaskSteps): TaskSteps {
+    return {
+      entries: entries.map(({ value, signal, ...rest }) => ({
+        ...this.maskTexts(rest),
+        ...(value !== undefined && { value }),
+        ...(signal && { signal }),
+      })),
+      signals,
     };
   }
 

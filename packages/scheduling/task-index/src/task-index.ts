@@ -339,6 +339,10 @@ export class TaskIndex {
     return this.has(taskId) ? this.rows.taskAt(this.rows.find(taskId)) : undefined;
   }
 
+  parentOf(taskId: TaskId): TaskId | undefined {
+    return this.has(taskId) ? decodeLink(this.rows.tags.at(this.rows.find(taskId)) ?? '', 'parent') : undefined;
+  }
+
   /** Returns a page of matching tasks, newest first. @param before restricts the page to tasks older than this one */
   page(
     filter: IndexFilter,

@@ -5,6 +5,7 @@ import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
+import { findTextHider } from '../../auth/foreign-errors.ts';
 import { findMasks } from '../../sensitive/open-masker.ts';
 import { auditReveal, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
@@ -81,6 +82,8 @@ function follows({ query: { follow } }: LogRequest): boolean {
 function guardLog(context: LogRequest, report: TaskReport): () => Promise<void> {
   let isRevealed = false;
   return async () => {
+    if ((await findTextHider(context, report)) !== undefined)
+      throw new ApiError({ code: 'not_allowed' }, 'This log may quote a task in a queue that you cannot access.');
     if (isRevealed || (await findMasks(context, report)) === undefined) return;
     if (!wantsRealValues(context, report.spec.queue)) {
       const advice = 'Reveal it with the "reveal" right.';

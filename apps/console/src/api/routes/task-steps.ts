@@ -3,6 +3,7 @@ import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { toSignalSender } from '../../audit/audit.ts';
 import { formatAuthor } from '../../auth/caller.ts';
+import { findTextHider } from '../../auth/foreign-errors.ts';
 import { redactSteps } from '../../auth/redaction.ts';
 import { isKnownPlain } from '../../sensitive/open-masker.ts';
 import { maskedField, rejectMask, showView } from '../../sensitive/reveal.ts';
@@ -29,11 +30,12 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     response: taskSteps,
     run: async (context) => {
       const { state, caller, params } = context;
-      const steps = await readRequestedSteps(context);
-      const isEmpty = steps.entries.length + steps.signals.length === 0;
-      if (typeof caller.rights.payloads !== 'object' && (isEmpty || isKnownPlain(state, parseTaskId(params.id))))
-        return redactSteps(caller, steps);
+      const found = await readRequestedSteps(context);
+      const isEmpty = found.entries.length + found.signals.length === 0;
+      const isUnrestricted = caller.queues === undefined && typeof caller.rights.payloads !== 'object';
+      if (isUnrestricted && (isEmpty || isKnownPlain(state, parseTaskId(params.id)))) return redactSteps(caller, found);
       const report = await readRequestedTask(context);
+      const steps = (await findTextHider(context, report))?.maskStepTexts(found) ?? found;
       const shown = await showView(context, report, { real: steps, mask: (masker) => masker.maskSteps(steps) });
       return { ...redactSteps(caller, shown, report.spec.queue), ...(shown.masked && { masked: true }) };
     },

@@ -3,6 +3,7 @@ import { readTaskValue } from '@reeve/sdk/following';
 import { maskValue } from '@reeve/tasks';
 import * as z from 'zod';
 import { hasRight } from '../../auth/caller.ts';
+import { hideForeignTexts } from '../../auth/foreign-errors.ts';
 import { findMasks, maskView } from '../../sensitive/open-masker.ts';
 import {
   maskedError,
@@ -41,7 +42,7 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
     if (of !== undefined && step !== undefined)
       throw new ApiError({ code: 'invalid_argument' }, 'Give either "of" or "step".');
     const part = step === undefined ? (of ?? 'result') : { step };
-    const report = await readRequestedTask(context);
+    const report = await hideForeignTexts(context, await readRequestedTask(context));
     // Mask the report of a failed task first, because the error about its missing result quotes the task's error
     // message.
     const hasFailed = part === 'result' && report.status?.error !== undefined;

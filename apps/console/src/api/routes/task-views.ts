@@ -4,6 +4,7 @@ import { ANY_SIGNAL, countTasks, type IndexFilter, selectTimeline, type TaskInde
 import { TaskStore } from '@reeve/task-store';
 import * as z from 'zod';
 import { restrictFilter } from '../../auth/caller.ts';
+import { hideForeignErrors } from '../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/run-responses.ts';
@@ -106,8 +107,9 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
       const tag = step === undefined ? undefined : { name: findStepTag(index, parent, step), value: step };
       const all = restrictFilter<IndexFilter>(caller, { parent: [parent], tag: tag && { [tag.name]: [tag.value] } });
       const { tasks, ...span } = selectTimeline(index.rows, { ...all, ...wanted }, limit);
+      const children = tasks.map((task) => ({ ...toTaskSummary(task), dueAt: task.dueAt }));
       return {
-        children: tasks.map((task) => ({ ...toTaskSummary(task), dueAt: task.dueAt })),
+        children: await hideForeignErrors(context, children, ({ taskId }) => taskId),
         counts: countTasks(index.rows, all, Date.now()),
         ...span,
         filter: { parent, ...(tag && { [`tag.${tag.name}`]: tag.value }) },

@@ -5,6 +5,7 @@ import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
 import { auditSubmits } from '../../audit/audit-request.ts';
 import { formatAuthor } from '../../auth/caller.ts';
+import { hideForeignErrors } from '../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { maskedField, showTask } from '../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../freshness.ts';
@@ -78,13 +79,15 @@ const READ_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller } = context;
       const { id, limit: size, before, ...filter } = context.query;
+      const hide = (tasks: readonly responses.TaskSummary[]) =>
+        hideForeignErrors(context, tasks, ({ taskId }) => taskId);
       if (id !== undefined) {
         const { tasks, ...partial } = await summarizeByIds(context, id);
         const visible = tasks.filter(({ spec }) => caller.queues?.includes(spec?.queue ?? '') ?? true);
-        return { tasks: visible, ...partial, omitted: OMITTED, ...describeLoading(state) };
+        return { tasks: await hide(visible), ...partial, omitted: OMITTED, ...describeLoading(state) };
       }
       const page = await listTasks(context, await restrictSearch(context, filter), { limit: size, before });
-      const found = { ...page, omitted: OMITTED };
+      const found = { ...page, tasks: await hide(page.tasks), omitted: OMITTED };
       return { ...found, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),
@@ -103,10 +106,13 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .describe(`Comma-separated fields to group by: ${GROUP_KEYS.join(', ')}. Default: state.`),
     }),
     response: responses.taskGroups,
-    run: async ({ state, caller, query: { by, ...requested } }) => {
-      const filter = await restrictSearch({ state, caller }, requested);
+    run: async (context) => {
+      const { state } = context;
+      const { by, ...requested } = context.query;
+      const { groups, tasks } = groupTasks(state.index.rows, await restrictSearch(context, requested), by);
       return {
-        ...groupTasks(state.index.rows, filter, by),
+        groups: await hideForeignErrors(context, groups, ({ latest }) => latest),
+        tasks,
         ...describeLoading(state),
         ...describeSearchRange(state, requested),
       };
@@ -132,11 +138,12 @@ const READ_ROUTES: readonly ApiRoute[] = [
       const { groups, ...coverage } = archived
         ? await groupFailuresWithArchived(context, { since, now, filter })
         : { groups: failuresSince(state.index.rows, { since, now, filter }) };
-      const causes = groups.map(({ cause, work, ...rest }) => ({
+      const found = groups.map(({ cause, work, ...rest }) => ({
         error: { code: cause.code, message: cause.message, cause: cause.id },
         ...work,
         ...rest,
       }));
+      const causes = await hideForeignErrors(context, found, ({ latest }) => latest);
       return { since, at: now, causes, ...coverage, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),

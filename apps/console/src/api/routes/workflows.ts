@@ -5,12 +5,14 @@ import { checkedCorrection, checkedWorkflow } from '@reeve/sdk/requests';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
+import { findTextHider, hideForeignErrors } from '../../auth/foreign-errors.ts';
 import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
 import { findWorkflowTasks, listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
 import { describeLoading } from '../../console-state.ts';
 import { findMasks } from '../../sensitive/open-masker.ts';
 import { maskedField, showView } from '../../sensitive/reveal.ts';
+import type { TaskMasker } from '../../sensitive/task-masker.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
@@ -61,10 +63,13 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     operationId: 'listWorkflows',
     summary: 'List workflows with their latest run',
     response: responses.workflows,
-    run: async ({ state, caller }) => {
+    run: async (context) => {
+      const { state, caller } = context;
       const found = workflowRuns(state.index, restrictFilter(caller, {}));
+      const summaries = found.map(({ latest }) => toTaskSummary(latest));
+      const latest = await hideForeignErrors(context, summaries, ({ taskId }) => taskId);
       return {
-        workflows: found.map(({ latest, ...rest }) => ({ ...rest, latest: toTaskSummary(latest) })),
+        workflows: found.map((workflow, at) => ({ ...workflow, latest: latest[at] })),
         ...describeLoading(state),
       };
     },
@@ -105,7 +110,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, caller, signal } = context;
       const task = await readRequestedTask(context);
-      const report = await buildWorkflowReport(task, {
+      const built = await buildWorkflowReport(task, {
         session: getSession(state.reeve),
         options: { signal },
         findTasks: (taskIds) => findWorkflowTasks(state.index, { task, taskIds }, signal),
@@ -115,9 +120,16 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
             : listWorkflowTasks(state.index, { task, parent }, signal),
         readSteps: (id) => readRequestedSteps({ ...context, params: { id } }),
       });
+      const hide = (masker: TaskMasker, view: typeof built) => ({
+        ...view,
+        task: masker.maskReport(view.task),
+        steps: masker.maskTexts(view.steps),
+      });
+      const hider = await findTextHider(context, task);
+      const report = hider === undefined ? built : hide(hider, built);
       const { masked, ...shown } = await showView(context, task, {
         real: report,
-        mask: (masker) => ({ ...report, task: masker.maskReport(task), steps: masker.maskTexts(report.steps) }),
+        mask: (masker) => hide(masker, report),
       });
       return {
         ...shown,

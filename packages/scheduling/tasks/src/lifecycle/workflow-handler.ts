@@ -80,6 +80,13 @@ export function hasSensitiveSteps(task: HandlerCall): boolean {
     .some((step) => read(step, 'sensitive') !== undefined || hasSensitiveSteps(step));
 }
 
+/** Returns the queues of a workflow's tasks at any depth, unvalidated. Any other work has none. */
+export function listStepQueues(task: HandlerCall): readonly unknown[] {
+  return listSteps(task)
+    .flatMap((step) => read(step, 'task') ?? [])
+    .flatMap((step) => [read(step, 'queue') ?? 'default', ...listStepQueues(step as HandlerCall)]);
+}
+
 /** Whether this is a workflow with an undo step, at any depth. */
 export function hasUndoSteps(task: HandlerCall): boolean {
   return listSteps(task).some((step) => read(step, 'undoes') !== undefined || hasUndoSteps(read(step, 'task') ?? {}));

@@ -5,7 +5,16 @@ import { connect as connectHttp } from '@reeve/sdk/http';
 import { MASK } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
-import { charge, createKey, findLeaks, listGetRequests, SECRET, startWorker, toOrder } from './sensitive-stage.ts';
+import {
+  charge,
+  createKey,
+  findLeaks,
+  listGetRequests,
+  type Order,
+  SECRET,
+  startWorker,
+  toOrder,
+} from './sensitive-stage.ts';
 import { startReceiver } from './webhook-receiver.ts';
 
 jest.setTimeout(90_000);
@@ -156,6 +165,47 @@ describe('sensitive values', () => {
     expect(entries.filter(({ call }) => call === 'GET /browser/stream')).toMatchObject([
       { action: 'task.reveal', object: `task:${tasks.review.taskId}`, by: expect.stringContaining('shop') },
     ]);
+  });
+
+  test('are masked by streamResponse() as for a task token', async () => {
+    const http = connectHttp({ console: `http://127.0.0.1:${web.port}`, apiKey: web.key });
+    for (const client of [cluster.reeve, http]) {
+      const read = ({ taskId }: ShareableTaskHandle) => client.task(taskId).streamResponse({ headers: {} }).text();
+      const [review, paid] = await Promise.all([read(tasks.review), read(tasks.paid)]);
+      expect(review).toContain(`"value":{"card":"${MASK}","stage":"open"},"masked":true`);
+      expect(review).toContain(`"value":"Charging card-${SECRET}"`);
+      expect(paid).toContain('"order":"paid"');
+      expect(paid).not.toContain(SECRET);
+    }
+  });
+
+  test('are inherited by children and by the steps of a workflow', async () => {
+    const { reeve, connect } = cluster;
+    const forward = handler({
+      sensitive: ['card'],
+      run: async (order: Order, { submit }) => (await submit('plain', { card: order.card })).result(),
+    });
+    const worker = await startWorker(connect, { forward, plain: (payload: unknown) => payload });
+    const { card } = toOrder('');
+    const steps = { copy: { task: { handler: 'plain', payload: { renamed: { $from: 'input.payment' } } } } };
+    const parents = [
+      await reeve.submit('forward', { card }),
+      await reeve.workflows.submit(
+        'copy',
+        { version: 3, steps },
+        { payment: { card } },
+        { sensitive: ['payment.card'] },
+      ),
+    ];
+    await Promise.all(parents.map(({ taskId }) => reeve.task(taskId).result()));
+    await worker.stop();
+    const { tasks: children } = await reeve.tasks.list({ parent: parents.map(({ taskId }) => taskId) });
+    expect(children).toHaveLength(2);
+    for (const { taskId } of children) {
+      const { body } = await viewer.call(`/tasks/${taskId}`);
+      expect(body).toContain(`"card":"${MASK}"`);
+      expect(body).not.toContain(SECRET);
+    }
   });
 
   test('end the stream of a token whose API key lacks "reveal", once a path is declared', async () => {

@@ -24,6 +24,8 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
       throw refuse(`is pinned, but the worker has no release. Name it with --release, or the label "${RELEASE_LABEL}"`);
     options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }), ...(source && { source }) });
   }
+  for (const [name, sensitive] of Object.entries(toDeclarations(registration)))
+    options.set(name, { ...options.get(name), sensitive });
   return Object.fromEntries(options);
 }
 

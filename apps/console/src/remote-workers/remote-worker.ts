@@ -104,7 +104,8 @@ export class RemoteWorker {
     });
     this.#slots = lease.slots ?? record.slots;
     const { blobWaits } = this;
-    const children = new ChildService({ client, root: layout.root, connect, tls, blobWaits });
+    const findSensitive = () => this.#pool.handlers.sensitive;
+    const children = new ChildService({ client, root: layout.root, connect, tls, blobWaits, findSensitive });
     this.#children = children;
     this.#session = new WorkerSession({
       client,

@@ -30,6 +30,12 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .enum(['', 'true', 'false'])
       .optional()
       .describe('Also send the open signal waits, and each change of them.'),
+    maskPaths: z
+      .enum(['', 'true', 'false'])
+      .optional()
+      .describe(
+        'Mask the sensitive paths of the published state and the result, but not the chunks, as for a task token.',
+      ),
     ...maskedField,
   }),
   headers: LAST_EVENT_HEADER,
@@ -39,9 +45,10 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     const { state, query, signal, whileWaiting } = context;
     const { taskId, spec } = await readRequestedTask(context);
     const task = state.reeve.task(taskId) as SubmittedTask;
+    const isOn = (flag = 'false') => flag !== 'false';
     let auditing: Promise<void> | undefined;
     const choose = async (masked: FollowedEvent, real: FollowedEvent) => {
-      if (query.masked) return masked;
+      if (query.masked || (isOn(query.maskPaths) && real.type !== 'chunk')) return masked;
       if (!wantsRealValues(context, spec.queue)) throw maskedError(context, 'stream', taskId);
       auditing ??= auditReveal(context, 'task', taskId);
       await auditing;
@@ -49,7 +56,6 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     };
     const { after, name } = query;
     const request = toStreamRequest(context);
-    const isOn = (flag = 'false') => flag !== 'false';
     const streams = name === undefined ? undefined : [name].flat();
     const options = { after, streams, waits: isOn(query.waits), state: isOn(query.state) };
     // The response counts as a stream until the client has left.

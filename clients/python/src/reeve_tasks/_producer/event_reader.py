@@ -44,6 +44,7 @@ class EventReader:
         waits: bool = False,
         state: bool = False,
         poll_ms: int | None = None,
+        mask_paths: bool = False,
     ) -> None:
         """`grace` is how long a task that does not exist is awaited. With `poll_ms`, it reads only one response."""
         self._transport, self._task_id, self._deadline = transport, task_id, deadline
@@ -52,6 +53,7 @@ class EventReader:
         # again.
         self._after = _check_event_id(after or "").removesuffix(LAST_EVENT_SUFFIX)
         self._waits, self._state, self._poll_ms = waits, state, poll_ms
+        self._mask_paths = mask_paths
         self._grace_end = time.monotonic() + grace
         self._tries = Tries(transport, deadline)
         self._latest: dict[str, dict[str, Any]] = {}
@@ -136,6 +138,7 @@ class EventReader:
             *([("lastEventId", self._after)] if self._after else []),
             *([("waits", "true")] if self._waits else []),
             *([("state", "true")] if self._state else []),
+            *([("maskPaths", "true")] if self._mask_paths else []),
             *([] if poll_ms is None else [("pollMs", str(poll_ms))]),
         ]
         return f"/tasks/{self._task_id}/stream?{urllib.parse.urlencode(query)}"

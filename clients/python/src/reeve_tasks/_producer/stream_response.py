@@ -42,7 +42,7 @@ class Relay:
         try:
             poll_ms = _parse_poll_ms(query.get("pollMs"))
             has_state = poll_ms is not None or (query.get("state") == "true" if state is None else state)
-            self._reader = open_reader(after=last_id or after, state=has_state, poll_ms=poll_ms)
+            self._reader = open_reader(after=last_id or after, state=has_state, poll_ms=poll_ms, mask_paths=True)
             self.headers["Content-Type"] = "text/event-stream; charset=utf-8"
         except ReeveError as error:
             self.status, self._first = 400, dumps({"code": error.code, "message": str(error)})

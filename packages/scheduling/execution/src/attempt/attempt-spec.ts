@@ -31,6 +31,7 @@ export interface AttemptSpec {
   readonly holdsLimits?: true | undefined;
   /** The devices that it holds until its executor reports the result. The pool sets them before it starts. */
   devices?: Devices | undefined;
+  readonly sensitive?: TaskSpec['sensitive'] | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;

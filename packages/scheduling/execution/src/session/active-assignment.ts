@@ -140,6 +140,7 @@ function toAttemptSpec(
     schedule,
     shard: spec.value.shard,
     needs: spec.value.needs,
+    sensitive: spec.value.sensitive,
     holdsLimits: spec.value.keys !== undefined || spec.value.needs !== undefined ? true : assignment.isQueueLimited,
     trace,
     tags,

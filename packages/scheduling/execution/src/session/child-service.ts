@@ -1,31 +1,38 @@
 import { onAbort } from '@reeve/base/signals';
 import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { TaskError, TaskId } from '@reeve/tasks';
+import { type Declarations, listInheritedPaths, type TaskError, type TaskId } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
-interface AttemptEnds {
+interface TrackedAttempt {
   readonly ended: AbortController;
   /** Aborted too if the handler has neither returned nor thrown in time. */
   readonly interrupted: AbortController;
+  /** The sensitive paths that its children inherit. */
+  readonly sensitive: readonly string[] | undefined;
+}
+
+interface ChildServiceOptions extends ChildTasksOptions {
+  /** The sensitive paths of the worker's handlers. */
+  readonly findSensitive: () => Declarations | undefined;
 }
 
 /** Serves the child task requests of handlers through the worker's session. */
 export class ChildService {
-  readonly #options: ChildTasksOptions;
-  readonly #attempts = new Map<AttemptSpec, AttemptEnds>();
+  readonly #options: ChildServiceOptions;
+  readonly #attempts = new Map<AttemptSpec, TrackedAttempt>();
   #tasks: Promise<ChildTasks> | undefined;
   /** Set once no request waits for `#tasks`, so that a later request cannot pass an earlier one. */
   #loaded: ChildTasks | undefined;
   #loading = 0;
 
-  constructor(options: ChildTasksOptions) {
+  constructor(options: ChildServiceOptions) {
     this.#options = options;
   }
 
   /** Never rejects. @param run the run from which the ids of children derive */
   answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
-    const { ended, interrupted } = this.#attempts.get(spec) ?? this.#track(spec);
+    const { ended, interrupted, sensitive } = this.#attempts.get(spec) ?? this.#track(spec);
     const { taskId, tags, fairnessKey, retainMs, pinnedTo, attempt, isChild, workerId, batch } = spec;
     const holder = { workerId, batch };
     const parent = {
@@ -39,6 +46,7 @@ export class ChildService {
       attempt,
       isChild,
       holder,
+      sensitive,
       interrupted: interrupted.signal,
     };
     if (this.#loaded !== undefined) return this.#loaded.answer(parent, request, ended.signal);
@@ -75,8 +83,9 @@ export class ChildService {
     await (await this.#tasks)?.close();
   }
 
-  #track(spec: AttemptSpec): AttemptEnds {
-    const attempt = { ended: new AbortController(), interrupted: new AbortController() };
+  #track(spec: AttemptSpec): TrackedAttempt {
+    const sensitive = listInheritedPaths(spec, this.#options.findSensitive());
+    const attempt = { ended: new AbortController(), interrupted: new AbortController(), sensitive };
     // Keeps the signal's event listener in place. Each of a series of waits would otherwise add and remove it.
     onAbort(attempt.ended.signal, () => {});
     this.#attempts.set(spec, attempt);

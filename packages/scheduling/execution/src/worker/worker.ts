@@ -169,7 +169,8 @@ class Worker implements RunningWorker {
     const { root, connect, tls } = this.#settings;
     this.#settings.taskLogs?.useSession?.(client);
     const blobWaits = new BlobWaits();
-    const children = new ChildService({ client, root, connect, tls, blobWaits });
+    const findSensitive = () => this.#pool.handlers?.sensitive;
+    const children = new ChildService({ client, root, connect, tls, blobWaits, findSensitive });
     const session: WorkerSession = new WorkerSession({
       client,
       store,

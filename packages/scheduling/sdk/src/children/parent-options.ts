@@ -1,5 +1,5 @@
-import { readAncestors, TaskStore } from '@reeve/task-store';
-import type { Layout, Tags, TaskId, TaskSpec } from '@reeve/tasks';
+import { readAncestors, SensitiveStore, TaskStore } from '@reeve/task-store';
+import { type Layout, listInheritedPaths, type Tags, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
@@ -13,6 +13,7 @@ export interface InheritedOptions {
   readonly retainMs?: TaskSpec['retainMs'] | undefined;
   /** Applies only to the children that this release serves. */
   readonly pinnedTo?: string | undefined;
+  readonly sensitive?: readonly string[] | undefined;
   /** See `TaskSpec.ancestors`. */
   readonly ancestors?: readonly TaskId[] | undefined;
 }
@@ -43,7 +44,10 @@ export class ParentOptions {
   async #read(parent: TaskId, options: CallOptions): Promise<InheritedOptions> {
     const layout = this.#layout;
     const inherited = await this.#connection.run(async (client, request) => {
-      const [found] = await new TaskStore(client, layout).readSpecOutlines([parent], request);
+      const [[found], declarations] = await Promise.all([
+        new TaskStore(client, layout).readSpecOutlines([parent], request),
+        new SensitiveStore(client, layout).read(request),
+      ]);
       if (found?.kind !== 'found') return undefined;
       const spec = found.value;
       const ancestors = await readAncestors({ client, layout }, { taskId: parent, spec }, request);
@@ -52,6 +56,7 @@ export class ParentOptions {
         fairnessKey: spec.fairnessKey,
         retainMs: spec.retainMs,
         pinnedTo: spec.pinnedTo,
+        sensitive: listInheritedPaths(spec, declarations),
         ancestors,
       };
     }, options);

@@ -146,7 +146,7 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   }
 
   streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {
-    return createStreamResponse((given) => this.#readEvents(given), request, options);
+    return createStreamResponse((given) => this.#readEvents(given, 'maskPaths=true&'), request, options);
   }
 
   async createToken(options?: TokenOptions): Promise<string> {
@@ -162,10 +162,10 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     return (await transport.call<{ readonly token: string }>(request, { signal, timeoutMs })).token;
   }
 
-  #readEvents(options: StateEventOptions): AsyncGenerator<readonly FollowedEvent[], void> {
+  #readEvents(options: StateEventOptions, query = ''): AsyncGenerator<readonly FollowedEvent[], void> {
     checkEventOptions(options);
     const { transport, path } = this.#routes;
-    return new EventFollower({ transport, path: `${path}/stream?`, graceMs: this.#graceMs }, options).read();
+    return new EventFollower({ transport, path: `${path}/stream?${query}`, graceMs: this.#graceMs }, options).read();
   }
 
   /** An error response lacks the final status, which not every API key may see. */

@@ -4,6 +4,7 @@ import type { ArchivedRun } from '@reeve/task-index';
 import {
   type GuardedOptions,
   readOpenWaits,
+  SensitiveStore,
   SignalStore,
   TaskChangesStore,
   type TaskDescription,
@@ -45,6 +46,7 @@ import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-facts.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { takeEventOptions } from '../streams/event-options.ts';
+import { maskEventValues } from '../streams/masked-events.ts';
 import { expiredError, StreamReader, type StreamSource } from '../streams/stream-reader.ts';
 import { createStreamResponse } from '../streams/stream-response.ts';
 import type {
@@ -417,7 +419,16 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {
-    return createStreamResponse((given) => this.readEvents(given), request, options);
+    const { connection, layout } = this.#context;
+    const read = (given: StateEventOptions) => {
+      const call = { signal: given.signal };
+      return maskEventValues(this.readEvents(given), {
+        readSpec: async () => (await this.#describe(call)).spec,
+        readDeclarations: () =>
+          connection.run((client, limits) => new SensitiveStore(client, layout).read(limits), call),
+      });
+    };
+    return createStreamResponse(read, request, options);
   }
 
   /** Like `events`, in batches. For Reeve's own processes. */

@@ -221,7 +221,7 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
   /** With `waits: true`, it also yields the open signal waits. */
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
+  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on, with sensitive paths masked. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
   rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & Partial<RetryResult>>;
 }
@@ -234,7 +234,7 @@ export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHand
   events(options: StateEventOptions & { readonly state: boolean }): AsyncGenerator<FollowedEvent<Result>, void>;
   /** With `waits: true`, it also yields the open signal waits. */
   events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on. Check the user's access first. */
+  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on, with sensitive paths masked. Check the user's access first. */
   streamResponse(request: StreamRequest, options?: StateEventOptions): Response;
   /** Returns the whole payload as it was submitted, or `null`. `describe()` has only a reference to a large one. */
   payload<Payload = unknown>(options?: CallOptions): Promise<Payload>;

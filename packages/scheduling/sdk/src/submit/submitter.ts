@@ -506,6 +506,8 @@ function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): Ow
   if (retainMs !== undefined && spec.retainMs === undefined) Object.assign(spec, { retainMs, inheritsRetain: true });
   if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
   if (pinnedTo !== undefined) spec.pinnedTo = pinnedTo;
+  if (inherited.sensitive !== undefined && spec.work.kind === 'handler')
+    spec.sensitive = [...new Set([...(spec.sensitive ?? []), ...inherited.sensitive])];
   return { ...task, spec };
 }
 

@@ -3,8 +3,8 @@ import { classifyWork, type HandlerCall, hasSensitiveSteps, parseWorkflowName } 
 import { NOTICE_HANDLER } from '../records/notice.ts';
 import { FALLBACK_HANDLER, type TaskSpec } from '../records/task.ts';
 import type { TaskMasks } from './mask-value.ts';
-import type { Declarations } from './sensitive-paths.ts';
-import { traceWorkflow } from './trace-workflow.ts';
+import { ANY_KEY, type Declarations, findPathProblem } from './sensitive-paths.ts';
+import { locateInSteps, traceWorkflow } from './trace-workflow.ts';
 
 const NOTICE_MASKS: TaskMasks = {
   payload: [
@@ -15,6 +15,26 @@ const NOTICE_MASKS: TaskMasks = {
   result: [],
   published: [],
 };
+
+/** Returns the paths that the children of a task inherit, or undefined if it has none. */
+export function listInheritedPaths(
+  { work, sensitive = [] }: { readonly work: TaskSpec['work']; readonly sensitive?: TaskSpec['sensitive'] | undefined },
+  declarations: Declarations = {},
+): readonly string[] | undefined {
+  if (work.kind === 'command') return undefined;
+  const own = Object.hasOwn(declarations, work.handler)
+    ? sensitive.concat(declarations[work.handler] ?? [])
+    : sensitive;
+  if (own.length === 0) return undefined;
+  const keyPaths = own.map((path) => path.split('.'));
+  const moved = classifyWork(work).kind === 'workflow' ? locateInSteps(work.payload, keyPaths) : [];
+  return [...new Set([...own, ...moved.map(formatPath)])];
+}
+
+/** `*` stands for a key that a path cannot spell, and for all members of a value. */
+function formatPath(keys: readonly string[]): string {
+  return keys.map((key) => (key.includes('.') || findPathProblem([key]) ? ANY_KEY : key)).join('.') || ANY_KEY;
+}
 
 /** The paths that the workers of a namespace have declared. */
 export class SensitiveHandlers {

@@ -43,6 +43,16 @@ export function traceWorkflow(payload: unknown, { own, fanOut, findStepMasks }: 
   };
 }
 
+/** Returns the paths at which the payloads of a workflow's steps receive the sensitive parts of its input. */
+export function locateInSteps(payload: unknown, own: readonly KeyPath[]): readonly KeyPath[] {
+  const input = prefix(['input'], own);
+  return Object.values(toFields(toFields(toFields(payload).workflow).steps)).flatMap((step) => {
+    const { task, each } = toFields(step);
+    const template = toFields(task).payload ?? { $from: 'item' };
+    return locate(template, [...input, ...prefix(['item'], descendToItems(locate(each, input)))]);
+  });
+}
+
 interface Place {
   /** Where the template is in the workflow's payload. */
   readonly at: KeyPath;

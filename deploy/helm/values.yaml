@@ -19,7 +19,8 @@ tls:
   logsSecretName: ""
 
 roles:
-  # A Secret with the keys operator, master, worker and submitter, each "digest:USER:PASSWORD". A Job applies the roles.
+  # A Secret with the keys operator, master, worker and submitter, each "digest:USER:PASSWORD" with a random password of
+  # 20 or more characters. A Job applies the roles.
   # Without TLS, it also needs the key ensemble, with the output of "openssl rand -hex 32". Required, unless allowAnonymous is set.
   secretName: ""
 

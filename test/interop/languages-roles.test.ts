@@ -8,7 +8,7 @@ import { languages } from './languages.ts';
 // Long enough for a first build of the Go worker.
 jest.setTimeout(300_000);
 
-const authOf = (name: string) => `digest:${name}:${name}-secret`;
+const authOf = (name: string) => `digest:${name}:${name}-secret-of-twenty-characters`;
 
 describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine }) => {
   let address: string;
@@ -42,7 +42,10 @@ describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine
       await run('access', 'grant', role, authOf(name));
     await run('access', 'apply');
     await startProcess(command('master', '--name', 'm'), { env: env('masters'), ready: /primary/ });
-    reeve = await connect({ connect: address, auth: [{ scheme: 'digest', auth: Buffer.from('ada:ada-secret') }] });
+    reeve = await connect({
+      connect: address,
+      auth: [{ scheme: 'digest', auth: Buffer.from('ada:ada-secret-of-twenty-characters') }],
+    });
     atTestEnd(() => reeve.close());
   }, 120_000);
 

@@ -120,10 +120,10 @@ test('generateZooCfg() describes a member with TLS, and leaves memory for the ot
 
 test.each([
   ['', undefined],
-  ['roles: { operator: ["digest:a:b"] }', '/shop'],
+  ['roles: { operator: ["digest:a:secret-of-twenty-characters"] }', '/shop'],
   ['roles: { operator: ["world:anyone"] }', undefined],
 ])('generateZooCfg() with %j requires an ACL at %s', async (roles, requireAclAt) => {
-  const { config } = await load(`root: /shop\nauth: digest:a:b\n${roles}`);
+  const { config } = await load(`root: /shop\nauth: digest:a:secret-of-twenty-characters\n${roles}`);
   expect(parseConfigText(generateZooCfg(config, 1024 * 2 ** 20)).config).toMatchObject({ requireAclAt });
 });
 

@@ -14,7 +14,7 @@ const newDestination = () => join(temporaryDirectory(), 'backups');
 
 test('a cluster with roles is backed up under load, lost, and restored on a new machine', async () => {
   const backups = newDestination();
-  const env = { REEVE_AUTH: 'digest:root:secret' };
+  const env = { REEVE_AUTH: 'digest:root:secret-of-twenty-characters' };
   const old = await new Site(env).start('history', 'agent');
   await old.succeed('access', 'grant', 'operator', env.REEVE_AUTH);
   await old.succeed('access', 'apply');

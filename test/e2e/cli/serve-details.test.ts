@@ -126,12 +126,14 @@ test('reeve serve outlives a frozen history and a crash loop, and restarts after
 
 test('reeve serve creates a new cluster with its roles in effect, and later needs no operator to start a master', async () => {
   const directory = temporaryDirectory();
-  const [operator, master, worker] = ['operator', 'master', 'worker'].map((role) => `digest:${role}:secret`);
+  const [operator, master, worker] = ['operator', 'master', 'worker'].map(
+    (role) => `digest:${role}:secret-of-twenty-characters`,
+  );
   const roles = { operator: [operator], master: [master], worker: [worker] };
   const config = { roles, dataDir: 'data', coordinator: { port: 0 }, auth: master, agent: { auth: worker } };
   const toFile = (auth?: string) => write(directory, 'reeve.json', JSON.stringify({ ...config, console: { auth } }));
   const server = await startServer(['--config', toFile(operator)]);
-  const auth = [{ scheme: 'digest', auth: Buffer.from('operator:secret') }];
+  const auth = [{ scheme: 'digest', auth: Buffer.from('operator:secret-of-twenty-characters') }];
   const client = await openClient({ servers: server.connect, auth });
   atTestEnd(() => client.close());
   for (const path of ['/reeve', ...(await client.getChildren('/reeve')).map((name) => `/reeve/${name}`)]) {
@@ -162,7 +164,7 @@ test('three members apply their roles, and one without a quorum is alive but not
       electionPort: await freePort(),
     });
   }
-  const auth = 'digest:root:secret';
+  const auth = 'digest:root:secret-of-twenty-characters';
   const shared = {
     members,
     auth,
@@ -190,7 +192,7 @@ test('three members apply their roles, and one without a quorum is alive but not
 });
 
 test("reeve serve leaves a new cluster uncreated while the coordinator rejects the operator's login", async () => {
-  const [operator, master] = ['operator', 'master'].map((role) => `digest:${role}:secret`);
+  const [operator, master] = ['operator', 'master'].map((role) => `digest:${role}:secret-of-twenty-characters`);
   const config = { roles: { operator: [operator], master: [master] }, dataDir: 'data', coordinator: { port: 0 } };
   const text = JSON.stringify({ ...config, auth: master, console: { auth: 'sasl:operator:wrong' } });
   const file = write(temporaryDirectory(), 'reeve.json', text);

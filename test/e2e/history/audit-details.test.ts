@@ -54,7 +54,7 @@ describe('the audit log records', () => {
       'token create ci --may read',
       'token revoke nobody',
       'notify add ops https://hooks.example.com/secret',
-      'access grant viewer digest:eve:secret',
+      'access grant viewer digest:eve:secret-of-twenty-characters',
       'config set db/password=secret',
       'schedules pause tick other',
       'tasks cancel --text secret --dry-run',

@@ -5,7 +5,7 @@ import { connect } from '@reeve/client';
 import { atTestEnd, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { runReeve } from '../replication/run-reeve.ts';
 
-const OPERATOR = 'digest:root:secret';
+const OPERATOR = 'digest:root:secret-of-twenty-characters';
 
 let address: string;
 const run = (line: string, auth = OPERATOR) => runReeve(address, ...line.split(' '), '--auth', auth);
@@ -22,11 +22,21 @@ beforeAll(async () => {
 }, 180_000);
 
 test('access grant with a wrong password names the operator role', async () => {
-  expect(await run('access grant viewer digest:ada:secret', 'digest:root:wrong')).toEqual({
+  expect(await run('access grant viewer digest:ada:secret-of-twenty-characters', 'digest:root:wrong')).toEqual({
     code: 5,
     text: expect.stringContaining('This requires the operator role.'),
   });
 });
+
+test('a short digest password gets no role, but can lose one', async () => {
+  const file = join(temporaryDirectory(), 'roles.json');
+  await writeFile(file, JSON.stringify({ operator: [OPERATOR, 'digest:ada:hunter2'] }));
+  for (const line of ['access grant viewer digest:ada:hunter2', `access apply --roles ${file}`]) {
+    const { code, text } = await run(line);
+    expect([code, text.includes('fewer than 20 characters'), text.includes('hunter2')]).toEqual([2, true, false]);
+  }
+  expect(await run('-n default access revoke viewer digest:ada:hunter2')).toMatchObject({ code: 0 });
+}, 180_000);
 
 async function listRoles(): Promise<readonly string[]> {
   const { text } = await run('access list --json');
@@ -60,7 +70,7 @@ test('access grant and revoke cover all namespaces unless one is named', async (
 test('access apply --roles revokes a dropped identity everywhere, and keeps the grants of a team', async () => {
   await run('access grant viewer ip:10.0.0.1');
   await run('-n newer access grant viewer ip:10.0.0.2');
-  const file = join(await temporaryDirectory(), 'roles.json');
+  const file = join(temporaryDirectory(), 'roles.json');
   await writeFile(file, JSON.stringify({ operator: [OPERATOR] }));
   expect(await run(`access apply --roles ${file}`)).toMatchObject({ code: 0 });
   expect((await listRoles()).filter((row) => !OPERATORS.includes(row))).toEqual(['newer viewer 10.0.0.2']);

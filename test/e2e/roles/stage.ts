@@ -28,15 +28,15 @@ export interface Stage {
 
 /** Returns the `--auth` value for a role's identity. */
 export function authOf(role: string): string {
-  return `digest:${role}:${role}-secret`;
+  return `digest:${role}:${role}-secret-of-twenty-characters`;
 }
 
 export function identityOf(role: string): string {
-  return `digest:${role}:${createHash('sha1').update(`${role}:${role}-secret`).digest('base64')}`;
+  return `digest:${role}:${createHash('sha1').update(`${role}:${role}-secret-of-twenty-characters`).digest('base64')}`;
 }
 
 export function authInfo(role: string) {
-  return [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}-secret`) }];
+  return [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}-secret-of-twenty-characters`) }];
 }
 
 /** Enforces roles on the coordinator, and starts a master, a worker and an agent that each have only their own role. */

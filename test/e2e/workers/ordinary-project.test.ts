@@ -5,7 +5,7 @@ import { eventually, startProcess, TestProcess, temporaryDirectory, thisBuild } 
 import { linkModules } from '../documentation/modules.ts';
 import { reeve } from '../fleet.ts';
 
-const AUTH = 'digest:root:secret';
+const AUTH = 'digest:root:secret-of-twenty-characters';
 
 const PROJECT = {
   '.env': `GREETING="hello there"\nREEVE_AUTH=${AUTH}\n`,

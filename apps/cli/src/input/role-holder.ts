@@ -4,6 +4,23 @@ import { quote, usageError } from '../cli-error.ts';
 const DIGEST = /^digest:([^:]+):(.+)$/s;
 const HASH = /^[A-Za-z0-9+/]{27}=$/;
 const OTHERS = /^(sasl|x509|ip):.+$/s;
+const PASSWORD_CHARACTERS_MIN = 20;
+
+/**
+ * Like `parseIdentity`, for an identity that gets a role. Workers and submitters write the unsalted hash of its password into
+ * ACLs, so they could find a short one by trying.
+ *
+ * @throws CliError `usage`
+ */
+export function parseRoleHolder(text: string): string {
+  const [, user, secret] = DIGEST.exec(text.trim()) ?? [];
+  if (user === undefined || secret === undefined || secret.length >= PASSWORD_CHARACTERS_MIN)
+    return parseIdentity(text);
+  throw usageError(
+    `The digest password of ${quote(user)} has fewer than ${PASSWORD_CHARACTERS_MIN} characters`,
+    'Other roles can read its hash. Generate one with "openssl rand -hex 16", or use SASL or a certificate.',
+  );
+}
 
 /**
  * Parses an identity into its ACL form. A digest password is replaced by its hash.

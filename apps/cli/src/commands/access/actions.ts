@@ -6,7 +6,7 @@ import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
-import { parseIdentity } from '../../input/role-holder.ts';
+import { parseRoleHolder } from '../../input/role-holder.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { renderTable } from '../../output/table.ts';
@@ -201,7 +201,7 @@ async function readRolesFile(file: string): Promise<RoleHolders> {
     if (!isRole(role)) throw usageError(`Unknown role ${quote(role)} in ${file}`, `Valid roles: ${ROLES.join(', ')}.`);
     const isList = Array.isArray(identities) && identities.every((one) => typeof one === 'string');
     if (!isList) throw usageError(`Role "${role}" in ${file} must be an array of identities`, advice);
-    return [role, identities.map(parseIdentity)] as const;
+    return [role, identities.map(parseRoleHolder)] as const;
   });
   return Object.fromEntries(roles);
 }

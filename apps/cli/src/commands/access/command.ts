@@ -1,7 +1,7 @@
 import { ROLES, type Role } from '@reeve/access/roles';
 import { Argument, type Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
-import { parseIdentity } from '../../input/role-holder.ts';
+import { parseIdentity, parseRoleHolder } from '../../input/role-holder.ts';
 import { withThousands } from '../../output/format.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
@@ -70,7 +70,11 @@ function addChange(access: Command, act: Act, { how, summary, example }: Change)
         `${summary}, in all namespaces unless one is named. Takes effect immediately once "reeve access apply" has been run.`,
       )
       .addArgument(new Argument('<role>', 'Role name').choices(ROLES))
-      .argument('<identities...>', 'Identities, such as sasl:ada or digest:ada:PASSWORD', addHolder),
+      .argument(
+        '<identities...>',
+        'Identities, such as sasl:ada or digest:ada:PASSWORD',
+        collectWith(how === 'grant' ? parseRoleHolder : parseIdentity),
+      ),
   )
     .addHelpText('after', examples(example))
     .action((role: Role, identities: readonly string[], _raw, self: Command) =>
@@ -78,7 +82,9 @@ function addChange(access: Command, act: Act, { how, summary, example }: Change)
     );
 }
 
-function addHolder(text: string, before: readonly string[] = []): readonly string[] {
-  if (text.trim() === '') throw usageError('The identity is empty', 'Example: sasl:ada.');
-  return [...before, parseIdentity(text)];
+function collectWith(parse: (text: string) => string) {
+  return (text: string, before: readonly string[] = []): readonly string[] => {
+    if (text.trim() === '') throw usageError('The identity is empty', 'Example: sasl:ada.');
+    return [...before, parse(text)];
+  };
 }

@@ -8,7 +8,7 @@ import { namespaceName, outboxName, plainName, queueName } from '../../input/nam
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
 import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
 import { headerName, proxyAddress } from '../../input/proxy.ts';
-import { parseIdentity } from '../../input/role-holder.ts';
+import { parseRoleHolder } from '../../input/role-holder.ts';
 import { groupsSeparator, issuerUrl, sessionLifetime } from '../../input/sign-in.ts';
 import { checkedRoot, LOG_LEVELS } from '../../settings.ts';
 import { attempt, component, createFields, type Fields, type Surroundings, section } from './fields.ts';
@@ -94,7 +94,7 @@ function tls(f: Fields) {
 }
 
 function roles(f: Fields) {
-  const identities = f.list(f.secret.transform(attempt(parseIdentity)));
+  const identities = f.list(f.secret.transform(attempt(parseRoleHolder)));
   return section(Object.fromEntries(ROLES.map((role) => [role, identities.describe(`The ${role} role`)])));
 }
 

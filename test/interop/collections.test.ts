@@ -156,6 +156,17 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       return { value, events };
     }
 
+    test('is set to the bytes that the call was made with', async () => {
+      const client = await open(engine.address);
+      const { value } = await share(client);
+      const data = Buffer.from('1');
+      const setting = value.set(data);
+      data.write('2');
+      await setting;
+      expect(String((await client.getData(`${root}/value`)).data)).toBe('1');
+      await value.stop();
+    });
+
     test('is visible to all clients and loses no concurrent update', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const shares = await Promise.all(clients.map(share));

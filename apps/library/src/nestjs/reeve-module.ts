@@ -1,5 +1,6 @@
 import type { DynamicModule, OnApplicationShutdown, Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { requireKnownOptions } from '@reeve/sdk/in-handler';
 import { connect, Reeve } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleAsyncOptions, ReeveModuleOptions, ReeveOptionsFactory } from './module-options.ts';
@@ -16,6 +17,10 @@ export class ReeveModule {
 
   /** Configures the module with options that depend on other providers. */
   static forRootAsync(options: ReeveModuleAsyncOptions): DynamicModule {
+    requireKnownOptions(options, {
+      of: 'ReeveModule.forRootAsync()',
+      known: ['imports', 'useFactory', 'inject', 'useClass', 'useExisting'],
+    });
     return {
       module: ReeveModule,
       global: true,

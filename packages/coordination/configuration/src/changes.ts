@@ -1,3 +1,4 @@
+import { copyArgument } from '@reeve/base';
 import { configError } from './config-error.ts';
 import type { JsonValue } from './model/json.ts';
 import { checkKey } from './model/key.ts';
@@ -30,7 +31,7 @@ export function toEntries({ set = {}, remove = [] }: Changes): readonly Entry[] 
 /** Rejects values that would not survive a JSON round trip. */
 function checkJson(key: string, value: unknown): JsonValue {
   const reason = findJsonProblem(value);
-  if (reason === undefined) return value as JsonValue;
+  if (reason === undefined) return copyArgument(value) as JsonValue;
   throw configError({ code: 'value_unfit', key, reason });
 }
 

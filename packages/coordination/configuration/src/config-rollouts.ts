@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { copyArgument } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { type Changes, toEntries } from './changes.ts';
@@ -55,7 +56,8 @@ export class ConfigRollouts {
   }
 
   /** Starts a rollout. Only the followers selected by `stage` receive the changes. */
-  async begin(changes: Changes, stage: Stage, options: PublishOptions = {}): Promise<RolloutRecord> {
+  async begin(changes: Changes, first: Stage, options: PublishOptions = {}): Promise<RolloutRecord> {
+    const stage = copyArgument(first);
     checkStage(stage);
     const entries = toEntries(changes);
     const { comment, expected = {}, ...wait } = options;

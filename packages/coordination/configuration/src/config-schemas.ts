@@ -1,3 +1,4 @@
+import { copyArgument } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { configError } from './config-error.ts';
@@ -30,7 +31,8 @@ export class ConfigSchemas {
    *
    * @throws ConfigError `schema_invalid` or `value_invalid`
    */
-  async set(key: string, schema: JsonSchema, wait: WaitOptions = {}): Promise<void> {
+  async set(key: string, given: JsonSchema, wait: WaitOptions = {}): Promise<void> {
+    const schema = copyArgument(given);
     await checkSchema(checkKey(key), schema);
     const { store, author } = this.#context;
     const path = store.layout.schema(key);

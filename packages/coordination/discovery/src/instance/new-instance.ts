@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { copyArgument } from '@reeve/base';
 import * as z from 'zod';
 import { invalidInstance } from '../discovery-error.ts';
 import { instanceFields as fields } from './instance-fields.ts';
@@ -51,7 +52,7 @@ const schema = changeable.extend({
  * @throws DiscoveryError `invalid_instance`
  */
 export function newInstance(input: NewInstance, registeredAt: number): ServiceInstance {
-  const { metadata = null, labels = {}, weight = 1, ...given } = validate(schema, input);
+  const { metadata = null, labels = {}, weight = 1, ...given } = copyArgument(validate(schema, input));
   const service = checkedName('service', input.service);
   const id = checkedName('instance', input.id ?? randomUUID());
   return checkSize({
@@ -73,7 +74,7 @@ export function newInstance(input: NewInstance, registeredAt: number): ServiceIn
  * @throws DiscoveryError `invalid_instance`
  */
 export function changedInstance(instance: ServiceInstance, input: ChangeableFields): ServiceInstance {
-  const given = Object.entries(validate(changeable, input)).filter(([, value]) => value !== undefined);
+  const given = Object.entries(copyArgument(validate(changeable, input))).filter(([, value]) => value !== undefined);
   return checkSize({ ...instance, ...Object.fromEntries(given) });
 }
 

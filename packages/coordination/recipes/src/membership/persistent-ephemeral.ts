@@ -1,4 +1,4 @@
-import { codeOf, deferred, ignoreCodes, invariant } from '@reeve/base';
+import { codeOf, copyArgument, deferred, ignoreCodes, invariant } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
 import { disarm, retryCleanup } from '../recipe/cleanup.ts';
@@ -56,7 +56,7 @@ export class PersistentEphemeral {
   constructor(client: Coordination, { path, data }: PersistentEphemeralOptions) {
     this.#client = client;
     this.path = path;
-    this.#data = data;
+    this.#data = copyArgument(data);
     this.#hub = new EventHub(path);
     this.events = this.#hub;
   }
@@ -91,7 +91,7 @@ export class PersistentEphemeral {
    * @throws ClientError if the server rejects a request
    */
   async update(data: Uint8Array, options: WaitOptions = {}): Promise<void> {
-    this.#data = data;
+    this.#data = copyArgument(data);
     if (this.#state === 'idle') return;
     const wanted = toAbortSignal(options, this.#ended.signal);
     try {

@@ -1,4 +1,4 @@
-import { type Clock, codeOf, invariant } from '@reeve/base';
+import { type Clock, codeOf, copyArgument, invariant } from '@reeve/base';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import type { SafetyOptions } from '../contenders/contender.ts';
 import { waitForCleanup } from '../recipe/cleanup.ts';
@@ -102,7 +102,8 @@ export class Queue {
     invariant(delayMs === undefined || delayMs >= 0, 'delayMs must not be negative');
     if (data.length > ITEM_BYTES_MAX) throw recipeError('too_large', this.path);
     const dueMs = delayMs === undefined ? undefined : this.#clock.now() + delayMs;
-    await this.#inQueue(wait, () => this.#producer.put({ data, priority, dueMs }, wait));
+    const item = { data: copyArgument(data), priority, dueMs };
+    await this.#inQueue(wait, () => this.#producer.put(item, wait));
   }
 
   /**

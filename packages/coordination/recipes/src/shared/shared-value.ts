@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs, codeOf, invariant } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, copyArgument, invariant } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination, SessionChange } from '@reeve/client';
 import { isFinal } from '@reeve/client';
@@ -76,7 +76,7 @@ export class SharedValue {
   constructor(client: Coordination, { path, initial = Buffer.alloc(0) }: SharedValueOptions) {
     this.#client = client;
     this.#path = path;
-    this.#initial = initial;
+    this.#initial = copyArgument(initial);
     this.#hub = new EventHub(path);
     this.events = this.#hub;
     this.#writer = new OnceWriter(client, path);
@@ -114,12 +114,14 @@ export class SharedValue {
 
   /** Writes the value unconditionally. Throws the same errors as `update`. */
   async set(data: Uint8Array, options: WaitOptions = {}): Promise<void> {
-    await this.#writes.request({ change: () => data, ifVersion: 'any' }, options);
+    const copy = copyArgument(data);
+    await this.#writes.request({ change: () => copy, ifVersion: 'any' }, options);
   }
 
   /** Writes the value if it is still at `version`, and returns whether it was. Throws the same errors as `update`. */
   async compareAndSet(data: Uint8Array, { version, ...options }: WaitOptions & { version: number }): Promise<boolean> {
-    return (await this.#writes.request({ change: () => data, ifVersion: version }, options)) !== 'other_version';
+    const copy = copyArgument(data);
+    return (await this.#writes.request({ change: () => copy, ifVersion: version }, options)) !== 'other_version';
   }
 
   /**

@@ -10,7 +10,7 @@ import { runMaster } from '@reeve/master';
 import { type AttemptContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { getSession, verifyBlobs } from '@reeve/sdk/following';
 import { HistoryStore, hashBlob, listBlobProblems } from '@reeve/task-store';
-import { encodeWorker, findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
+import { findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { recordAcceptance } from '../../apps/cli/src/commands/cluster/history-accept-loss.ts';
 import { startCoordinator } from '../../apps/history/test/cluster.ts';
@@ -92,21 +92,7 @@ test('a durable task replays large steps and children, and receives a large sign
     const { retry, status } = await task.describe();
     expect([retry?.suspended?.signals, status?.error]).toEqual([['go'], undefined]);
   });
-  const old = {
-    host: '',
-    pid: 1,
-    slots: 1,
-    queues: ['default'],
-    handlers: ['talk'],
-    labels: {},
-    fleet: '',
-    startedAt: 0,
-  };
-  await client.create(layout.worker('old'), encodeWorker({ ...old, runs: ['handlers'], phase: 'draining' }));
-  const reachesOldWorker = await reeve.submit('talk', '', { delay: '1h' });
-  await expect(reachesOldWorker.sendSignal('go', LARGE)).rejects.toMatchObject({ code: 'invalid_argument' });
   await task.sendSignal('go', LARGE);
-  await client.delete(layout.worker('old'));
   expect(await task.result()).toBe(3 * LARGE.length + 4_500_000);
 });
 

@@ -50,7 +50,10 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
     const openMs = Math.min(held.to, ...deferred);
     const activeMs = Math.min(openMs, timeOf(pass.abort), cancelled.from);
     for (const call of pass.calls.filter(({ kind }) => kind !== 'decision')) {
-      const dueMs = findSettleMs(call, caller) + pauseMs;
+      // The retry of a step may follow a suspension, which is held back while the abandoned try keeps the task's limits.
+      const tries = pass.executions.filter(({ name, abort }) => name === call.name && abort !== undefined);
+      const heldMs = tries.map((one) => findHeldUntilMs(one, subject, evidence));
+      const dueMs = Math.max(findSettleMs(call, caller), ...heldMs) + pauseMs;
       if (evidence.calm.isLate(dueMs, Math.min(timeOf(call.end), call.isCleanUp ? openMs : activeMs)))
         yield ['call-late', `${call.kind} ${call.name} was still waiting long after ${formatMs(dueMs)}`];
       if (call.end !== undefined && timeOf(call.end) <= held.to) yield* checkSettled(call, caller);

@@ -8,16 +8,15 @@ export const PUBLIC_MODULES = [
   '@reeve/library/nestjs',
   '@reeve/library/react',
   '@reeve/library/testing',
-  '@reeve/library/worker',
-  '@reeve/sdk',
-  '@reeve/sdk/handlers',
+  '@reeve/library',
+  '@reeve/library/handlers',
   '@reeve/sdk/http',
   '@reeve/sdk/outbox',
   '@reeve/library/relay',
-  '@reeve/client',
-  '@reeve/recipes',
-  '@reeve/configuration',
-  '@reeve/discovery',
+  '@reeve/library/client',
+  '@reeve/library/recipes',
+  '@reeve/library/configuration',
+  '@reeve/library/discovery',
 ] as const;
 
 /** Compiler options for reading declarations. */

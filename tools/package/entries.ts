@@ -7,14 +7,14 @@ export const OUT = `${ROOT}/dist`;
 /** The library's entry points and their sources: `index` is `reeve`, the others are `reeve/<name>`. */
 export const LIBRARY = {
   index: 'apps/library/src/index.ts',
-  handlers: 'packages/scheduling/sdk/src/handlers.ts',
+  handlers: 'apps/library/src/handlers.ts',
   testing: 'apps/library/src/testing.ts',
   nestjs: 'apps/library/src/nestjs.ts',
   relay: 'apps/library/src/relay.ts',
-  client: 'packages/coordination/client/src/index.ts',
-  recipes: 'packages/coordination/recipes/src/index.ts',
-  configuration: 'packages/coordination/configuration/src/index.ts',
-  discovery: 'packages/coordination/discovery/src/index.ts',
+  client: 'apps/library/src/client.ts',
+  recipes: 'apps/library/src/recipes.ts',
+  configuration: 'apps/library/src/configuration.ts',
+  discovery: 'apps/library/src/discovery.ts',
 };
 
 /** The entry points that run without Node. Each is one file, and its types need no `@types/node`. */

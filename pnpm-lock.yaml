@@ -684,6 +684,15 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/configuration':
+        specifier: workspace:*
+        version: link:../../packages/coordination/configuration
+      '@reeve/discovery':
+        specifier: workspace:*
+        version: link:../../packages/coordination/discovery
       '@reeve/execution':
         specifier: workspace:*
         version: link:../../packages/scheduling/execution
@@ -693,6 +702,9 @@ importers:
       '@reeve/master':
         specifier: workspace:*
         version: link:../master
+      '@reeve/recipes':
+        specifier: workspace:*
+        version: link:../../packages/coordination/recipes
       '@reeve/relay':
         specifier: workspace:*
         version: link:../relay

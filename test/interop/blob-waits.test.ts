@@ -3,7 +3,7 @@ import { silent } from '@reeve/base';
 import { runHistory } from '@reeve/history';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
-import { type AttemptContext, durableHandler, type Reeve, type TaskHandle } from '@reeve/sdk';
+import { type RunContext, durableHandler, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { listBlobWaits } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { startCoordinator } from '../../apps/history/test/cluster.ts';
@@ -15,11 +15,11 @@ const RETRIED = { retries: 1, backoffMs: 3_600_000 };
 const handlers = {
   measure: (payload: string) => payload.length,
   produce: () => LARGE,
-  save: (_: unknown, { save }: AttemptContext) => save(LARGE),
-  resume: async (_: unknown, { saved, save }: AttemptContext) =>
+  save: (_: unknown, { save }: RunContext) => save(LARGE),
+  resume: async (_: unknown, { saved, save }: RunContext) =>
     saved === undefined ? save(LARGE).then(() => Promise.reject(new RangeError('again'))) : 0,
-  delegate: async (_: unknown, { submit }: AttemptContext) => (await submit('measure', LARGE)).result(),
-  async parent(_: unknown, { submit, attempt }: AttemptContext) {
+  delegate: async (_: unknown, { submit }: RunContext) => (await submit('measure', LARGE)).result(),
+  async parent(_: unknown, { submit, attempt }: RunContext) {
     await (await submit('produce', null)).result();
     if (attempt === 1) throw new RangeError('again');
   },

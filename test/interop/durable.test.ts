@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { connect, type DurableTaskHandle, type Reeve } from '@reeve/sdk';
+import { connect, type ShareableTaskHandle, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../e2e/fleet.ts';
 
@@ -24,7 +24,7 @@ describe('durable handlers in real processes on Apache ZooKeeper', () => {
     return member;
   }
 
-  const suspendedFor = (task: DurableTaskHandle, code: string) =>
+  const suspendedFor = (task: ShareableTaskHandle, code: string) =>
     eventually(async () => (await task.describe()).reason?.code === code, { what: `the task is ${code}`, ...SOON });
 
   async function submitOrder() {

@@ -7,7 +7,7 @@ import { ConfigPublisher } from '@reeve/configuration';
 import { type RunningHistory, runHistory } from '@reeve/history';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
-import { type AttemptContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
+import { type RunContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { getSession, verifyBlobs } from '@reeve/sdk/following';
 import { HistoryStore, hashBlob, listBlobProblems } from '@reeve/task-store';
 import { findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
@@ -28,7 +28,7 @@ let booked = 0;
 const handlers = {
   echo: (payload: unknown) => payload,
   produce: () => `${++produced}${LARGE}`,
-  resume: async (_: unknown, { saved, save }: AttemptContext) =>
+  resume: async (_: unknown, { saved, save }: RunContext) =>
     saved ?? save(LARGE).then(() => Promise.reject(new RangeError('again'))),
   book: durableHandler({
     async run(_: unknown, { step }) {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, jest, test } from '@jest/globals';
 import { checkRelease } from '@reeve/library/testing';
-import { connect, type DurableTaskHandle, type Reeve } from '@reeve/sdk';
+import { connect, type ShareableTaskHandle, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../e2e/fleet.ts';
 import { authOf, startStage } from '../e2e/roles/stage.ts';
@@ -33,7 +33,7 @@ function prepareCalls(reeve: Reeve) {
   };
 }
 
-const waitsFor = (task: DurableTaskHandle, code: string) =>
+const waitsFor = (task: ShareableTaskHandle, code: string) =>
   eventually(async () => (await task.describe()).reason?.code === code, { what: `the reason ${code}`, ...SOON });
 
 describe.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { type DurableHandlerContext, type DurableTaskHandle, durableHandler } from '@reeve/sdk';
+import { type DurableHandlerContext, type ShareableTaskHandle, durableHandler } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 
@@ -215,9 +215,9 @@ describe('a wait that has lost a race', () => {
 });
 
 describe('sendSignal() with wait', () => {
-  const reach = (task: DurableTaskHandle, name: string) =>
+  const reach = (task: ShareableTaskHandle, name: string) =>
     eventually(async () => (await task.describe()).waits?.map((wait) => wait.name).join() === name, { what: name });
-  const answer = (task: DurableTaskHandle, wait: string, payload?: unknown) =>
+  const answer = (task: ShareableTaskHandle, wait: string, payload?: unknown) =>
     task.sendSignal('approve', payload, { wait }).then(() => 'sent', codeOf);
 
   test('answers each wait of a durable task once, and the events list the waits', async () => {

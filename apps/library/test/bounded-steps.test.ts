@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { describe, expect, jest, test } from '@jest/globals';
 import {
-  type DurableContext,
+  type DurableHandlerContext,
   defineWorker,
   durableHandler,
   newTaskId,
@@ -15,7 +15,7 @@ import { TestRun } from '../src/testing/test-run.ts';
 import { VirtualTask } from '../src/testing/virtual-task.ts';
 import { type DurableRun, type RunDurableOptions, runHandler } from '../src/testing.ts';
 
-type Flow = (context: DurableContext) => Promise<unknown>;
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
 function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
   return runHandler(durableHandler({ run: (_: null, context) => flow(context) }), null, { graceMs: 10, ...options });

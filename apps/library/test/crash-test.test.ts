@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { type DurableContext, durableHandler } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { type RunDurableOptions, runHandler } from '../src/testing.ts';
 
-type Flow = (context: DurableContext) => Promise<unknown>;
+type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
 function crashTest(flow: Flow, options?: RunDurableOptions) {
   const subject = durableHandler({ run: (_: null, context) => flow(context) });

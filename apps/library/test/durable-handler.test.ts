@@ -3,7 +3,6 @@ import { promisify } from 'node:util';
 import { describe, expect, jest, test } from '@jest/globals';
 import {
   DoNotRetry,
-  type DurableContext,
   type DurableHandlerContext,
   defineWorker,
   durableHandler,
@@ -198,9 +197,11 @@ describe('sleep() and waitForSignal()', () => {
 });
 
 describe('sleepUntil()', () => {
-  test('may be missing from a mock that is annotated as DurableContext', () => {
-    const mock: DurableContext = { attempt: 3 } as Omit<DurableHandlerContext, 'sleepUntil'>;
-    expect(durableHandler({ run: (_: null, context: DurableContext) => context.attempt }).run(null, mock)).toBe(3);
+  test('may be missing from a mock that is annotated as DurableHandlerContext', () => {
+    const mock: DurableHandlerContext = { attempt: 3 } as Omit<DurableHandlerContext, 'sleepUntil'>;
+    expect(durableHandler({ run: (_: null, context: DurableHandlerContext) => context.attempt }).run(null, mock)).toBe(
+      3,
+    );
   });
 
   test.each<[string, (at: number) => Date | number | string]>([

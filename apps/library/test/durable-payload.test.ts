@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type DurableContext, durableHandler, type Schema } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, type Schema } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { z } from 'zod';
 import { runWorker } from '../src/index.ts';
@@ -24,7 +24,7 @@ function schemaOf(parse: (input: Input, nth: number) => unknown): Schema {
 /** Returns the payload of each of three passes. */
 async function listPayloads(payload: Schema, input: unknown): Promise<unknown[]> {
   const seen: unknown[] = [];
-  const run = async (given: unknown, { sleep }: DurableContext) => {
+  const run = async (given: unknown, { sleep }: DurableHandlerContext) => {
     seen.push(given);
     await sleep('first', '1d');
     await sleep('second', '1d');
@@ -85,7 +85,7 @@ describe('every replay sees the first output of the schema', () => {
 });
 
 test('a task whose journal has no payload continues, although the schema refuses it', async () => {
-  const run = async (given: unknown, { step, sleep }: DurableContext) => {
+  const run = async (given: unknown, { step, sleep }: DurableHandlerContext) => {
     await step('reserve', () => 1);
     await sleep('pause', '1d');
     return given;
@@ -100,7 +100,7 @@ test('a deployment or a retry changes no payload, and a fresh retry validates it
   atTestEnd(stop);
   const begun = [deferred(), deferred()];
   const seen: unknown[] = [];
-  const run = async (given: unknown, { waitForSignal }: DurableContext) => {
+  const run = async (given: unknown, { waitForSignal }: DurableHandlerContext) => {
     begun[(given as { at: number }).at]?.resolve();
     await waitForSignal('go');
     seen.push(given);

@@ -1,6 +1,6 @@
 /* Random durable handlers, and a worker that crashes at random. */
 import type { Journal, RunningAttempt } from '@reeve/execution/runtime';
-import { type DurableContext, defineWorker, durableHandler, newTaskId, type TaskId } from '@reeve/sdk';
+import { type DurableHandlerContext, defineWorker, durableHandler, newTaskId, type TaskId } from '@reeve/sdk';
 import { seededRandom } from '@reeve/testkit';
 import { ChildAnswers } from '../src/testing/child-answers.ts';
 import { TestRun } from '../src/testing/test-run.ts';
@@ -34,11 +34,11 @@ async function passTurns(random: Random): Promise<void> {
 /** One pass through a program. It names each call after everything that it has seen, so any other order shows. */
 class Pass {
   readonly seen: string[] = [];
-  readonly #context: DurableContext;
+  readonly #context: DurableHandlerContext;
   readonly #random: Random;
   #calls = 0;
 
-  constructor(context: DurableContext, random: Random) {
+  constructor(context: DurableHandlerContext, random: Random) {
     this.#context = context;
     this.#random = random;
   }

@@ -3,7 +3,13 @@ import { type DynamicModule, Inject, type Provider, Scope, type Type } from '@ne
 import { NestFactory } from '@nestjs/core';
 import { deferred } from '@reeve/base';
 import { atTestEnd, eventually } from '@reeve/testkit';
-import { type DurableContext, connect as openClient, Reeve, type RunContext, type Schema } from '../src/index.ts';
+import {
+  type DurableHandlerContext,
+  connect as openClient,
+  Reeve,
+  type RunContext,
+  type Schema,
+} from '../src/index.ts';
 import { declareHandler, Process, Processor, ReeveModule, ReeveWorkers, TASK_CONTEXT } from '../src/nestjs.ts';
 import { startReeve } from '../src/testing.ts';
 
@@ -40,7 +46,7 @@ test('ReeveModule runs named, inherited, durable and fallback methods on one wor
     greet(name: string) {
       return `${this.#greeting} ${name}`;
     }
-    remind(_: null, { step }: DurableContext) {
+    remind(_: null, { step }: DurableHandlerContext) {
       return step('only', () => 7);
     }
   }
@@ -201,7 +207,7 @@ test('declareHandler() gives a submit the queue, the schema and the types of its
   const measure = declareHandler({ name: 'measure', payload: LENGTH, result: LENGTH, durable: true });
   class Declared {
     at = async ({ ms }: { ms: number }, _: RunContext) => ({ at: new Date(ms) });
-    twice = (length: number, { step }: DurableContext) => step('repeat', () => 'ab'.repeat(length));
+    twice = (length: number, { step }: DurableHandlerContext) => step('repeat', () => 'ab'.repeat(length));
   }
   Process(stamp)(Declared.prototype, 'at', method(new Declared().at));
   Process(measure)(Declared.prototype, 'twice', method(new Declared().twice));

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import type { AttemptContext } from '@reeve/sdk/handlers';
+import type { RunContext } from '@reeve/sdk/handlers';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing/start-reeve.ts';
@@ -14,12 +14,12 @@ test.each([
   atTestEnd(stop);
   const [charging, mailing, mailAborted, charged] = [deferred(), deferred(), deferred(), deferred()];
   const handlers = {
-    charge: async (_: unknown, { signal }: AttemptContext) => {
+    charge: async (_: unknown, { signal }: RunContext) => {
       charging.resolve();
       await Promise.race([charged.promise, once(signal, 'abort')]);
       signal.throwIfAborted();
     },
-    mail: async (_: unknown, { signal }: AttemptContext) => {
+    mail: async (_: unknown, { signal }: RunContext) => {
       mailing.resolve();
       await once(signal, 'abort');
       mailAborted.resolve();

@@ -4,7 +4,7 @@ import { type CheckedTask, type ChildState, toRecordedCalls } from '@reeve/execu
 import { WorkerHooks } from '@reeve/execution/runtime';
 import { TaskChecker } from '@reeve/execution/task-checker';
 import {
-  type DurableContext,
+  type DurableHandlerContext,
   defineWorker,
   durableHandler,
   type JournalEntry,
@@ -24,7 +24,7 @@ const PROGRAMS = 20;
 /** Only the tests that wait for code outside steps need more. */
 const TIMEOUT_MS = 1;
 
-type Run = (context: DurableContext) => Promise<unknown>;
+type Run = (context: DurableHandlerContext) => Promise<unknown>;
 
 interface Snapshot {
   readonly taskId: TaskId;
@@ -153,7 +153,7 @@ describe('TaskChecker', () => {
   });
 
   test('finds a step that is renamed in one of two branches', async () => {
-    const branches = (second: string) => (context: DurableContext) =>
+    const branches = (second: string) => (context: DurableHandlerContext) =>
       Promise.all([program('a1 a2 ~wait')(context), program(second)(context)]);
     expect(await check(branches('b1 b2'), branches('b1 other'))).toMatchObject({ kind: 'new_call' });
   });
@@ -219,7 +219,8 @@ describe('TaskChecker', () => {
   });
 
   test('reports a signal that an open wait stops accepting', async () => {
-    const waiting = (signals: string[]) => (context: DurableContext) => context.waitForSignal('wait', { signals });
+    const waiting = (signals: string[]) => (context: DurableHandlerContext) =>
+      context.waitForSignal('wait', { signals });
     expect(await check(waiting(['go']), waiting(['start']))).toMatchObject({ kind: 'signal_dropped' });
     expect(await check(waiting(['go']), waiting(['start', 'go']))).toMatchObject({ kind: 'unchanged' });
   });
@@ -235,7 +236,7 @@ describe('TaskChecker', () => {
   });
 
   test('reports the changed payload of a child, unless it differs on every replay', async () => {
-    const submitting = (toPayload: () => unknown) => async (context: DurableContext) => {
+    const submitting = (toPayload: () => unknown) => async (context: DurableHandlerContext) => {
       await context.submit('pack', toPayload(), { childKey: 'pack' });
       await context.sleep('wait', '1d');
     };
@@ -265,7 +266,7 @@ describe('TaskChecker', () => {
   });
 
   test('waits for code outside steps, and reports code that never continues', async () => {
-    const after = (outside: () => Promise<unknown>) => (context: DurableContext) =>
+    const after = (outside: () => Promise<unknown>) => (context: DurableHandlerContext) =>
       outside().then(() => program('a ~wait')(context));
     const before = program('a ~wait');
     const slow = after(() => delay(20));

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type AttemptContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk/handlers';
+import { type RunContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk/handlers';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing/start-reeve.ts';
@@ -16,7 +16,7 @@ async function drainWhileRunning(handler: 'plain' | 'durable', errors: Readonly<
     await once(signal, 'abort');
     throw errors[name];
   };
-  const plain = (name: string, { signal }: AttemptContext) => call(name, signal);
+  const plain = (name: string, { signal }: RunContext) => call(name, signal);
   const durable = durableHandler({
     run: (name: string, { step, stream }) =>
       step('pay', async ({ signal }: StepContext) => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { type AttemptContext, defineWorker, RetryAfter } from '@reeve/sdk';
+import { type RunContext, defineWorker, RetryAfter } from '@reeve/sdk';
 import { runHandler } from '../src/testing/run-handler.ts';
 
 beforeEach(() => void jest.useFakeTimers({ now: Date.UTC(2026, 0, 1) }));
@@ -40,7 +40,7 @@ test.each([
 
 test('runHandler() runs a deferred task again without using a retry or calling onError', async () => {
   const onError = jest.fn();
-  const send = (_: unknown, { attempt, deferrals = 0 }: AttemptContext) => {
+  const send = (_: unknown, { attempt, deferrals = 0 }: RunContext) => {
     if (deferrals < 2) throw new RetryAfter('2d', { key: 'api' });
     if (attempt === 3) throw new Error('once');
     return deferrals;

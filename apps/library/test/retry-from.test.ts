@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { DoNotRetry, type DurableContext, durableHandler, type Reeve } from '@reeve/sdk';
+import { DoNotRetry, type DurableHandlerContext, durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession, selectTasks } from '@reeve/sdk/changing';
 import { type TaskId, taskIdTime } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
@@ -248,16 +248,16 @@ test('a bulk retry with fromRelease repairs each task from its first step of tha
 
 /** Runs a worker whose handlers note their steps as `name@release`. The release `bad` computes the price 1. */
 async function deployShop(queue: string, release: string) {
-  type Run = (order: string, context: DurableContext) => Promise<unknown>;
+  type Run = (order: string, context: DurableHandlerContext) => Promise<unknown>;
   const define = (run: Run, pinned = false) => durableHandler({ run, pinned });
-  const act = <T>(order: string, { step }: DurableContext, name: string, value?: T) =>
+  const act = <T>(order: string, { step }: DurableHandlerContext, name: string, value?: T) =>
     step(name, () => {
       note(order, `${name}@${release}`, '');
       return value;
     });
-  const submit = (order: string, context: DurableContext, name: string) =>
+  const submit = (order: string, context: DurableHandlerContext, name: string) =>
     context.submit(name, order, { childKey: name, queue });
-  const call = async (order: string, context: DurableContext, name: string) =>
+  const call = async (order: string, context: DurableHandlerContext, name: string) =>
     (await submit(order, context, name)).result();
   const price = release === 'bad' ? 1 : 100;
   const requireFixed = () => {

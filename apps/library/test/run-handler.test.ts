@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { type AttemptContext, DoNotRetry, handler } from '@reeve/sdk';
+import { type RunContext, DoNotRetry, handler } from '@reeve/sdk';
 import { type RunHandlerOptions, runHandler } from '../src/testing.ts';
 
-const untilAborted = (_: unknown, { signal }: AttemptContext) =>
+const untilAborted = (_: unknown, { signal }: RunContext) =>
   new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 const never = () => new Promise(() => {});
 const fail = (message: string) => {
@@ -10,7 +10,7 @@ const fail = (message: string) => {
 };
 
 describe('runHandler() reports', () => {
-  test.each<[string, (payload: never, context: AttemptContext) => unknown, RunHandlerOptions, object]>([
+  test.each<[string, (payload: never, context: RunContext) => unknown, RunHandlerOptions, object]>([
     [
       'the result after a round trip through JSON',
       () => ({ at: new Date(0) }),
@@ -60,7 +60,7 @@ test('runHandler() retries a failure and passes on the checkpoint', async () => 
 
 describe('runHandler() with child tasks', () => {
   const size = handler({ name: 'size', run: ({ file }: { file: string }) => file.length });
-  const total = async (files: readonly string[], { submit }: AttemptContext) => {
+  const total = async (files: readonly string[], { submit }: RunContext) => {
     const children = await Promise.all(files.map((file) => submit(size, { file })));
     const sizes = await Promise.all(children.map((child) => child.result()));
     return sizes.reduce((sum, one) => sum + one, 0);
@@ -74,7 +74,7 @@ describe('runHandler() with child tasks', () => {
         return 10;
       },
     };
-    const flaky = async (files: readonly string[], context: AttemptContext) => {
+    const flaky = async (files: readonly string[], context: RunContext) => {
       const sum = await total(files, context);
       return context.attempt === 1 ? fail('crash') : sum;
     };

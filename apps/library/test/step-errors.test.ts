@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type DurableContext, durableHandler } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing.ts';
@@ -9,7 +9,7 @@ test('onError receives each failed try of a step once, and steps() lists them ev
   const { reeve, connect, stop } = await startReeve();
   atTestEnd(stop);
   const refuse = () => Promise.reject(Object.assign(new Error('refused'), { responseBody: 'no credit' }));
-  const ask = ({ step }: DurableContext) => step('model', refuse, { retries: 1, backoff: 1 });
+  const ask = ({ step }: DurableHandlerContext) => step('model', refuse, { retries: 1, backoff: 1 });
   const handlers = {
     awaited: durableHandler({ run: (_, context) => ask(context) }),
     undoable: durableHandler({ run: (_, { step }) => step('model', refuse, { retries: 1, backoff: 1, undo() {} }) }),
@@ -36,7 +36,7 @@ test('onError receives each failed try of a step once, and steps() lists them ev
 });
 
 test('steps() has the output of each try of parallel steps', async () => {
-  const run = async (_: unknown, { step, log }: DurableContext) => {
+  const run = async (_: unknown, { step, log }: DurableHandlerContext) => {
     const both = deferred<void>();
     const talk = (name: string) =>
       step(

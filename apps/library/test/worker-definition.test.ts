@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { DoNotRetry, defineWorker, type HandlerContext, handler, type Middleware, type WorkerParts } from '@reeve/sdk';
+import { DoNotRetry, defineWorker, type RunContext, handler, type Middleware, type WorkerParts } from '@reeve/sdk';
 import { runHandler, startReeve } from '../src/testing.ts';
 import { runWorker } from '../src/worker.ts';
 
@@ -107,7 +107,7 @@ describe('middleware', () => {
 });
 
 describe('onError', () => {
-  const untilAborted = (_: unknown, { signal }: HandlerContext) =>
+  const untilAborted = (_: unknown, { signal }: RunContext) =>
     new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
 
   test.each<[string, unknown, readonly string[]]>([
@@ -139,7 +139,7 @@ describe('onError', () => {
 test('context.logger writes JSON lines bound to the task', async () => {
   const cycle: Record<string, unknown> = {};
   cycle.self = cycle;
-  const send = (_: null, { logger }: HandlerContext) => {
+  const send = (_: null, { logger }: RunContext) => {
     logger.debug('only for the worker');
     logger.child({ tenant: 'acme' }).info({ size: 1n, cycle, taskId: 'mine' }, 'sent %d', 2);
     logger.error(new TypeError('bounced'));
@@ -162,7 +162,7 @@ describe('runHandler()', () => {
 
   test('returns the submitted children under fake timers, and needs no mock for one that is not awaited', async () => {
     jest.useFakeTimers();
-    const parent = async (_: null, { submit, attempt }: HandlerContext) => {
+    const parent = async (_: null, { submit, attempt }: RunContext) => {
       await submit('email', { to: 'ada' }, { queue: 'mail', delayMs: 5, childKey: 'welcome' });
       if (attempt === 1) throw new Error('no');
       return (await submit('size')).result();

@@ -1,13 +1,13 @@
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import type { DurableTaskHandle, Reeve, WorkflowDefinition } from '@reeve/sdk';
+import type { ShareableTaskHandle, Reeve, WorkflowDefinition } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
 import { encodeSignal } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
 type Steps = WorkflowDefinition['steps'];
-type Run = Pick<DurableTaskHandle, 'taskId' | 'describe' | 'sendSignal' | 'finished'>;
+type Run = Pick<ShareableTaskHandle, 'taskId' | 'describe' | 'sendSignal' | 'finished'>;
 
 let reeve: Reeve;
 let failuresLeft = 0;

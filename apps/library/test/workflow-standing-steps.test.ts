@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type DurableTaskHandle, durableHandler, handler, type Reeve, type WorkflowV3 } from '@reeve/sdk';
+import { type ShareableTaskHandle, durableHandler, handler, type Reeve, type WorkflowV3 } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -129,7 +129,7 @@ test('a retry does not warn of an undone fallback that the last run did not need
 });
 
 const offer = { offer: { task: act('offer') }, withdraw: { undoes: 'offer', task: act('withdraw') } };
-const awaitWait = (run: Pick<DurableTaskHandle, 'describe'>, name: string) =>
+const awaitWait = (run: Pick<ShareableTaskHandle, 'describe'>, name: string) =>
   eventually(async () => (await run.describe()).waits?.some((wait) => wait.name === name), {
     what: `the wait ${name}`,
   });

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { AttemptContext, ConnectOptions, SubmitHandlerOptions } from '@reeve/library';
+import type { RunContext, ConnectOptions, SubmitHandlerOptions } from '@reeve/library';
 import { fourLetterWord, freePort } from '@reeve/testkit';
 import { apacheZooKeeper } from '../engine.ts';
 import type { EngineName } from './engines.ts';
@@ -69,15 +69,15 @@ export class ReeveSystem implements System {
 
   async loadWorker({ address, concurrency, handlers: common }: WorkerOptions): Promise<() => Promise<unknown>> {
     const { runWorker } = await this.#load();
-    const runChild = async ({ submit }: AttemptContext) => (await submit('noop', PAYLOAD)).result();
+    const runChild = async ({ submit }: RunContext) => (await submit('noop', PAYLOAD)).result();
     const handlers = {
       ...common,
-      flaky: (_: unknown, { attempt }: AttemptContext) => common.flaky(attempt),
-      fanOut: async (count: number, context: AttemptContext) => {
+      flaky: (_: unknown, { attempt }: RunContext) => common.flaky(attempt),
+      fanOut: async (count: number, context: RunContext) => {
         await Promise.all(Array.from({ length: count }, () => runChild(context)));
         common.noop();
       },
-      chain: async (length: number, context: AttemptContext) => {
+      chain: async (length: number, context: RunContext) => {
         for (let link = 1; link < length; link += 1) await runChild(context);
         common.noop();
       },

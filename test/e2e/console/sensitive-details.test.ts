@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { type AttemptContext, durableHandler, handler, type TaskId } from '@reeve/sdk';
+import { type RunContext, durableHandler, handler, type TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { toCause } from '@reeve/task-index';
 import { TaskChangesStore } from '@reeve/task-store';
@@ -154,7 +154,7 @@ describe('sensitive values', () => {
   });
 
   test('end a log that was followed before their paths were declared', async () => {
-    const late = (_: unknown, { log, attempt }: AttemptContext) => {
+    const late = (_: unknown, { log, attempt }: RunContext) => {
       log(attempt === 1 ? 'started' : SECRET);
       throw new Error('again');
     };

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { ignoreCodes } from '@reeve/base';
-import type { DurableTaskHandle, Reeve } from '@reeve/sdk';
+import type { ShareableTaskHandle, Reeve } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
 
 /** The caller, and the fixtures that a call can use. */
@@ -22,7 +22,7 @@ type SubApi = Exclude<keyof Reeve & string, Methods<Reeve>>;
 /** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
 type CallName =
   | Exclude<Methods<Reeve>, 'task' | 'close'>
-  | `task.${Methods<DurableTaskHandle> | 'events'}`
+  | `task.${Methods<ShareableTaskHandle> | 'events'}`
   | { [Part in SubApi]: `${Part}.${Methods<Reeve[Part]>}` }[SubApi];
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
@@ -121,7 +121,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
 };
 
 /** Waits for the new run, because the next call needs a finished task again. */
-async function untilFinished(task: DurableTaskHandle, method: 'retry' | 'rerun'): Promise<void> {
+async function untilFinished(task: ShareableTaskHandle, method: 'retry' | 'rerun'): Promise<void> {
   await task[method]();
   await task.finished();
 }

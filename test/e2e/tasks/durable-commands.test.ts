@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { type DurableTaskHandle, durableHandler } from '@reeve/sdk';
+import { type ShareableTaskHandle, durableHandler } from '@reeve/sdk';
 import { atTestEnd, eventually, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
@@ -69,7 +69,7 @@ async function cli(...words: readonly string[]): Promise<string> {
   return command.stdout;
 }
 
-function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
+function untilWaiting(task: ShareableTaskHandle): Promise<unknown> {
   const isWaiting = async () => (await task.steps()).entries.some(({ state }) => state === 'pending');
   return eventually(isWaiting, { what: 'the task waits' });
 }
@@ -80,17 +80,17 @@ async function sendWith(may: readonly string[], path: string, body?: object) {
   return api.send(`/api/v1${path}`, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
 }
 
-async function readAudit({ taskId }: DurableTaskHandle): Promise<AuditLog['entries']> {
+async function readAudit({ taskId }: ShareableTaskHandle): Promise<AuditLog['entries']> {
   return (await api.ask<AuditLog>('/audit')).entries.filter(({ about }) => about.id === taskId);
 }
 
 /** The journal of the earlier run may still show a pending step, so this first waits for the new run. */
-async function untilWaitingAgain(task: DurableTaskHandle, order: string): Promise<void> {
+async function untilWaitingAgain(task: ShareableTaskHandle, order: string): Promise<void> {
   await eventuallyPasses(() => expect(executed.filter((step) => step === `quote ${order}`)).toHaveLength(2));
   await untilWaiting(task);
 }
 
-async function submitRefund(order: string): Promise<DurableTaskHandle> {
+async function submitRefund(order: string): Promise<ShareableTaskHandle> {
   const task = await cluster.reeve.submit(refund, order);
   await untilWaiting(task);
   return task;

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect as openSession } from '@reeve/client';
-import { type AttemptContext, connect, type Reeve, runWorker } from '@reeve/library';
+import { type RunContext, connect, type Reeve, runWorker } from '@reeve/library';
 import { TaskChangesStore } from '@reeve/task-store';
 import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, startReeveCoordinator } from '@reeve/testkit';
@@ -31,7 +31,7 @@ async function recordOf(taskId: string): Promise<Record<string, unknown>> {
 test("a task that is moved during its first attempt finds that attempt's children in the next", async () => {
   const children: string[] = [];
   const moved: string[][] = [];
-  const parent = async (_: unknown, { submit, attempt, taskId }: AttemptContext) => {
+  const parent = async (_: unknown, { submit, attempt, taskId }: RunContext) => {
     children.push((await submit('child', null, { queue: 'nobody' })).taskId);
     if (attempt > 1) return;
     // Simulates a move that races with the assignment.
@@ -69,7 +69,7 @@ test('unknown fields from a later release survive a move and a retry', async () 
 }, 90_000);
 
 test('a delayed or backing-off task can be started at once', async () => {
-  const flaky = (_: unknown, { attempt }: AttemptContext) => {
+  const flaky = (_: unknown, { attempt }: RunContext) => {
     if (attempt === 1) throw new TypeError('not yet');
     return attempt;
   };

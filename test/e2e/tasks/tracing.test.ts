@@ -3,7 +3,7 @@ import { context, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import type { AttemptContext } from '@reeve/sdk/handlers';
+import type { RunContext } from '@reeve/sdk/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 
@@ -19,8 +19,8 @@ const handlers = {
   fail: () => {
     throw new TypeError('no such thing');
   },
-  parent: async (_: unknown, { submit }: AttemptContext) => (await submit('add', { a: 1, b: 1 })).result(),
-  oneTrace: async (_: unknown, { submit }: AttemptContext) =>
+  parent: async (_: unknown, { submit }: RunContext) => (await submit('add', { a: 1, b: 1 })).result(),
+  oneTrace: async (_: unknown, { submit }: RunContext) =>
     (await submit('add', { a: 1, b: 1 }, { trace: 'child' })).result(),
 };
 

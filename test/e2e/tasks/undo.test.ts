@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import type { DurableTaskHandle } from '@reeve/sdk';
+import type { ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 
@@ -34,13 +34,13 @@ async function submit(handler: string, faults: readonly string[], options = {}) 
   return { task, takeLog, repair: () => faults.map((fault) => rmSync(join(directory, fault))) };
 }
 
-function untilWaiting(task: DurableTaskHandle): Promise<unknown> {
+function untilWaiting(task: ShareableTaskHandle): Promise<unknown> {
   const isWaiting = async () =>
     (await task.steps()).entries.some(({ name, state }) => name === 'ship' && state === 'pending');
   return eventually(isWaiting, { what: 'the task waits', deadlineMs: 40_000 });
 }
 
-function untilSuspended(task: DurableTaskHandle): Promise<unknown> {
+function untilSuspended(task: ShareableTaskHandle): Promise<unknown> {
   const isSuspended = async () => (await task.describe()).state === 'waiting';
   return untilWaiting(task).then(() => eventually(isSuspended, { what: 'the task is suspended', deadlineMs: 40_000 }));
 }

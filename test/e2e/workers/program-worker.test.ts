@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import {
-  type AttemptContext,
+  type RunContext,
   connect,
   handler,
   type ProgramWorker,
@@ -121,7 +121,7 @@ describe('an in-process worker', () => {
   });
 
   test('passes a checkpoint to the next attempt', async () => {
-    const count = async (_: unknown, { saved, save, progress }: AttemptContext) => {
+    const count = async (_: unknown, { saved, save, progress }: RunContext) => {
       progress(0.5);
       await save({ tries: ((saved as { tries: number } | undefined)?.tries ?? 0) + 1 });
       if (saved === undefined) throw new TypeError('not yet');

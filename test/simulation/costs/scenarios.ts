@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { type AttemptContext, durableHandler, type Reeve } from '@reeve/library';
+import { type RunContext, durableHandler, type Reeve } from '@reeve/library';
 
 /** About 200 bytes of JSON, as in the benchmark. */
 const PAYLOAD = { p: 'x'.repeat(180) };
@@ -51,7 +51,7 @@ function submitBatch(task: { readonly payload: object; readonly delayMs?: number
 export function createHandlers(onCall: () => void) {
   return {
     noop: () => onCall(),
-    chain: async (count: number, { submit }: AttemptContext) => {
+    chain: async (count: number, { submit }: RunContext) => {
       for (let child = 0; child < count; child += 1) await (await submit('noop', PAYLOAD)).result();
     },
     steps: durableHandler({

@@ -1,4 +1,4 @@
-import type { AttemptContext } from '@reeve/sdk';
+import type { RunContext } from '@reeve/sdk';
 // Through '@reeve/sdk', esbuild would initialize this module only when a worker loads it lazily.
 import { durableHandler, handler } from '@reeve/sdk/handlers';
 import { FALLBACK_HANDLER, NOTICE_HANDLER } from '@reeve/tasks';
@@ -13,7 +13,7 @@ import { type NodeFinder, SignalSender } from './signal-sender.ts';
 import { StreamReaders } from './streams.ts';
 import { toSeenError, UserCode, watchAbort } from './user-code.ts';
 
-type Context = InterpreterOptions['context'] & Pick<AttemptContext, 'saved'>;
+type Context = InterpreterOptions['context'] & Pick<RunContext, 'saved'>;
 
 /** The handlers of generated tasks. A result names the fence of its pass, so that checkers can trace it. */
 export class GeneratedHandlers {

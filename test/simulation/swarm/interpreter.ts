@@ -1,6 +1,6 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { type AttemptContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
+import { type RunContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { isAuthorOf, type Run, readJob } from '../checkers/task.ts';
@@ -21,7 +21,7 @@ export interface InterpreterOptions {
   readonly job: Job;
   readonly pass: Pass;
   /** A plain program uses only the members of a plain context. */
-  readonly context: DurableHandlerContext & Pick<AttemptContext, 'save'>;
+  readonly context: DurableHandlerContext & Pick<RunContext, 'save'>;
 }
 
 /** An instruction and its place in the program, such as `0.2`. */

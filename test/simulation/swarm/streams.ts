@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { codeOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { StreamContext, StreamingTaskHandle } from '@reeve/sdk';
+import type { RunContext, ShareableTaskHandle } from '@reeve/sdk';
 import type { Recorder } from '../recorder.ts';
 import type { Chunk, Execution, Reading } from './observations.ts';
 import type { NodeFinder } from './signal-sender.ts';
@@ -12,7 +12,7 @@ const PADDING = 'x'.repeat(300);
 const EVENTS_PER_CONNECTION = 3;
 
 /** Spreads an execution's chunks over its duration and over two streams. The returned function writes the rest. */
-export function startChunks(context: StreamContext, execution: Execution, durationMs: number): () => void {
+export function startChunks(context: RunContext, execution: Execution, durationMs: number): () => void {
   const { chunks = 0 } = execution.instruction.args;
   const streams = [context.stream<Chunk>('even'), context.stream<Chunk>('odd')];
   let index = 0;
@@ -51,7 +51,7 @@ export class StreamReaders {
   }
 
   /** Returns whether it has read to the end. */
-  async #read(task: StreamingTaskHandle, eventsPerConnection: number): Promise<boolean> {
+  async #read(task: ShareableTaskHandle, eventsPerConnection: number): Promise<boolean> {
     const recorder = this.#recorder;
     const { taskId } = task;
     const reading: Reading = { taskId, start: recorder.now(), events: [] };

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { ReeveError, type StreamContext } from '@reeve/sdk';
+import { ReeveError, type RunContext } from '@reeve/sdk';
 import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { LIMITS } from '../settings.ts';
@@ -16,7 +16,7 @@ export interface ExecutionRequest {
   readonly signal: AbortSignal;
   readonly step?: StepContext;
   readonly undoes?: Execution['undoes'];
-  readonly context: StreamContext;
+  readonly context: RunContext;
 }
 
 /** The functions of steps and plain handlers. They act like an outside service, whose state survives every crash. */

@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import type { AttemptContext } from '@reeve/sdk';
+import type { RunContext } from '@reeve/sdk';
 import { durableHandler } from '@reeve/sdk/handlers';
 import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
@@ -23,7 +23,7 @@ export class Handlers {
   /** The handlers to pass to the worker in `process`. */
   bind(process: SimProcess) {
     return {
-      work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context),
+      work: (payload: Payload, context: RunContext) => this.#record(process, payload, context),
       checkout: loadCheckout(this.#recorder),
       repair: loadRepair(this.#recorder),
       stages: durableHandler({
@@ -49,7 +49,7 @@ export class Handlers {
     for (const [attempt, owner] of this.#running) if (owner === process) this.#end(attempt, 'killed');
   }
 
-  async #record(process: SimProcess, payload: Payload, context: AttemptContext): Promise<string> {
+  async #record(process: SimProcess, payload: Payload, context: RunContext): Promise<string> {
     const { taskId, fence, saved, signal } = context;
     const restoredFence = saved as number | undefined;
     const attempt: Attempt = { taskId, process: process.name, fence, restoredFence, start: this.#recorder.now() };
@@ -70,7 +70,7 @@ export class Handlers {
     }
   }
 
-  async #work(attempt: Attempt, payload: Payload, context: AttemptContext): Promise<void> {
+  async #work(attempt: Attempt, payload: Payload, context: RunContext): Promise<void> {
     const { taskId, fence, signal } = context;
     if (payload.saves === true) {
       await context.save(fence);
@@ -83,7 +83,7 @@ export class Handlers {
     if (fails) throw new SimulationError('handler_failed', `fence ${fence}`);
   }
 
-  #failsInGraph({ node = '', part, failingRuns = 0, failsInRun }: Payload, { shard, taskId }: AttemptContext): boolean {
+  #failsInGraph({ node = '', part, failingRuns = 0, failsInRun }: Payload, { shard, taskId }: RunContext): boolean {
     const root = this.#recorder.ledger.tasks.get(node.split('/')[0] as string);
     // A task that is retried by its id, between two runs of its workflow, succeeds.
     const ownRun = this.#recorder.ledger.tasks.get(taskId)?.runs.at(-1);
@@ -99,7 +99,7 @@ export class Handlers {
   }
 }
 
-async function runChildren({ children = 0, ms, serialKey }: Payload, { submit, fence }: AttemptContext): Promise<void> {
+async function runChildren({ children = 0, ms, serialKey }: Payload, { submit, fence }: RunContext): Promise<void> {
   const handles = [];
   for (let part = 0; part < children; part += 1) {
     const child = { ms, part, parentFence: fence };

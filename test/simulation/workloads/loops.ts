@@ -1,6 +1,6 @@
 import { ignoreCodes } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { newTaskId, type StreamingTaskHandle } from '@reeve/sdk';
+import { newTaskId, type ShareableTaskHandle } from '@reeve/sdk';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { actionsOn } from '../action.ts';
 import type { Conversation, Loop } from '../checkers/loops.ts';
@@ -106,7 +106,7 @@ export const loopStory = story(
   },
 );
 
-async function read(task: StreamingTaskHandle, loop: Loop): Promise<void> {
+async function read(task: ShareableTaskHandle, loop: Loop): Promise<void> {
   let chunks: { readonly step?: string | undefined; readonly value: unknown }[] = [];
   for await (const event of task.events()) {
     if (event.type === 'chunk') chunks.push(event);

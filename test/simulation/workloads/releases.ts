@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
-import type { AttemptContext } from '@reeve/sdk';
-import { type DurableContext, durableHandler } from '@reeve/sdk/handlers';
+import type { RunContext } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk/handlers';
 import { actionsOn } from '../action.ts';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
@@ -30,15 +30,15 @@ interface Part extends Pick<Flow, 'ms'> {
 export function toReleaseOptions(name: string, number: number, recorder: Recorder) {
   const release = name === TOOLS_WORKER ? undefined : `v${number}`;
   const pinnedOnly = name.startsWith(KEEPER_PREFIX);
-  const record = ({ taskId, fence }: Pick<AttemptContext, 'taskId' | 'fence'>, from?: string) => {
+  const record = ({ taskId, fence }: Pick<RunContext, 'taskId' | 'fence'>, from?: string) => {
     recorder.pins.passes.push({ taskId, fence, release, pinnedOnly, from });
     recorder.trace(name, `${taskId} runs on ${release}`);
   };
-  const part = ({ ms, from }: Part, context: AttemptContext) => {
+  const part = ({ ms, from }: Part, context: RunContext) => {
     record(context, from);
     return sleep(ms, { signal: context.signal });
   };
-  const run = async ({ ms, sleepMs, fails }: Flow, context: DurableContext) => {
+  const run = async ({ ms, sleepMs, fails }: Flow, context: DurableHandlerContext) => {
     record(context);
     await context.step('first', () => sleep(ms));
     const payload = { ms, from: release };

@@ -1,4 +1,4 @@
-import type { AsJson, HandlerContext, Middleware, TaskError, WorkerDefinition } from '@reeve/sdk';
+import type { AsJson, RunContext, Middleware, TaskError, WorkerDefinition } from '@reeve/sdk';
 import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */
@@ -28,7 +28,7 @@ export interface RunHandlerOptions {
   readonly context?:
     | Partial<
         Pick<
-          HandlerContext,
+          RunContext,
           'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule' | 'shard' | 'devices' | 'tags' | 'submittedAt'
         >
       >

@@ -4,9 +4,8 @@ import {
   type DurableHandler,
   defineWorker,
   type Handler,
-  type HandlerDefinition,
-  type HandlerFunction,
   type HandlerParts,
+  type HandlerFunction,
   isWorkerDefinition,
   type OmittedPayload,
   ReeveError,
@@ -49,7 +48,7 @@ export async function runHandler<Input, Payload, Result>(
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;
 export async function runHandler<Payload, Result>(
-  handler: HandlerDefinition<Payload, Payload, Result>,
+  handler: HandlerParts<Payload, Payload, Result>,
   payload: Payload,
   options?: RunHandlerOptions,
 ): Promise<HandlerRun<Result>>;

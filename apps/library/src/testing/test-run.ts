@@ -12,11 +12,10 @@ import {
   WorkerHooks,
 } from '@reeve/execution/pool';
 import {
-  type AttemptContext,
+  type RunContext,
   type HandlerDefaults,
   type Middleware,
   newTaskId,
-  type RunContext,
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';
@@ -200,7 +199,7 @@ export class TestRun {
   /** Records what the attempt throws, and every progress update; a worker keeps only the latest. */
   readonly #observe: Middleware = async (context, next) => {
     const report = context.progress;
-    const progress: AttemptContext['progress'] = (fraction, note) => {
+    const progress: RunContext['progress'] = (fraction, note) => {
       report(fraction, note);
       this.#progress.push({ fraction, ...(note === undefined ? {} : { note }) });
     };

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { JournalStore, readBlobReferences, readOpenWaits } from '@reeve/task-store';
 import { type JournalEntry, toClosed } from '@reeve/tasks';
-import type { DurableTaskHandle, Reeve } from '../src/index.ts';
+import type { ShareableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -16,7 +16,7 @@ beforeAll(async () => {
 
 const WAIT: JournalEntry = { name: 'draft', kind: 'signal', state: 'pending', signals: ['yes', 'no'], startedAt: 0 };
 
-async function openJournal({ taskId }: DurableTaskHandle, run = 0): Promise<JournalStore> {
+async function openJournal({ taskId }: ShareableTaskHandle, run = 0): Promise<JournalStore> {
   const { spec, assignment } = await reeve.task(taskId).describe();
   if (assignment === undefined) await stage.assign('w', taskId);
   const owner = { taskId, workerId: 'w', submittedAt: spec.submittedAt, run };

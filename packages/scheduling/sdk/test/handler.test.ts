@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import {
-  type AttemptContext,
+  type RunContext,
   check,
   type HandlerFunction,
   type HandlerParts,
@@ -81,9 +81,9 @@ describe('check()', () => {
   });
 });
 
-test('a hand-built AttemptContext of release 1.0 compiles, and is enough to call a handler function', async () => {
+test('a hand-built RunContext of release 1.0 compiles, and is enough to call a handler function', async () => {
   const lines: unknown[] = [];
-  const context: AttemptContext = {
+  const context: RunContext = {
     taskId: newTaskId(),
     attempt: 2,
     queue: 'default',

@@ -3,7 +3,7 @@ import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
 import { DISCARDED_CALLS_ENTRY } from '@reeve/tasks/journal';
-import type { DurableTaskHandle, Reeve } from '../src/index.ts';
+import type { ShareableTaskHandle, Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -25,7 +25,7 @@ const step = (name: string, state: JournalEntry['state']): JournalEntry => ({
 });
 
 /** Opens a task's journal as its worker would. */
-async function openJournal(task: DurableTaskHandle, run = 0) {
+async function openJournal(task: ShareableTaskHandle, run = 0) {
   const { taskId, spec, assignment } = await task.describe();
   if (assignment === undefined) await stage.assign('w', taskId);
   const owner = { taskId, workerId: 'w', submittedAt: spec.submittedAt, run };
@@ -37,7 +37,7 @@ async function openJournal(task: DurableTaskHandle, run = 0) {
   return { store, opened: await store.open() };
 }
 
-const unassign = ({ taskId }: DurableTaskHandle) => stage.client.delete(stage.layout.assignment('w', taskId));
+const unassign = ({ taskId }: ShareableTaskHandle) => stage.client.delete(stage.layout.assignment('w', taskId));
 
 describe('sendSignal()', () => {
   test('delivers signals in the order of sending, each once', async () => {
@@ -75,7 +75,7 @@ describe('sendSignal()', () => {
     expect(results.toSorted()).toEqual(['sent', 'sent', 'sent', 'signals_full', 'signals_full']);
   });
 
-  test.each<[string, Parameters<DurableTaskHandle['sendSignal']>]>([
+  test.each<[string, Parameters<ShareableTaskHandle['sendSignal']>]>([
     ['an empty name', ['']],
     ['a slash in the name', ['a/b']],
     ['a function', ['yes', () => 1]],
@@ -153,13 +153,13 @@ describe('a journal', () => {
 });
 
 describe('a suspended task', () => {
-  async function suspend(suspended: WakeConditions): Promise<DurableTaskHandle> {
+  async function suspend(suspended: WakeConditions): Promise<ShareableTaskHandle> {
     const task = await reeve.submit('flow');
     const record = { attempts: 1, workersLost: 1, notBefore: Date.now() + 3_600_000, suspended };
     await stage.client.create(stage.layout.retry(task.taskId), encodeRetry(record));
     return task;
   }
-  const reasonOf = async (task: DurableTaskHandle) => (await task.describe()).reason?.code;
+  const reasonOf = async (task: ShareableTaskHandle) => (await task.describe()).reason?.code;
 
   test('reports what it waits for, until that has arrived', async () => {
     const sleeper = await suspend({ until: Date.now() + 3_600_000 });

@@ -1,6 +1,6 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import type { DurableTaskHandle, Reeve, TaskHandle, TaskId } from '@reeve/sdk';
+import type { ShareableTaskHandle, Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
@@ -126,7 +126,7 @@ async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError
 async function changeTasks(
   context: Context,
   ids: readonly string[],
-  change: (task: DurableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId?: TaskId }>,
+  change: (task: ShareableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId?: TaskId }>,
 ): Promise<ExitCode> {
   const taskIds = ids.map(taskIdOf);
   return withReeve(context, (reeve) => {

@@ -1,4 +1,11 @@
-import { type DurableTaskHandle, ReeveError, type TaskId, type TaskReport, type TaskSteps, taskIdOf } from '@reeve/sdk';
+import {
+  type ShareableTaskHandle,
+  ReeveError,
+  type TaskId,
+  type TaskReport,
+  type TaskSteps,
+  taskIdOf,
+} from '@reeve/sdk';
 import { requireQueueOfTask } from '../../auth/caller.ts';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
@@ -31,7 +38,7 @@ export async function readAwaitedTask<Context extends RequestContext<unknown, un
 }
 
 /** Returns the task named in the path, after checking the caller's queue restriction. */
-export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<DurableTaskHandle> {
+export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<ShareableTaskHandle> {
   if (context.caller.queues !== undefined) await readRequestedTask(context);
   return context.state.reeve.task(parseTaskId(context.params.id));
 }

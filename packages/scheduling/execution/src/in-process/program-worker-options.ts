@@ -1,4 +1,4 @@
-import type { Handler, HandlerDefinition, WorkerParts } from '@reeve/sdk/handlers';
+import type { Handler, HandlerParts, WorkerParts } from '@reeve/sdk/handlers';
 
 export type { ProgramWorker, RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 
@@ -20,7 +20,7 @@ export interface ProgramWorkerOptions
   extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'logger'>,
     Pick<WorkerParts, 'middleware' | 'onStart' | 'onStop'> {
   /** Handlers by name: plain functions, or the results of `handler()`. */
-  readonly handlers: Readonly<Record<string, Handler | HandlerDefinition<unknown, unknown, unknown>['run']>>;
+  readonly handlers: Readonly<Record<string, Handler | HandlerParts<unknown, unknown, unknown>['run']>>;
   /** Maximum number of concurrent attempts. Default: 10. */
   readonly concurrency?: number | undefined;
   /** The queues to take tasks from. Default: `default`, and the default queues of the handlers. */

@@ -8,7 +8,7 @@ import {
   translateError,
 } from '@reeve/sdk/connecting';
 import {
-  type AttemptContext,
+  type RunContext,
   type FailedAttempt,
   type HandlerFunction,
   StepFailedError,
@@ -152,7 +152,7 @@ function withErrorListener(
 ): ReadonlyMap<string, HostedHandler> {
   const reported = new WeakSet<object>();
   const wrapped = [...handlers].map(([name, one]) => {
-    const report = (error: unknown, context: AttemptContext): never => {
+    const report = (error: unknown, context: RunContext): never => {
       const { taskId, handler = name, attempt } = context;
       if (!isAbortedByShutdown(context)) onError(error, { event: 'handler_failed', taskId, handler, attempt });
       if (error instanceof StepFailedError) reported.add(error);
@@ -180,7 +180,7 @@ function withErrorListener(
   return new Map(wrapped);
 }
 
-function isAbortedByShutdown(context: AttemptContext): boolean {
+function isAbortedByShutdown(context: RunContext): boolean {
   return isCallerAborted() && messageOf(context.signal.reason) === abortError('draining').message;
 }
 

@@ -2,7 +2,7 @@ import type { Duration, HostResults } from '../options/submit-options.ts';
 import type { DurationArgument, TemporalTime } from '../options/temporal-types.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { AsJson } from './as-json.ts';
-import type { ChildOptions, HandlerContext, NamedHandler, StreamContext } from './handler.ts';
+import type { ChildOptions, TaskContext, NamedHandler } from './handler.ts';
 
 /** The argument of a step's function. */
 export interface StepContext {
@@ -126,9 +126,7 @@ type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
  * The second argument of a durable handler. The handler runs from the top whenever its task resumes, so all I/O, clock
  * reads and randomness belong inside steps. Each step, sleep and signal wait needs a name that is unique in the task.
  */
-export interface DurableHandlerContext<Input = unknown>
-  extends Omit<HandlerContext, 'submit' | 'save' | 'saved'>,
-    StreamContext {
+export interface DurableHandlerContext<Input = unknown> extends TaskContext {
   /**
    * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
    * Rejects with a `StepFailedError` after the last retry.
@@ -189,14 +187,4 @@ export interface DurableHandlerContext<Input = unknown>
    * if (page.next !== null) return context.restart({ cursor: page.next });
    */
   restart(this: void, payload: Input): never;
-}
-
-/** A durable context in which `changed`, `restart`, `sleepUntil`, `stream` and `publish` are optional, so that a mock may omit them. */
-export interface DurableContext
-  extends Omit<DurableHandlerContext, 'changed' | 'restart' | 'sleep' | 'sleepUntil' | keyof StreamContext>,
-    Partial<Pick<DurableHandlerContext, 'changed' | 'restart' | keyof StreamContext>> {
-  /** Waits for a duration of up to one year. Mocks read `duration` as `number | string`, so it has no Temporal type. */
-  readonly sleep: (name: string, duration: Duration) => Promise<void>;
-  /** Waits until a time that is up to one year away. */
-  readonly sleepUntil?: (name: string, time: Date | number | string) => Promise<void>;
 }

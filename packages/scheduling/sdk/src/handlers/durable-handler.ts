@@ -1,6 +1,6 @@
 import { ReeveError } from '../reeve-error.ts';
 import type { AsJson } from './as-json.ts';
-import type { DurableContext, DurableHandlerContext } from './durable-context.ts';
+import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK, HANDLER_SOURCE } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
 import type { Schema } from './schema.ts';
@@ -19,8 +19,7 @@ export interface DurableHandlerParts<Input, Payload, Result> extends Omit<Handle
 /** A handler created by `durableHandler()`. It is accepted wherever a `Handler` is. */
 export interface DurableHandler<Input = unknown, Payload = unknown, Result = unknown>
   extends Handler<Input, Payload, Result> {
-  /** Tests call this through `runHandler()` from `reeve/testing`, which provides the context. */
-  run(payload: Payload, context: DurableContext): Result | Promise<Result>;
+  run(payload: Payload, context: DurableHandlerContext): Result | Promise<Result>;
   readonly [DURABLE_MARK]: object;
 }
 
@@ -79,8 +78,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
 
 type StepCause = Error & {
   /** A string or a number, as in the original error. */
-  // biome-ignore lint/suspicious/noExplicitAny: callers compare it with numbers, and assign it to strings.
-  readonly code?: any;
+  readonly code?: string | number;
   readonly status?: string | number;
   readonly statusCode?: string | number;
 };

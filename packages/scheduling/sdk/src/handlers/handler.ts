@@ -10,18 +10,18 @@ import type { Schema } from './schema.ts';
 import type { CheckedPaths } from './sensitive-paths.ts';
 import type { TaskLogger } from './task-logger.ts';
 
-/** Information about the current attempt. */
+/** The members that the contexts of plain and durable handlers share. */
 export interface TaskContext {
   readonly taskId: TaskId;
   readonly queue: string;
   /** The attempt number, starting at 1. */
   readonly attempt: number;
-  /** How many earlier attempts threw `RetryAfter`. A worker always sets it; a context built by hand may omit it. */
-  readonly deferrals?: number;
-  /** When the task was submitted, in milliseconds since the epoch. A worker always sets it: see `RunContext`. */
-  readonly submittedAt?: number;
-  /** How many retries remain if this attempt fails; 0 in the last attempt. A worker always sets it: see `RunContext`. */
-  readonly retriesLeft?: number;
+  /** How many earlier attempts threw `RetryAfter`. */
+  readonly deferrals: number;
+  /** When the task was submitted, in milliseconds since the epoch. */
+  readonly submittedAt: number;
+  /** How many retries remain if this attempt fails; 0 in the last attempt. */
+  readonly retriesLeft: number;
   readonly workerId: string;
   /**
    * The fencing token of this attempt, which increases with every attempt. Send it with each write to an external
@@ -34,10 +34,32 @@ export interface TaskContext {
   readonly shard?: Shard | undefined;
   /** The ids of the devices that this attempt holds, such as `{ gpu: ['1'] }`. */
   readonly devices?: Devices | undefined;
-  /** The last checkpoint that an earlier attempt passed to `save`, if any. */
-  readonly saved?: unknown;
   /** Aborted when the task is cancelled or times out, or when the worker may have lost ownership of it. */
   readonly signal: AbortSignal;
+  /** The name of the handler. */
+  readonly handler: string;
+  /** The tags that the task was submitted with. */
+  readonly tags: Readonly<Record<string, string>>;
+  /** A pino-style logger bound to the task: `logger.info({ to }, 'email sent')`. */
+  readonly logger: TaskLogger;
+  /**
+   * Reports progress from 0 to 1, with an optional note: `progress(0.4, 'page 12 of 30')`. Cheap enough to call often.
+   * Only the latest value is kept, on a best-effort basis.
+   */
+  readonly progress: (fraction: number, note?: string) => void;
+  /** Writes a line to the attempt's log, like `console.log`. `reeve tasks logs` shows it. */
+  readonly log: (...values: readonly unknown[]) => void;
+  /**
+   * Returns the stream with this name. A durable handler may write to it only inside steps. When an attempt or a step runs
+   * again, its earlier chunks are void.
+   *
+   * @example
+   * const answer = context.stream<string>('answer');
+   * for await (const token of tokens) await answer.write(token);
+   */
+  readonly stream: <Value = unknown>(name: string) => StreamWriter<Value>;
+  /** Replaces the task's published state with up to 64 KiB of JSON, or throws `stream_invalid`. Cheap enough to call often. */
+  readonly publish: (state: unknown) => void;
 }
 
 /** Options for submitting a child task. */
@@ -76,12 +98,19 @@ export interface SubmitChild {
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }
 
-/** The part of `HandlerContext` that a test can build by hand. It never gains a required member. */
-export interface AttemptContext extends TaskContext {
-  /** Workers always set `handler`, `tags` and `logger`. Use the type `HandlerContext` to rely on them. */
-  readonly handler?: string;
-  readonly tags?: Readonly<Record<string, string>>;
-  readonly logger?: TaskLogger;
+/** A named stream of the running task. */
+export interface StreamWriter<Value = unknown> {
+  /**
+   * Appends a chunk of up to 64 KiB of JSON, or throws `stream_invalid`. Await it: it waits while many chunks are not stored
+   * yet. A step or an attempt succeeds only once all its chunks are stored.
+   */
+  readonly write: (value: Value) => Promise<void>;
+}
+
+/** The second argument of a handler: information about the attempt, and functions to call while it runs. */
+export interface RunContext extends TaskContext {
+  /** The last checkpoint that an earlier attempt passed to `save`, if any. */
+  readonly saved?: unknown;
   /**
    * Saves a checkpoint for the next attempt: at most 32 MiB of JSON, replacing the previous one. It is durable once the
    * promise resolves. Rejects with `state_invalid`, with `aborted` once `signal` has fired, or with `attempt_over` if this
@@ -95,13 +124,6 @@ export interface AttemptContext extends TaskContext {
    */
   readonly save: (state: unknown) => Promise<void>;
   /**
-   * Reports progress from 0 to 1, with an optional note: `progress(0.4, 'page 12 of 30')`. Cheap enough to call often.
-   * Only the latest value is kept, on a best-effort basis.
-   */
-  readonly progress: (fraction: number, note?: string) => void;
-  /** Writes a line to the attempt's log, like `console.log`. `reeve tasks logs` shows it. */
-  readonly log: (...values: readonly unknown[]) => void;
-  /**
    * Submits a child task through the worker's connection. A later attempt that submits the same children in the same
    * order gets the existing tasks and their results. A handler does not occupy a slot while it awaits a result.
    *
@@ -112,48 +134,7 @@ export interface AttemptContext extends TaskContext {
   readonly submit: SubmitChild;
 }
 
-/** The second argument of a handler: information about the attempt, and functions to call while it runs. */
-export interface HandlerContext extends AttemptContext {
-  /** The name of the handler. */
-  readonly handler: string;
-  /** The tags that the task was submitted with. */
-  readonly tags: Readonly<Record<string, string>>;
-  /** A pino-style logger bound to the task: `logger.info({ to }, 'email sent')`. */
-  readonly logger: TaskLogger;
-}
-
-/** A named stream of the running task. */
-export interface StreamWriter<Value = unknown> {
-  /**
-   * Appends a chunk of up to 64 KiB of JSON, or throws `stream_invalid`. Await it: it waits while many chunks are not stored
-   * yet. A step or an attempt succeeds only once all its chunks are stored.
-   */
-  readonly write: (value: Value) => Promise<void>;
-}
-
-/** The members of a context that send output to the readers of the task. */
-export interface StreamContext {
-  /**
-   * Returns the stream with this name. A durable handler may write to it only inside steps. When an attempt or a step runs
-   * again, its earlier chunks are void.
-   *
-   * @example
-   * const answer = context.stream<string>('answer');
-   * for await (const token of tokens) await answer.write(token);
-   */
-  readonly stream: <Value = unknown>(name: string) => StreamWriter<Value>;
-  /** Replaces the task's published state with up to 64 KiB of JSON, or throws `stream_invalid`. Cheap enough to call often. */
-  readonly publish: (state: unknown) => void;
-}
-
-/** Everything that a worker passes to a handler. It gains members over time, so give a mock the type `AttemptContext`. */
-export interface RunContext extends HandlerContext, StreamContext {
-  readonly deferrals: number;
-  readonly submittedAt: number;
-  readonly retriesLeft: number;
-}
-
-/** The options of a handler, and a `run` function that needs only an `AttemptContext`. */
+/** The argument of `handler()`. */
 export interface HandlerParts<Input, Payload, Result> {
   /** The name that tasks refer to. Defaults to the export name. Required for submitting by reference. */
   readonly name?: string;
@@ -179,17 +160,6 @@ export interface HandlerParts<Input, Payload, Result> {
   /** The maximum number of concurrent attempts of this handler per worker. */
   readonly concurrency?: number;
   /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
-  run(payload: Payload, context: AttemptContext): Result | Promise<Result>;
-}
-
-/** The argument of `handler()`. */
-export interface HandlerDefinition<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
-  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
-  run(payload: Payload, context: HandlerContext): Result | Promise<Result>;
-}
-
-interface HandlerArgument<Input, Payload, Result> extends HandlerParts<Input, Payload, Result> {
-  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
   run(payload: Payload, context: RunContext): Result | Promise<Result>;
 }
 
@@ -197,7 +167,7 @@ interface WithPaths<Paths extends readonly string[], Value> {
   readonly sensitive?: Paths & NoInfer<CheckedPaths<Paths, Value>>;
 }
 
-/** A function that runs one attempt, and needs only an `AttemptContext`. */
+/** A function that runs one attempt. */
 export type HandlerFunction<Payload = unknown, Result = unknown> = HandlerParts<Payload, Payload, Result>['run'];
 
 // A global symbol, so that two copies of this package recognize each other's handlers.
@@ -206,7 +176,7 @@ const mark = Symbol.for('reeve.handler');
 /** A handler created by `handler()`. */
 export interface Handler<Input = unknown, Payload = unknown, Result = unknown>
   extends HandlerParts<Input, Payload, Result> {
-  /** Tests can call this with only a `TaskContext`. */
+  /** Tests call this through `runHandler()` from `reeve/testing`, which provides the context. */
   run(payload: Payload, context: TaskContext): Result | Promise<Result>;
   readonly [mark]: true;
 }
@@ -236,17 +206,17 @@ export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payloa
  * });
  */
 export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
-  parts: HandlerArgument<Input, Payload, Result> &
+  parts: HandlerParts<Input, Payload, Result> &
     Named & { readonly payload: Schema<Input, Payload> } & WithPaths<Paths, Input | Result>,
 ): DeclaredHandler<Input, Payload, Result>;
 export function handler<Payload, Result, const Paths extends readonly string[] = readonly string[]>(
-  parts: HandlerArgument<Payload, Payload, Result> & Named & WithPaths<Paths, Payload | Result>,
+  parts: HandlerParts<Payload, Payload, Result> & Named & WithPaths<Paths, Payload | Result>,
 ): DeclaredHandler<Payload, Payload, Result>;
 export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
-  parts: HandlerArgument<Input, Payload, Result> & WithPaths<Paths, Payload | Result>,
+  parts: HandlerParts<Input, Payload, Result> & WithPaths<Paths, Payload | Result>,
 ): Handler<Input, Payload, Result>;
 export function handler<Input, Payload, Result>(
-  parts: HandlerArgument<Input, Payload, Result>,
+  parts: HandlerParts<Input, Payload, Result>,
 ): Handler<Input, Payload, Result> {
   // Fail early for JavaScript callers; otherwise every attempt would fail.
   if (typeof parts?.run !== 'function') {

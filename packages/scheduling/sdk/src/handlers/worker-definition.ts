@@ -1,10 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
-import type { Handler, HandlerContext } from './handler.ts';
+import type { Handler, RunContext } from './handler.ts';
 import { listedHandlers } from './listed-handlers.ts';
 
 /** The context of an attempt as middleware sees it. It is the same object that the handler receives. */
-export interface MiddlewareContext extends HandlerContext {
+export interface MiddlewareContext extends RunContext {
   /** The payload as it was submitted, before the handler's schema has validated it. */
   readonly payload: unknown;
 }

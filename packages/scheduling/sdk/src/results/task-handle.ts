@@ -186,8 +186,8 @@ export interface TaskSteps {
   readonly signals: readonly PendingSignal[];
 }
 
-/** A handle from a connection, which can also signal a durable task and read its steps. */
-export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> {
+/** A handle from a connection, which can also signal the task, and read its steps and streams. */
+export interface ShareableTaskHandle<Result = unknown> extends TaskHandle<Result> {
   /**
    * Sends a signal with a JSON payload of up to 32 MiB. Without `wait`, it is kept until the task waits for it. Rejects
    * with `wait_closed`, `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
@@ -204,11 +204,8 @@ export interface DurableTaskHandle<Result = unknown> extends TaskHandle<Result> 
    * Like `retry`, but returns the handle of the task that runs. For an archived task that is a new task, with `retryOf`
    * set and no recorded steps. Otherwise it is this task. The handle also has the fields of the retry's result.
    */
-  rerun(options?: RetryOptions): Promise<DurableTaskHandle<Result> & Partial<RetryResult>>;
-}
+  rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & Partial<RetryResult>>;
 
-/** A handle from a connection, which can also read the task's streams. */
-export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle<Result> {
   /**
    * Yields the chunks of a stream, each once and in order, through reconnects. Ends when the task has finished, whatever its
    * outcome. Rejects with `task_unknown` or `stream_expired`.
@@ -217,17 +214,6 @@ export interface StreamingTaskHandle<Result = unknown> extends DurableTaskHandle
    * for await (const event of task.stream<string>('answer')) text = event.type === 'chunk' ? text + event.value : '';
    */
   stream<Value = unknown>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void>;
-  /** Like `stream`, for all streams, the published state and the outcome. */
-  events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
-  /** With `waits: true`, it also yields the open signal waits. */
-  events(options: WaitEventOptions): AsyncGenerator<TaskEvent<Result> | WaitsEvent, void>;
-  /** Returns `events()` as server-sent events, from `Last-Event-ID` or `?lastEventId=` on, with sensitive paths masked. Check the user's access first. */
-  streamResponse(request: StreamRequest, options?: WaitEventOptions): Response;
-  rerun(options?: RetryOptions): Promise<StreamingTaskHandle<Result> & Partial<RetryResult>>;
-}
-
-/** A handle from a connection, which can also give a browser access to the task. */
-export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHandle<Result> {
   /** Yields the chunks and resets of all streams, the published state and the outcome. */
   events(options?: TaskEventOptions): AsyncGenerator<TaskEvent<Result>, void>;
   /** With `state: true`, it also yields whether the task is waiting or running. */
@@ -246,5 +232,4 @@ export interface ShareableTaskHandle<Result = unknown> extends StreamingTaskHand
    * const token = await task.createToken({ streams: ['answer'], signals: ['approve'], cancel: true, expires: '15m' });
    */
   createToken(options?: TokenOptions): Promise<string>;
-  rerun(options?: RetryOptions): Promise<ShareableTaskHandle<Result> & Partial<RetryResult>>;
 }

@@ -11,7 +11,7 @@ import type { ListOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { RETRY_OPTIONS } from '../results/handle-options.ts';
 import type { SubmittedTask } from '../results/submitted-task.ts';
-import type { DurableTaskHandle, RetryOptions, RetryPromise } from '../results/task-handle.ts';
+import type { ShareableTaskHandle, RetryOptions, RetryPromise } from '../results/task-handle.ts';
 import { takeSignal } from '../submit/argument-checks.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
@@ -36,7 +36,7 @@ export interface RetryWorkflowOptions extends Omit<RetryOptions, 'repeatCaught'>
 export interface WorkflowsOptions {
   readonly connection: ReconnectingClient;
   readonly layout: Layout;
-  readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<DurableTaskHandle>;
+  readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<ShareableTaskHandle>;
   readonly task: (taskId: string) => SubmittedTask;
   readonly list: (options: ListOptions & CallOptions) => Promise<TaskPage>;
   readonly listWithArchived: (options: ListOptions & CallOptions) => Promise<TaskPage>;
@@ -65,20 +65,20 @@ export class Workflows {
     workflow: Definition & CheckedSteps<Definition>,
     input?: unknown,
     options?: SubmitWorkflowOptions,
-  ): Promise<DurableTaskHandle>;
+  ): Promise<ShareableTaskHandle>;
   /** Submits a workflow whose `input` schema types and validates the input. */
   submit<const Definition extends AnyDefinition>(
     name: string,
     workflow: Definition & CheckedSteps<Definition>,
     input?: NoInfer<WorkflowInput<Definition>>,
     options?: SubmitWorkflowOptions,
-  ): Promise<DurableTaskHandle>;
+  ): Promise<ShareableTaskHandle>;
   async submit(
     name: string,
     definition: AnyDefinition,
     given?: unknown,
     { signal, ...own }: SubmitWorkflowOptions = {},
-  ): Promise<DurableTaskHandle> {
+  ): Promise<ShareableTaskHandle> {
     const [input, options] = [copyArgument(given), { ...copyArgument(own), signal: takeSignal(signal) }];
     const { schema, rest } = splitDefinition(copyArgument(definition));
     const workflow = await checkedWorkflow(name, rest);

@@ -3,7 +3,7 @@ import { silent } from '@reeve/base';
 import { runHistory } from '@reeve/history';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
-import { type RunContext, durableHandler, type Reeve, type TaskHandle } from '@reeve/sdk';
+import { durableHandler, type Reeve, type RunContext, type TaskHandle } from '@reeve/sdk';
 import { listBlobWaits } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
 import { startCoordinator } from '../../apps/history/test/cluster.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { connect, type ShareableTaskHandle, type Reeve } from '@reeve/sdk';
+import { connect, type Reeve, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../e2e/fleet.ts';
 

@@ -7,7 +7,7 @@ import { ConfigPublisher } from '@reeve/configuration';
 import { type RunningHistory, runHistory } from '@reeve/history';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
-import { type RunContext, durableHandler, newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
+import { durableHandler, newTaskId, type Reeve, type RunContext, type TaskHandle } from '@reeve/sdk';
 import { getSession, verifyBlobs } from '@reeve/sdk/following';
 import { HistoryStore, hashBlob, listBlobProblems } from '@reeve/task-store';
 import { findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, jest, test } from '@jest/globals';
 import { checkRelease } from '@reeve/library/testing';
-import { connect, type ShareableTaskHandle, type Reeve } from '@reeve/sdk';
+import { connect, type Reeve, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../e2e/fleet.ts';
 import { authOf, startStage } from '../e2e/roles/stage.ts';

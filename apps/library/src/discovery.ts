@@ -1,8 +1,8 @@
 /** `reeve/discovery`: service registration and load balancing. */
 export type * from '@reeve/discovery';
 export {
-  commandCheck,
   ConsistentHash,
+  commandCheck,
   DiscoveryError,
   httpCheck,
   LeastLoad,
@@ -12,8 +12,8 @@ export {
   RoundRobin,
   ServiceView,
   Sessions,
-  tcpCheck,
   TwoChoices,
+  tcpCheck,
   uriOf,
   WeightedRandom,
 } from '@reeve/discovery';

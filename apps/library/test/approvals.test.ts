@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { type DurableHandlerContext, type ShareableTaskHandle, durableHandler } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 

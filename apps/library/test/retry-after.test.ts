@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { type RunContext, defineWorker, RetryAfter } from '@reeve/sdk';
+import { defineWorker, RetryAfter, type RunContext } from '@reeve/sdk';
 import { runHandler } from '../src/testing/run-handler.ts';
 
 beforeEach(() => void jest.useFakeTimers({ now: Date.UTC(2026, 0, 1) }));

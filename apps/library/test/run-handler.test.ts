@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type RunContext, DoNotRetry, handler } from '@reeve/sdk';
+import { DoNotRetry, handler, type RunContext } from '@reeve/sdk';
 import { type RunHandlerOptions, runHandler } from '../src/testing.ts';
 
 const untilAborted = (_: unknown, { signal }: RunContext) =>

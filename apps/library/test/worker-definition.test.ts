@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { DoNotRetry, defineWorker, type RunContext, handler, type Middleware, type WorkerParts } from '@reeve/sdk';
+import { DoNotRetry, defineWorker, handler, type Middleware, type RunContext, type WorkerParts } from '@reeve/sdk';
 import { runHandler, startReeve } from '../src/testing.ts';
 import { runWorker } from '../src/worker.ts';
 

@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import type { ShareableTaskHandle, Reeve, WorkflowDefinition } from '@reeve/sdk';
+import type { Reeve, ShareableTaskHandle, WorkflowDefinition } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
 import { encodeSignal } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';

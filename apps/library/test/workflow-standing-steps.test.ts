@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { type ShareableTaskHandle, durableHandler, handler, type Reeve, type WorkflowV3 } from '@reeve/sdk';
+import { durableHandler, handler, type Reeve, type ShareableTaskHandle, type WorkflowV3 } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { RunContext, ConnectOptions, SubmitHandlerOptions } from '@reeve/library';
+import type { ConnectOptions, RunContext, SubmitHandlerOptions } from '@reeve/library';
 import { fourLetterWord, freePort } from '@reeve/testkit';
 import { apacheZooKeeper } from '../engine.ts';
 import type { EngineName } from './engines.ts';

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { type RunContext, durableHandler, handler, type TaskId } from '@reeve/sdk';
+import { durableHandler, handler, type RunContext, type TaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { toCause } from '@reeve/task-index';
 import { TaskChangesStore } from '@reeve/task-store';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { ignoreCodes } from '@reeve/base';
-import type { ShareableTaskHandle, Reeve } from '@reeve/sdk';
+import type { Reeve, ShareableTaskHandle } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
 
 /** The caller, and the fixtures that a call can use. */

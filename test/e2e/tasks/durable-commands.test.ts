@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditLog } from '@reeve/console/answers';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import { type ShareableTaskHandle, durableHandler } from '@reeve/sdk';
+import { durableHandler, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect as openSession } from '@reeve/client';
-import { type RunContext, connect, type Reeve, runWorker } from '@reeve/library';
+import { connect, type Reeve, type RunContext, runWorker } from '@reeve/library';
 import { TaskChangesStore } from '@reeve/task-store';
 import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, startReeveCoordinator } from '@reeve/testkit';

@@ -1,12 +1,12 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import {
-  type RunContext,
   connect,
   handler,
   type ProgramWorker,
   type ProgramWorkerOptions,
   type Reeve,
+  type RunContext,
   runWorker,
 } from '@reeve/library';
 import {

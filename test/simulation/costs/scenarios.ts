@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { type RunContext, durableHandler, type Reeve } from '@reeve/library';
+import { durableHandler, type Reeve, type RunContext } from '@reeve/library';
 
 /** About 200 bytes of JSON, as in the benchmark. */
 const PAYLOAD = { p: 'x'.repeat(180) };

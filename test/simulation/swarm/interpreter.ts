@@ -1,6 +1,6 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { type RunContext, newTaskId, type TaskHandle, type TaskId } from '@reeve/sdk';
+import { newTaskId, type RunContext, type TaskHandle, type TaskId } from '@reeve/sdk';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { isAuthorOf, type Run, readJob } from '../checkers/task.ts';

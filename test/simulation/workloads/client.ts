@@ -188,7 +188,7 @@ export class Client {
   /** Moves the task to another queue, or deletes it, as `reeve tasks move` and `reeve tasks delete` do. */
   change(method: 'move' | 'delete', task: TaskHandle, to?: string): Promise<Call> {
     const stillFitting = async (taskIds: readonly TaskId[]) => taskIds;
-    const order = { do: method, to, by: 'simulator', taskIds: [task.taskId], stillFitting };
+    const order = { do: method, to, by: 'simulator', taskIds: [task.taskId], stillFitting, audit: async () => {} };
     return this.#record(method, task, async () => {
       for await (const _ of changeTasks(getSession(this.reeve), order, { signal: new AbortController().signal }));
     });

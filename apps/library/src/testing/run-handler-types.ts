@@ -1,4 +1,4 @@
-import type { AsJson, RunContext, Middleware, TaskError, WorkerDefinition } from '@reeve/sdk';
+import type { AsJson, Middleware, RunContext, TaskError, WorkerDefinition } from '@reeve/sdk';
 import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */

@@ -12,10 +12,10 @@ import {
   WorkerHooks,
 } from '@reeve/execution/pool';
 import {
-  type RunContext,
   type HandlerDefaults,
   type Middleware,
   newTaskId,
+  type RunContext,
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { JournalStore, readBlobReferences, readOpenWaits } from '@reeve/task-store';
 import { type JournalEntry, toClosed } from '@reeve/tasks';
-import type { ShareableTaskHandle, Reeve } from '../src/index.ts';
+import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

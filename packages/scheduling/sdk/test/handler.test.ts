@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import {
-  type RunContext,
   check,
   type HandlerFunction,
   type HandlerParts,
@@ -9,6 +8,7 @@ import {
   handlersOf,
   isHandler,
   newTaskId,
+  type RunContext,
 } from '../src/index.ts';
 
 const resize = handler({

@@ -3,7 +3,7 @@ import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
 import { DISCARDED_CALLS_ENTRY } from '@reeve/tasks/journal';
-import type { ShareableTaskHandle, Reeve } from '../src/index.ts';
+import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

@@ -1,6 +1,6 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import type { ShareableTaskHandle, Reeve, TaskHandle, TaskId } from '@reeve/sdk';
+import type { Reeve, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';

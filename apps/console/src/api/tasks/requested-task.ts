@@ -1,6 +1,6 @@
 import {
-  type ShareableTaskHandle,
   ReeveError,
+  type ShareableTaskHandle,
   type TaskId,
   type TaskReport,
   type TaskSteps,

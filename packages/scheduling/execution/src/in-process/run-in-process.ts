@@ -8,9 +8,9 @@ import {
   translateError,
 } from '@reeve/sdk/connecting';
 import {
-  type RunContext,
   type FailedAttempt,
   type HandlerFunction,
+  type RunContext,
   StepFailedError,
   type WorkerDefinition,
 } from '@reeve/sdk/handlers';

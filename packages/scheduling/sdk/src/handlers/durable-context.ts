@@ -2,7 +2,7 @@ import type { Duration, HostResults } from '../options/submit-options.ts';
 import type { DurationArgument, TemporalTime } from '../options/temporal-types.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { AsJson } from './as-json.ts';
-import type { ChildOptions, TaskContext, NamedHandler } from './handler.ts';
+import type { ChildOptions, NamedHandler, TaskContext } from './handler.ts';
 
 /** The argument of a step's function. */
 export interface StepContext {

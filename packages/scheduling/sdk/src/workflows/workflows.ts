@@ -11,7 +11,7 @@ import type { ListOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { RETRY_OPTIONS } from '../results/handle-options.ts';
 import type { SubmittedTask } from '../results/submitted-task.ts';
-import type { ShareableTaskHandle, RetryOptions, RetryPromise } from '../results/task-handle.ts';
+import type { RetryOptions, RetryPromise, ShareableTaskHandle } from '../results/task-handle.ts';
 import { takeSignal } from '../submit/argument-checks.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';

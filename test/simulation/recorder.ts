@@ -7,6 +7,7 @@ import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Conversation, Loop } from './checkers/loops.ts';
 import type { PinRecords } from './checkers/pins.ts';
+import { AUDIT_PAGES, toSignalPage } from './checkers/signal-audit.ts';
 import type { StepTry } from './checkers/step-limits.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
 import { SimulatedTable } from './outbox/simulated-table.ts';
@@ -80,7 +81,7 @@ export class Recorder {
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
       if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
-      const data = 'data' in part && !JSON_LINES.test(part.path) ? parseJson(part.data) : undefined;
+      const data = 'data' in part ? parseData(part.path, part.data) : undefined;
       changes.push(this.blobs.apply({ op: part.kind, path: part.path, data }));
     }
     const commit = {
@@ -111,6 +112,11 @@ export class Recorder {
     );
     return createHash('sha1').update(history).digest('hex').slice(0, 12);
   }
+}
+
+function parseData(path: string, data: Span | null): unknown {
+  if (path.startsWith(AUDIT_PAGES)) return toSignalPage(data?.view().toString() ?? '');
+  return JSON_LINES.test(path) ? undefined : parseJson(data);
 }
 
 function parseJson(data: Span | null): unknown {

@@ -63,7 +63,7 @@ test.each([
   const changes: readonly Change[] = [
     { op: 'create', path: `/reeve/signals/00/${ID}/~${'h'.repeat(22)}` },
     { op: 'create', path: `/reeve/signals/00/${ID}/go~hash` },
-    { op: 'set_data', path: '/reeve/signal-audit', data: { entries: Array(count).fill({ taskId: ID }) } },
+    { op: 'set_data', path: '/reeve/audit-log/pages/0', data: { signalled: Array(count).fill(ID) } },
   ];
   const commit = { atMs: 0, position: 0, zxid: 1, session: 's', changes, closesSession: false };
   expect([...checkSignalAudit([commit])]).toHaveLength(violations);

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { type Logger, silent } from '@reeve/base';
 import { memoryLimitBytes } from '@reeve/base/platform';
 import type { AuthInfo, ClientTls } from '@reeve/client';
-import { type DeviceIds, parseOffer, type ResourceAmounts, type ResourceOffer } from '@reeve/tasks';
+import { type DeviceIds, hasStrayBlank, parseOffer, type ResourceAmounts, type ResourceOffer } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
 import type { ListenSecurity } from './listen-security.ts';
 
@@ -73,6 +73,13 @@ export function completeOptions({ resources, devices, ...options }: AgentOptions
   if (!NAME.test(settings.host)) {
     const rule = `Invalid host name "${settings.host.slice(0, 200)}": expected 1 to 64 of A-Z a-z 0-9 . _ -`;
     throw new AgentError({ code: 'agent_options_invalid', option: 'host' }, rule);
+  }
+  const untrimmed = Object.entries({ ...settings.labels })
+    .flat()
+    .find(hasStrayBlank);
+  if (untrimmed !== undefined) {
+    const message = `The label "${untrimmed.slice(0, 200)}" starts or ends with a blank. Remove it.`;
+    throw new AgentError({ code: 'agent_options_invalid', option: 'labels' }, message);
   }
   const defaults = {
     cpu: availableParallelism(),

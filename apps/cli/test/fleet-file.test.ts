@@ -59,6 +59,7 @@ test.each([
   ['commands: true\nroll: {watchMs: 1h}', /without "roll.failuresMax"/],
   ['commands: true\nroll: {checkRelease: true}', /without "handlers"/],
   ['commands: true\nroll: {healthyMs: 10m}', /"roll.healthyMs" lower than/],
+  ['commands: true\nlabels: {zone: "a "}', /with a blank/],
   ['commands: true\nsecrets: {KEY: {file: key}}', /expected an absolute path/],
   ['commands: true\n---\nfleet: f\ncommands: true', /defines fleet f twice/],
 ])('readFleets() rejects %j', (lines, reason) => {

@@ -1,6 +1,6 @@
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
 import { type FleetSpec, PINNED_DEFAULT } from '@reeve/fleets';
-import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { hasStrayBlank, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { omitZeros, parseGivenResources, RESOURCES_MAX } from '@reeve/tasks/resources';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
@@ -64,7 +64,12 @@ const fleet = z.strictObject({
   queues: z
     .union([queue.transform((one) => [one]), z.array(queue).min(1)], `expected a queue name of ${QUEUE_NAME_RULE}`)
     .optional(),
-  labels: texts.optional(),
+  labels: texts
+    .refine(
+      (labels) => !Object.entries(labels).flat().some(hasStrayBlank),
+      'a label must not start or end with a blank',
+    )
+    .optional(),
   env: texts.optional(),
   secrets: z.record(z.string(), secret).optional(),
   memoryMb: memoryField.pipe(z.int().min(16)).optional(),

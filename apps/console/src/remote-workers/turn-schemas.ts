@@ -60,7 +60,12 @@ export const registration = z
       .meta({ description: 'Maximum number of concurrent tasks. Default: 4.' }),
     queues: z.array(z.string()).min(1).default(['default']).describe('Queues to take tasks from.'),
     fleet: z.string().optional().describe('Fleet name, for metrics.'),
-    labels: LABELS.optional().describe('Labels that tasks can require.'),
+    labels: LABELS.refine(
+      (labels) => !Object.entries(labels).flat().some(hasStrayBlank),
+      'must not start or end with a blank',
+    )
+      .optional()
+      .describe('Labels that tasks can require.'),
     memoryMb: z.int().min(1).optional().meta({ description: 'Memory available to each task, in MiB.' }),
     resources: z
       .record(z.string(), z.union([z.number(), z.string()]))

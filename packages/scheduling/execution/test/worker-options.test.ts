@@ -49,3 +49,9 @@ test.each<[keyof WorkerOptions, Partial<WorkerOptions>]>([
   });
   expect(() => completeOptions({ connect: CONNECT, handlers: ['h.mjs'], ...options })).toThrow(refused);
 });
+
+test('completeOptions() refuses a label with a stray blank, except in a fleet', () => {
+  const options = { connect: CONNECT, commands: 'allowed', labels: { zone: 'a ' } } as const;
+  expect(() => completeOptions(options)).toThrow('with a blank');
+  expect(completeOptions({ ...options, fleet: 'images' }).labels).toEqual({ zone: 'a ' });
+});

@@ -267,7 +267,8 @@ function check(settings: WorkerSettings): void {
   if (settings.pinnedOnly && !settings.labels[RELEASE_LABEL])
     throw invalid('pinnedOnly', 'requires a release. Name it with --release, the option `release` or REEVE_RELEASE');
   const untrimmed = Object.entries(settings.labels).flat().find(hasStrayBlank);
-  if (untrimmed !== undefined)
+  // A stored fleet may have such a label, and must keep its workers. Fleet files and agents check their own.
+  if (untrimmed !== undefined && settings.fleet === 'default')
     throw invalid('labels', `contains "${untrimmed.slice(0, 200)}", which starts or ends with a blank. Remove it`);
   if (settings.queues.length === 0) throw invalid('queues', 'must list at least one queue');
   // Masters cannot read the record of a worker with an invalid queue name.

@@ -1,4 +1,4 @@
-import type { Tags } from '@reeve/tasks';
+import { classifyWork, type Tags } from '@reeve/tasks';
 import type { Item } from './items.ts';
 import { digestValue } from './items.ts';
 import {
@@ -20,7 +20,8 @@ import {
   splitPayload,
   type TaskTemplate,
 } from './task-template.ts';
-import { isRecord, type Step, type StepName, type Workflow } from './workflow.ts';
+import { withVersions } from './version.ts';
+import { isRecord, type Step, type StepName, type Workflow, WorkflowError } from './workflow.ts';
 
 /** The names of the tags that identify the step and the item of a task. */
 export type TagNames = Readonly<Record<'step' | 'item', string>>;
@@ -31,6 +32,8 @@ export interface TaskContext {
   readonly item?: Item | undefined;
   readonly scope: Scope;
   readonly tagNames: TagNames;
+  /** Treats a nested definition that the step computes like a new submit: it gets a version, or is refused. */
+  readonly setsVersion?: boolean | undefined;
 }
 
 /** Linux refuses to start a program with a longer argument or environment variable. */
@@ -72,14 +75,25 @@ export function buildTask(step: Step, context: TaskContext): TaskTemplate {
     ...task,
     tags: { ...(task.tags as object | undefined), ...tags },
     ...(item && Object.fromEntries(sharedKeys.map((option) => [option, uniquePerItem(task[option], item.value)]))),
-    ...(isCommandStep(step) ? buildEnv(step, task, { ...context, scope }) : { payload: buildPayload(step, scope) }),
+    ...(isCommandStep(step)
+      ? buildEnv(step, task, { ...context, scope })
+      : { payload: buildPayload(step, { ...context, scope }) }),
   };
 }
 
-function buildPayload({ task, each }: Step, scope: Scope): unknown {
+function buildPayload({ task, each }: Step, { scope, setsVersion }: TaskContext): unknown {
   const { payload, nested } = splitPayload(task);
   if (nested !== undefined) return { ...(resolve(payload, scope) as object), workflow: nested };
-  return (payload === undefined && each !== undefined ? scope.item : resolve(payload, scope)) ?? null;
+  const built = (payload === undefined && each !== undefined ? scope.item : resolve(payload, scope)) ?? null;
+  if (!setsVersion || !isRecord(built)) return built;
+  const found = classifyWork({ handler: task.handler, payload: built });
+  if (found.kind !== 'workflow' || found.fanOut !== undefined) return built;
+  try {
+    return { ...built, workflow: withVersions(built.workflow) };
+  } catch (error) {
+    const problem = error instanceof WorkflowError ? error.message : 'Its definition is malformed.';
+    throw invalidValue(`Invalid workflow ${found.name.slice(0, 200)}. ${problem}`);
+  }
 }
 
 function buildEnv({ envFrom = {} }: Step, task: TaskTemplate, { scope }: TaskContext): TaskTemplate {

@@ -8,7 +8,15 @@ import { findDependencies, sortTopologically } from './dependencies.ts';
 import { isReference } from './reference.ts';
 import { findNeeds, listRequired } from './step-needs.ts';
 import { splitPayload } from './task-template.ts';
-import { type AnyStep, invalidWorkflow, isCleanupStep, isRecord, type StepName, type Workflow } from './workflow.ts';
+import {
+  type AnyStep,
+  hasBranching,
+  invalidWorkflow,
+  isCleanupStep,
+  isRecord,
+  type StepName,
+  type Workflow,
+} from './workflow.ts';
 
 export { WorkflowError } from './workflow.ts';
 
@@ -24,6 +32,13 @@ export function withVersion(workflow: Workflow): Workflow {
 /** Like `withVersion`, for a definition that is not validated, and for its nested workflows. @throws WorkflowError */
 export function withVersions(workflow: unknown): unknown {
   return isDefinition(workflow) ? mapNested(withVersion(workflow), withVersions) : workflow;
+}
+
+/** Gives definitions that run the same steps the same version, for a comparison. @throws if the definition is malformed */
+export function toComparable(workflow: unknown): unknown {
+  if (!isDefinition(workflow)) return workflow;
+  const version = hasBranching(workflow) || findDifference(workflow) === undefined ? BRANCHING_VERSION : 1;
+  return mapNested({ ...workflow, version }, toComparable);
 }
 
 /** Gives a corrected definition and its nested workflows the versions of the stored ones, unless they have their own. */

@@ -31,8 +31,8 @@ export interface Owner extends RunId {
 type TaskRequest = Extract<ChildRequest, { do: 'submit_step' }>['task'];
 
 export interface StepTaskRequest extends TaskLookup {
-  /** Called only if no earlier outcome is reused. */
-  readonly build: () => TaskTemplate;
+  /** Called only if no earlier outcome is reused. `resume` builds the payload for an existing task. */
+  readonly build: (use: 'submit' | 'resume') => TaskTemplate;
   /** Whether the step can use the result of a task that succeeded in an earlier run. */
   readonly isUsable: (result: unknown) => boolean;
   /**
@@ -192,7 +192,7 @@ export class StepTasks {
    */
   async #continue(link: ChildLink, request: StepTaskRequest, pending: PendingTask): Promise<FinishedTask> {
     if (link.submittedIn !== undefined && link.submittedIn < link.run && !link.succeeded)
-      await this.#resume(link, { isLinked: true, task: request.build() });
+      await this.#resume(link, { isLinked: true, task: request.build('resume') });
     try {
       return await this.#awaitLink(link, pending);
     } catch (error) {
@@ -241,7 +241,7 @@ export class StepTasks {
     const { kind } = task.status ? task : ((await this.history.read(link.taskId)) ?? task);
     if (kind === 'plain' || !this.history.isOwn(link.taskId)) return undefined;
     const next = this.history.toNextLink(link);
-    return (await this.#resume(next, { isLinked: false, task: request.build() })) ? next : undefined;
+    return (await this.#resume(next, { isLinked: false, task: request.build('resume') })) ? next : undefined;
   }
 
   /** Returns false if the task cannot resume with the payload of `task`. */
@@ -259,7 +259,7 @@ export class StepTasks {
 
   async #submit({ key, build, shard }: StepTaskRequest, pending: PendingTask): Promise<FinishedTask> {
     const { schedule } = this.#owner;
-    const task = build() as unknown as TaskRequest;
+    const task = build('submit') as unknown as TaskRequest;
     const { link } = await this.#runLog.sendWith((entries) =>
       this.#requester.request<StepPlacement>(
         {

@@ -301,7 +301,7 @@ export class UndoSteps {
 
   async #undoTask(pair: UndoPair, item: Item | undefined): Promise<TaskUndo> {
     const { name, step } = pair;
-    const { tasks, runLog, tagNames } = this.#options;
+    const { tasks, runLog, tagNames, workflow } = this.#options;
     const key = taskKey(name, item?.index);
     const { standing, incomplete } = await this.#readState(pair, item);
     if (incomplete !== undefined) return toTaskUndo(key, incomplete.taskId, await tasks.awaitPast(incomplete));
@@ -321,7 +321,14 @@ export class UndoSteps {
       sinceRun: runLog.record.run,
       mode: 'cleanup',
       isUsable: () => true,
-      build: () => buildTask(step, { name, item, scope, tagNames }),
+      build: (use) =>
+        buildTask(step, {
+          name,
+          item,
+          scope,
+          tagNames,
+          setsVersion: use === 'submit' && workflow.version !== undefined,
+        }),
     });
     return toTaskUndo(key, undo.taskId, undo.status);
   }

@@ -417,7 +417,14 @@ export class WorkflowAttempt {
         toleratedIn,
         needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
-        build: () => buildTask(step, { name, item, scope, tagNames: this.#tagNames }),
+        build: (use) =>
+          buildTask(step, {
+            name,
+            item,
+            scope,
+            tagNames: this.#tagNames,
+            setsVersion: use === 'submit' && this.#options.run.workflow.version !== undefined,
+          }),
       });
     } catch (error) {
       this.#options.signal.throwIfAborted();

@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type BlobWaits, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
+import { existAll, type BlobWaits, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
 import {
   type AttemptHolder,
   type ChildLink,
@@ -144,10 +144,7 @@ export class ChildTasks {
   /** Executes a handler's request. `signal` aborts waits. Never rejects. */
   answer(parent: RequestingParent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
-      if (request.do === 'submit') {
-        requireTrimmedNames(request.task);
-        return this.#enqueue(parent, { ...request, task: withWorkflowVersion(request.task) }, signal);
-      }
+      if (request.do === 'submit') return this.#admit(parent, request, signal);
       if (request.do === 'submit_step') return this.#enqueue(parent, request, signal);
       if (request.do === 'finished' && request.how !== 'joined') return this.#wait(parent, request, signal);
       return this.#do(parent, request, signal).then(toDone, toFailed);
@@ -329,6 +326,39 @@ export class ChildTasks {
 
   #handle(taskId: TaskId): SubmittedTask {
     return new SubmittedTask(taskId, this.#handles);
+  }
+
+  /** Applies the rules for new tasks, except to a child that an earlier attempt has submitted. */
+  #admit(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildAnswer> {
+    let task: TaskRequest;
+    try {
+      requireTrimmedNames(submission.task);
+      task = withWorkflowVersion(submission.task);
+    } catch (refusal) {
+      return this.#wasSubmitted(parent, submission, signal)
+        .then((isStored) => (isStored ? this.#enqueue(parent, submission, signal) : toFailed(refusal)))
+        .catch(toFailed);
+    }
+    return this.#enqueue(parent, { ...submission, task }, signal);
+  }
+
+  async #wasSubmitted(
+    parent: RequestingParent,
+    { task, mark, attached }: Submission,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    if (mark === undefined && task.id === undefined) return false;
+    const taskIds =
+      mark === undefined
+        ? [taskIdOf(task.id as string)]
+        : [childId(parent, mark), ...listEarlierChildIds(parent, mark)];
+    // A child that has joined another task has only a link.
+    const record = attached === undefined ? undefined : (await this.#openRecord(parent, signal)).record;
+    if (taskIds.some((taskId) => record?.listLinksTo(taskId).length)) return true;
+    const paths = taskIds.map((taskId) => this.#handles.layout.task(taskId));
+    return (await this.#connection.run((client, request) => existAll(client, paths, request), { signal })).includes(
+      true,
+    );
   }
 
   #enqueue(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildAnswer> {

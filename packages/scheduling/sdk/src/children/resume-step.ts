@@ -30,6 +30,7 @@ import { toHashedWork } from '../values/payload-uploader.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 import type { Parent } from './child-id.ts';
 import type { ChildRequest } from './child-request.ts';
+import { withStoredVersions } from '../workflows/workflow-version.ts';
 
 const POLLING: Backoff = { baseMs: 5, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 /** The primary refuses a request that has passed the check only if the task or its key has changed meanwhile. */
@@ -152,11 +153,18 @@ function resume(session: FamilySession, resumption: Resumption): Promise<boolean
 function planPayload({ spec, kind }: FamilyTask, given: Work | undefined): Pick<ResumeRequest, 'payload'> | undefined {
   if (given?.kind !== 'handler') return {};
   const payload = kind === 'workflow' ? withPredecessorsOf(spec, given.payload) : given.payload;
-  const work = JSON.parse(JSON.stringify({ ...given, payload }));
   const hasBlob = findPayloadBlob(spec.work) !== undefined;
-  if (hasBlob ? isDeepStrictEqual(toHashedWork(spec.work), toHashedWork(work)) : isDeepStrictEqual(spec.work, work))
-    return {};
-  return kind === 'workflow' && !hasBlob && measureJson(payload) <= PAYLOAD_BYTES_MAX ? { payload } : undefined;
+  const isStored = (one: unknown) => {
+    const work = JSON.parse(JSON.stringify({ ...given, payload: one }));
+    return hasBlob
+      ? isDeepStrictEqual(toHashedWork(spec.work), toHashedWork(work))
+      : isDeepStrictEqual(spec.work, work);
+  };
+  if (isStored(payload)) return {};
+  if (kind !== 'workflow') return undefined;
+  const versioned = withStoredVersions(payload, spec.work);
+  if (isStored(versioned)) return {};
+  return !hasBlob && measureJson(versioned) <= PAYLOAD_BYTES_MAX ? { payload: versioned } : undefined;
 }
 
 /** The link to the next run is written with the request, so that a later attempt of the workflow waits for that run. */

@@ -29,7 +29,7 @@ import {
   PayloadUploader,
   toHashedWork,
 } from '../values/payload-uploader.ts';
-import { withWorkflowVersion } from '../workflows/workflow-version.ts';
+import { toComparableWork, withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
@@ -668,7 +668,7 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     };
     // A restart has replaced the submitted payload.
     const own = (a.restarted ?? b.restarted) === undefined ? spec.work : withInput(spec.work, null);
-    const work = hasBlob ? toHashedWork(own) : own;
+    const work = toComparableWork(hasBlob ? toHashedWork(own) : own);
     return JSON.parse(JSON.stringify({ ...spec, ...ignored, restarted: undefined, work, unique })) as unknown;
   };
   return isDeepStrictEqual(asked(a), asked(b));

@@ -1,5 +1,6 @@
-import { classifyWork } from '@reeve/tasks';
-import { WorkflowError, withVersions } from '@reeve/workflows/version';
+import { isRecord } from '@reeve/base';
+import { classifyWork, isWorkflow, type Work } from '@reeve/tasks';
+import { inheritVersions, toComparable, WorkflowError, withVersions } from '@reeve/workflows/version';
 import { invalid } from '../submit/invalid-task.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 
@@ -19,4 +20,22 @@ export function withWorkflowVersion<Request extends TaskRequest>(request: Reques
     const problem = error instanceof WorkflowError ? error.message : 'Its definition is malformed.';
     throw invalid(`Invalid workflow ${found.name.slice(0, 200)}. ${problem}`);
   }
+}
+
+/** Evens out a `version` that changes no step, because a stored workflow may lack the one that its repeated submit gets. */
+export function toComparableWork(work: Work): Work {
+  if (work.kind !== 'handler' || !isWorkflow({ work })) return work;
+  const run = work.payload as { readonly workflow: unknown };
+  try {
+    return { ...work, payload: { ...run, workflow: toComparable(run.workflow) } };
+  } catch {
+    return work;
+  }
+}
+
+/** Gives the payload of a resumed step the versions that its computed definition got when it was submitted. */
+export function withStoredVersions(payload: unknown, work: Work): unknown {
+  const stored = work.kind === 'handler' && isRecord(work.payload) ? work.payload.workflow : undefined;
+  if (!isRecord(payload) || !isRecord(stored) || stored.version === undefined) return payload;
+  return { ...payload, workflow: inheritVersions(payload.workflow, stored) };
 }

@@ -63,7 +63,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'superseded-turn-is-retried': {
     bug: 'a turn is retried after a later turn has built on its failure',
-    patches: [{ find: 'unique.latestOnly === true && holder?.taskId !== taskId', replace: 'false' }],
+    patches: [{ find: 'isLatestOnly(unique) && holder?.taskId !== taskId', replace: 'false' }],
     rules: ['turn-superseded'],
     profile: 'unique-batches',
   },

@@ -35,6 +35,11 @@ describe('debounce', () => {
     expect(isSuperseded(newTaskId(), unique, { taskId: newTaskId() })).toBe(expected);
   });
 
+  test('a stored task without latestOnly is superseded too', () => {
+    const unique = { ...build({ debounce }).unique, latestOnly: undefined } as unknown as UniqueKey;
+    expect(isSuperseded(newTaskId(), unique, { taskId: newTaskId() })).toBe(true);
+  });
+
   test.each([
     [{ debounce: 'k' }, 'must be an object'],
     [{ debounce: { key: 'k' } }, 'debounce.wait'],

@@ -1,5 +1,5 @@
 import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
-import { findValue, isSuperseded, type TaskId } from '@reeve/tasks';
+import { findValue, isLatestOnly, isSuperseded, type TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
 
 /** Returns those of the tasks that have `unique.latestOnly`, and whose key a later task has taken. */
@@ -14,7 +14,7 @@ export function findSuperseded(
       const znodes = await readOutlines(client, paths, request);
       const keyed = taskIds.flatMap((taskId, at) => {
         const unique = findValue(toSpecResult(znodes[at]))?.unique;
-        return unique?.latestOnly ? [{ taskId, unique }] : [];
+        return unique && isLatestOnly(unique) ? [{ taskId, unique }] : [];
       });
       if (keyed.length === 0) return [];
       const holders = await readKeys(client, { layout, hashes: keyed.map(({ unique }) => unique.hash) }, request);

@@ -1,5 +1,5 @@
 import type { ArchivedRun } from '@reeve/task-index';
-import { isWorkflow, pastAttempts, type TaskSpec } from '@reeve/tasks';
+import { isLatestOnly, isWorkflow, pastAttempts, type TaskSpec } from '@reeve/tasks';
 import { supersededError } from '../families/superseded.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport, TaskSteps } from '../results/task-handle.ts';
@@ -29,7 +29,7 @@ export function refuseRecordedWork({ taskId, spec, steps }: ArchivedRun): void {
 
 /** A key is deleted with its last task, so nothing shows that an archived task was the latest. @throws ReeveError `key_taken` */
 export function refuseLatestOnly({ taskId, spec }: ArchivedRun): void {
-  if (spec.unique?.latestOnly === undefined) return;
+  if (!isLatestOnly(spec.unique)) return;
   const message = `Task ${taskId} cannot be retried, because it is archived, and a later task may have superseded it.`;
   throw supersededError(taskId, message);
 }

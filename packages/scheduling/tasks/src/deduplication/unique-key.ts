@@ -131,7 +131,12 @@ export function isHolding(holder: KeyHolder): boolean {
  * later one.
  */
 export function isSuperseded(taskId: TaskId, unique: UniqueKey, holder: UniqueRecord | undefined): boolean {
-  return unique.latestOnly === true && holder?.taskId !== taskId;
+  return isLatestOnly(unique) && holder?.taskId !== taskId;
+}
+
+/** Whether a later task of the key supersedes this one. Debouncing implies that, whatever is stored. */
+export function isLatestOnly(unique: UniqueKey | undefined): boolean {
+  return unique?.latestOnly === true || unique?.debounceMs !== undefined;
 }
 
 /** Decides whether a submit at `now` may take the key, replace its holder, or neither. */

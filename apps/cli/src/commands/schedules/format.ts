@@ -123,7 +123,7 @@ export function summarizeBackfill(
   if (repeated > 0) lines.push(`${repeated} of them ran before.`);
   if (uncertain > 0)
     lines.push(
-      `${uncertain} of them may have run before: the schedule was active then, but no task is retained or archived.`,
+      `${uncertain} of them may have run before: the schedule was active then, but no task is retained or archived.${isDryRun ? ' Submitting them requires --rerun all.' : ''}`,
     );
   if (skipped.length > 0) {
     const states = [...new Set(skipped)].map((state) => `${skipped.filter((one) => one === state).length} ${state}`);

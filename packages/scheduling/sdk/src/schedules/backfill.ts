@@ -35,7 +35,7 @@ export interface BackfilledTick {
   readonly skipped?: 'unfinished' | Outcome;
   /** Set if the tick runs again: the id of its previous task. */
   readonly repeats?: TaskId;
-  /** Set if the schedule may have run this tick before, but neither the coordinators nor history have a task of it. */
+  /** Set if the schedule may have run this tick before, but neither the coordinators nor history have a task of it. Only `rerun: 'all'` submits it. */
   readonly mayRepeat?: true;
 }
 
@@ -90,7 +90,7 @@ export async function planBackfill(
     open = await addTasks(open, { ...lookup, isBackfill: true }, nextId);
     for (const history of open) history.backfills += 1;
   }
-  return histories.map((history) => {
+  const plan = histories.map((history): PlannedBackfill => {
     const { tick, tasks } = history;
     const { at } = tick;
     const covering = library.findCoveringTask(tasks, options.rerun);
@@ -102,6 +102,19 @@ export async function planBackfill(
       report: { at, taskId: nextId(history), ...(repeats && { repeats }), ...(mayRepeat && { mayRepeat }) },
     };
   });
+  if (options.mode !== 'dry' && options.rerun !== 'all') refuseUnknownTicks(plan);
+  return plan;
+}
+
+/** @throws ReeveError `invalid_argument` if a tick may have succeeded, although no task of it is left */
+function refuseUnknownTicks(plan: readonly PlannedBackfill[]): void {
+  const times = plan.flatMap(({ report }) => (report.mayRepeat ? new Date(report.at).toISOString() : []));
+  if (times.length === 0) return;
+  const which =
+    times.length === 1 ? `The run at ${times[0]}` : `${times.length} runs from ${times[0]} to ${times.at(-1)}`;
+  const advice = "Narrow the range, or repeat every finished run in it with --rerun all (`rerun: 'all'`).";
+  const message = `${which} may have run before: the schedule was active then, but no task is retained or archived.`;
+  throw new ReeveError({ code: 'invalid_argument', advice }, message);
 }
 
 export function buildBackfillTasks(

@@ -1,3 +1,4 @@
+import { ReeveError } from '@reeve/sdk';
 import {
   addArchivedMatches,
   type ChangeOrder,
@@ -84,6 +85,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const loading = (await watcher.catchUp(signal))
         ? {}
         : { reading: { tasks: index.unreadTasks + index.countSuspects() } };
+      if (body.do === 'delete' && dryRun !== true && loading.reading) throw stillLoadingError();
       const chosen = chosenBy(choice);
       const includeOnce = body.once !== undefined;
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
@@ -135,6 +137,15 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     },
   }),
 ];
+
+/** A deletion that reaches only the indexed tasks would pass for a complete one. */
+function stillLoadingError(): ReeveError {
+  const advice = 'Repeat the request later, or use "reeve tasks delete", which needs no index.';
+  return new ReeveError(
+    { code: 'not_initialised', advice },
+    'The console is still loading tasks, so it has deleted none.',
+  );
+}
 
 function toAuthor({ state, caller, call }: RequestContext<unknown, unknown>): Pick<ChangeOrder, 'by' | 'audit'> {
   return { by: formatAuthor(caller), audit: (step) => state.audit.note({ ...step, caller, call }) };

@@ -472,3 +472,11 @@ def test_async_submit_raises_when_it_is_awaited() -> None:
     submitting = AsyncReeve("http://127.0.0.1:1", api_key="key").submit("mail", **options)
     with pytest.raises(ReeveError, match="retrys"):
         asyncio.run(submitting)
+
+
+def test_events_takes_its_streams_when_it_is_called(serve: Serve, connect: Connect) -> None:
+    console, streams = serve(cut_events(FINISHED)), ["answer"]
+    events = connect(console).task(TASK_ID).events(streams=streams)
+    streams[0] = "other"
+    run(events)
+    assert "answer" in repr(console.requests[0])

@@ -208,3 +208,15 @@ def test_logs_a_wait_for_other_code_as_no_failure(caplog: pytest.LogCaptureFixtu
     with pytest.raises(AssertionError, match="Cannot read"):
         run_handler(define(int), steps=steps)
     assert "(reserves) cannot continue: Cannot read the result of step 'reserve'" in caplog.text
+
+
+def test_durable_calls_take_their_lists_when_they_are_made() -> None:
+    @durable_handler
+    async def reuse(_: None, context: DurableContext) -> list[Any]:
+        names, steps = ["pay"], [context.step("one", lambda: 1)]
+        wait, results = context.wait_for_signal("wait", signals=names), context.all(steps)
+        names[0] = "other"
+        steps.clear()
+        return [await results, (await wait).name]
+
+    assert run_handler(reuse, signals=[ScriptedSignal("pay", 5)]).result == [[1], "pay"]

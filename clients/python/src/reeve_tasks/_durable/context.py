@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import json
 import types
-from collections.abc import Awaitable, Callable, Generator, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
@@ -15,6 +16,7 @@ from .._codec import decode, encode, find_decoder
 from .._context import CHUNK_BYTES_MAX, STREAM_NAME_LENGTH_MAX, TaskContext
 from .._definitions import Handler
 from .._durations import Duration, to_ms
+from .._eager import eager
 from .._errors import ReeveError, quote, suggest
 from .._json import InvalidValueError, to_json
 from .._options import TaskOptions, to_camel_case, to_time, without_none
@@ -182,18 +184,24 @@ class DurableContext(TaskContext):
     async def wait_for_signal(
         self, name: str, payload_type: object = Any, *, signals: Sequence[str] | None = None, timeout: Duration | None
     ) -> ReceivedSignal[Any] | None: ...
-    async def wait_for_signal(
+    @eager
+    def wait_for_signal(
         self,
         name: str,
         payload_type: object = Any,
         *,
         signals: Sequence[str] | None = None,
         timeout: Duration | None = None,
-    ) -> ReceivedSignal[Any] | None:
+    ) -> Coroutine[Any, Any, ReceivedSignal[Any] | None]:
         """Waits for a signal with one of the names in `signals`, by default `name`. Returns None after `timeout`.
 
         Raises `payload_invalid` if the signal's payload does not match `payload_type`.
         """
+        return self._wait_for_signal(name, payload_type, copy.copy(signals), timeout)
+
+    async def _wait_for_signal(
+        self, name: str, payload_type: object, signals: Sequence[str] | None, timeout: Duration | None
+    ) -> ReceivedSignal[Any] | None:
         subject = f"wait_for_signal({quote(name)})"
         with self._checking(subject, name):
             find_decoder(payload_type)
@@ -260,12 +268,13 @@ class DurableContext(TaskContext):
     async def all(self, items: Iterable[Call[T]]) -> list[T]: ...
     @overload
     async def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> list[Any]: ...
-    async def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> list[Any]:
+    @eager
+    def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> Coroutine[Any, Any, list[Any]]:
         """Runs steps and children concurrently, and returns their results in order.
 
         It waits for all of them, and then raises the first failure in the list.
         """
-        return await self._calls.run_all(list(items))
+        return self._calls.run_all(list(items))
 
     async def changed(self, name: str, *, retired: bool = False) -> bool:
         """Returns False for a task that had passed this point before the call was deployed, and True for all others."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import AsyncGenerator, Coroutine, Generator, Sequence
 from contextlib import closing
 from typing import Any, Generic, TypeVar, overload
@@ -125,9 +126,10 @@ class Task(_Handle, Generic[R]):
         timeout: Duration | None = None,
     ) -> Generator[TaskEvent[R], None, None]:
         """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
-        with closing(
-            self._calls.open_reader(timeout, streams=streams, after=after, waits=waits, state=state)
-        ) as reader:
+        return self._read_events(timeout, streams=copy.copy(streams), after=after, waits=waits, state=state)
+
+    def _read_events(self, timeout: Duration | None, **options: Any) -> Generator[TaskEvent[R], None, None]:
+        with closing(self._calls.open_reader(timeout, **options)) as reader:
             while not reader.is_over:
                 yield from run_blocking(self._calls.read_events(reader))
 
@@ -232,7 +234,7 @@ class AsyncTask(_Handle, Generic[R]):
                 for event in await self._calls.read_chunks(reader, chunk_type):
                     yield event
 
-    async def events(
+    def events(
         self,
         *,
         streams: Sequence[str] | None = None,
@@ -242,9 +244,10 @@ class AsyncTask(_Handle, Generic[R]):
         timeout: Duration | None = None,
     ) -> AsyncGenerator[TaskEvent[R], None]:
         """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
-        with closing(
-            self._calls.open_reader(timeout, streams=streams, after=after, waits=waits, state=state)
-        ) as reader:
+        return self._read_events(timeout, streams=copy.copy(streams), after=after, waits=waits, state=state)
+
+    async def _read_events(self, timeout: Duration | None, **options: Any) -> AsyncGenerator[TaskEvent[R], None]:
+        with closing(self._calls.open_reader(timeout, **options)) as reader:
             while not reader.is_over:
                 for event in await self._calls.read_events(reader):
                     yield event

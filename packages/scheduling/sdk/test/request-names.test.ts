@@ -5,6 +5,7 @@ import { checkHandler } from '../src/options/handler-defaults.ts';
 import { outboxRow } from '../src/outbox.ts';
 import { buildSpec } from '../src/submit/task-request.ts';
 import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+import { Stage } from './stage.ts';
 
 test.each<object>([
   { handler: 'mail ' },
@@ -32,4 +33,12 @@ test('checkTask() accepts blanks inside names', () => {
 
 test('checkHandler() refuses a name with a stray blank', () => {
   expect(() => checkHandler(handler({ run: () => {} }), 'mail ')).toThrow('with a blank');
+});
+
+test('a limit on a name with a stray blank is refused, and can be removed', async () => {
+  const { rates, keys } = await (await Stage.open()).reeve();
+  await expect(rates.set({ handler: 'mail ' }, '1/s')).rejects.toThrow('with a blank');
+  await expect(rates.set({ key: 'api: a' }, '1/s')).rejects.toThrow('with a blank');
+  await expect(keys.set('api:a ', { limit: 1 })).rejects.toThrow('with a blank');
+  expect([await rates.remove({ handler: 'mail ' }), await keys.remove('api:a ')]).toEqual([false, false]);
 });

@@ -78,7 +78,8 @@ export async function setKeys(
   const { output, signal } = context;
   return withEach(context, changes, async (client, layout, { target, concurrency }) => {
     const rate = await updateRate(context, { ...raw, client, layout, target });
-    if (concurrency !== undefined) await limitKeys(client, layout, { ...concurrency, by: localIdentity(), signal });
+    if (concurrency !== undefined)
+      await limitKeys(client, layout, { ...concurrency, name: target.name, by: localIdentity(), signal });
     const result = { key: target.name, ...(typeof limit === 'number' && { limit }), ...rate };
     await output.show(result, () => formatUpdate(target.name, rate));
   });

@@ -52,7 +52,12 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
       const { connection, layout } = getSession(state.reeve);
       const limits = await connection.run(
         async (client, request) => {
-          const change = { setting, limit: limit === false ? ('none' as const) : limit, by: formatAuthor(caller) };
+          const change = {
+            name,
+            setting,
+            limit: limit === false ? ('none' as const) : limit,
+            by: formatAuthor(caller),
+          };
           await limitKeys(client, layout, { ...change, ...request });
           return readKeyLimits(client, layout, request);
         },

@@ -2,6 +2,7 @@ import { codeOf, messageOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BACKLOGS, configPath, type Layout, PAUSABLE_BYTES_MAX, type QueuePause, toPauseKey } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
+import { requireTrimmedTarget } from '../submit/request-names.ts';
 
 /** The queue to change, and the author of the change. */
 export interface QueueChange extends RequestOptions {
@@ -47,12 +48,15 @@ export async function resumeTasks(
 export async function limitKeys(
   client: Coordination,
   layout: Layout,
-  { setting, limit, ...change }: Omit<QueueChange, 'queue'> & KeysLimit,
+  { name, setting, limit, ...change }: Omit<QueueChange, 'queue'> & KeysLimit,
 ): Promise<void> {
+  if (limit !== 'none') requireTrimmedTarget({ kind: 'key', name });
   await setSetting(client, layout, { key: setting, value: limit, ...change });
 }
 
 interface KeysLimit {
+  /** The key or the key family. */
+  readonly name: string;
   readonly setting: string;
   readonly limit: number | 'none';
 }

@@ -19,6 +19,7 @@ import {
 } from '@reeve/tasks';
 import { createPublisher } from '../admin/queue-changes.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { requireTrimmedTarget } from '../submit/request-names.ts';
 
 /** A configured rate limit. */
 export interface RateLimit {
@@ -88,6 +89,7 @@ export async function setRateLimit(
   { target, rate, by, ...request }: RateChange & { readonly rate: Rate },
 ): Promise<RateLimit> {
   const setting = toRateSetting(checkRateTarget(target));
+  requireTrimmedTarget(target);
   // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
   const isFamily = target.kind === 'key' && !target.name.includes(':');
   const fields = Object.entries(rate).map(([field, value]) => [`${setting}/${field}`, value] as const);

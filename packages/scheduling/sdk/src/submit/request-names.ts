@@ -1,5 +1,5 @@
-import { BLANKS_ADVICE, hasStrayBlank } from '@reeve/tasks';
-import { quoteValue } from './argument-checks.ts';
+import { BLANKS_ADVICE, hasStrayBlank, type RateTarget } from '@reeve/tasks';
+import { invalidArgument, quoteValue } from './argument-checks.ts';
 import { invalid } from './invalid-task.ts';
 import type { HandlerRequest, TaskRequest } from './task-request.ts';
 
@@ -17,6 +17,13 @@ export function requireTrimmedNames(request: TaskRequest): void {
   if (Array.isArray(keys))
     for (const key of keys) requireTrimmed(String(key).replace(/^[^:]*:/, ''), 'value of the concurrency key');
   if (on !== undefined) for (const text of Object.entries({ ...on }).flat()) requireTrimmed(text, 'label');
+}
+
+/** Refuses a new limit that no new task could match. @throws ReeveError `invalid_argument` */
+export function requireTrimmedTarget({ kind, name }: RateTarget): void {
+  if (!hasStrayBlank(kind === 'key' ? name.replace(/^[^:]*:/, '') : name)) return;
+  const what = kind === 'key' ? 'value of the key' : `${kind} name`;
+  throw invalidArgument(`The ${what} ${quoteValue(name)} starts or ends with a blank.`, { advice: BLANKS_ADVICE });
 }
 
 function requireTrimmed(name: unknown, what: string): void {

@@ -2,6 +2,7 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { readSharedWebhookSecret } from '@reeve/task-store/migration';
 import * as z from 'zod';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -14,6 +15,8 @@ const schema = z.object({
   key: z.string(),
   /** The key before the last rotation of all secrets. */
   before: z.object({ key: z.string(), until: z.number() }).exactOptional(),
+  /** A secret of all endpoints that the key has replaced. */
+  shared: z.object({ secret: z.string(), until: z.number() }).exactOptional(),
   /** The rotations of single secrets, by the hash of the endpoint. */
   rotated: z.record(z.string(), z.object({ times: z.number(), until: z.number() })).exactOptional(),
 });
@@ -28,6 +31,7 @@ export function listWebhookSecrets(keys: WebhookKeys, url: string, now: number):
     `whsec_${createHmac('sha256', key).update(`${rotations} ${endpoint}`).digest('base64')}`;
   const signing = keys.before !== undefined && now < keys.before.until ? [keys.key, keys.before.key] : [keys.key];
   const secrets = signing.flatMap((key) => [derive(key, times), ...(now < until ? [derive(key, times - 1)] : [])]);
+  if (keys.shared !== undefined && now < keys.shared.until) secrets.push(keys.shared.secret);
   return secrets as [string, ...string[]];
 }
 
@@ -83,7 +87,9 @@ export class WebhookKeyStore {
     const path = `${this.#folder}/key`;
     const create = async () => {
       await this.#client.create(this.#folder, null, options).catch(ignoreCodes('node_exists'));
-      await this.#client.create(path, encode({ key: createKey() }), options).catch(ignoreCodes('node_exists'));
+      const secret = await readSharedWebhookSecret(this.#client, this.#folder, options);
+      const keys = { key: createKey(), ...(secret && { shared: { secret, until: Date.now() + OVERLAP_MS } }) };
+      await this.#client.create(path, encode(keys), options).catch(ignoreCodes('node_exists'));
       return this.#client.getData(path, options);
     };
     const { data, stat } =

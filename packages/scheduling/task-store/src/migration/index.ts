@@ -1,2 +1,3 @@
 /** The migration of stored data. Only this directory knows the formats of earlier versions of Reeve. */
 export { checkMigration, type MigrationOptions, migrate, prepareMigration } from './migrate.ts';
+export { readSharedWebhookSecret } from './shared-webhook-secret.ts';

@@ -6,7 +6,14 @@ import { fieldsOf } from './json-outputs.ts';
 /** Returns the coordinator's HTTP paths, with the fields of each JSON response. */
 export async function httpRoutes(): Promise<ReadonlyMap<string, readonly string[]>> {
   const ports = ['--port', '0', '--admin-port', '0', '--metrics-port', '0'];
-  const argv = reeve('coordinator', '--json', '--data-dir', join(temporaryDirectory(), 'data'), ...ports);
+  const argv = reeve(
+    'coordinator',
+    '--json',
+    '--allow-anonymous',
+    '--data-dir',
+    join(temporaryDirectory(), 'data'),
+    ...ports,
+  );
   const coordinator = await startProcess(argv);
   // The log also contains the port.
   await coordinator.until(() => coordinator.stdout.endsWith('\n'), {

@@ -103,7 +103,7 @@ test('--from rejects every flag that it would otherwise ignore', () => {
   const perTask = program.commands[0]?.options.filter(({ long = '' }) => !applies.test(long)) ?? [];
   expect(perTask.map(({ long }) => long)).toContain('--tag');
   for (const option of perTask) {
-    const raw = { from: 'tasks.ndjson', [option.attributeName()]: 'set' };
+    const raw = { from: 'tasks.ndjson', [option.attributeName()]: option.negate ? false : 'set' };
     expect(() => requireFileOnly(line({ raw }))).toThrow(`${option.long} cannot be combined with --from`);
   }
   expect(requireFileOnly(line({ raw: { from: 'tasks.ndjson', wait: true } }))).toBe('tasks.ndjson');

@@ -119,7 +119,10 @@ export async function buildRequest({ raw, words, command }: SubmitLine, stdin: R
 export function requireFileOnly({ raw, words, command }: SubmitLine): string {
   if (words.length > 0 || command !== undefined)
     throw usageError('--from cannot be combined with a handler or command');
-  const perTask = [...workFlags(), ...submitFlags(), ...signalFlags()].find((option) => option.attributeName() in raw);
+  const given = new Map(Object.entries(raw));
+  const perTask = [...workFlags(), ...submitFlags(), ...signalFlags()].find(
+    (option) => given.has(option.attributeName()) && option.negate === (given.get(option.attributeName()) === false),
+  );
   if (perTask !== undefined) {
     throw usageError(`${perTask.long} cannot be combined with --from`, 'Set it in each line of the file.');
   }

@@ -146,3 +146,11 @@ describe('status --check', () => {
     expect(monitorLine({ status: 'ok', problems: [] }, undefined)).toBe('REEVE OK - cluster healthy');
   });
 });
+
+test('checkOverview() warns about a process with another protocol number', () => {
+  const otherProcesses = ['the master on old-host (process 7) runs another major version of Reeve; stop it'];
+  expect(checkOverview(healthy, undefined, { otherProcesses })).toEqual({
+    status: 'warning',
+    problems: otherProcesses,
+  });
+});

@@ -69,6 +69,7 @@ interface NamespaceState {
   readonly history?: Pick<HistoryState, 'servers' | 'problem'> | undefined;
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string | undefined;
+  readonly otherProcesses?: readonly string[];
   /** The certificates of the consoles and of this command. */
   readonly certificates?: readonly HeldCertificate[];
   readonly backups?: Pick<BackupStatus, 'problems'> | undefined;
@@ -81,6 +82,7 @@ async function overviewOrFailure(
   const deadline = performance.now() + CHECK_MS_MAX;
   const ask = { signal: context.signal, timeoutMs: REQUEST_MS_MAX };
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
+  const { readOtherProcesses } = await import('./read-other-processes.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readCertificates } = await import('./read-certificates.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
@@ -92,11 +94,12 @@ async function overviewOrFailure(
         readCertificates(reeve, context.settings.tls, ask),
         readBackups(reeve, ask),
         readOutboxStatuses(reeve, ask),
+        readOtherProcesses(reeve, ask),
       ]),
       deadline - performance.now(),
     );
   try {
-    const [overview, history, certificates, backups, outboxes] = await withReeve(context, read, {
+    const [overview, history, certificates, backups, outboxes, otherProcesses] = await withReeve(context, read, {
       connectTimeoutMs: CONNECT_MS_MAX,
     });
     const missingStandby = describeMissingStandby(history);
@@ -105,6 +108,7 @@ async function overviewOrFailure(
       history,
       blobProblems: findBlobProblems(history),
       missingStandby,
+      otherProcesses,
       certificates,
       backups,
       outboxes,
@@ -150,13 +154,21 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
  * unhealthy, a worker is lost, a handler fails, history or its standby is down, the blob store has a problem, a certificate
- * expires soon, backups fail or are stale, an outbox has a problem, roles have to be applied again, or some tasks have no
+ * expires soon, backups fail or are stale, an outbox has a problem, a process runs another version, or some tasks have no
  * suitable worker.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [], failingHandlers = [], namespaces }: Overview,
   ensemble?: EnsembleView,
-  { history, blobProblems = [], missingStandby, certificates, backups, outboxes = [] }: NamespaceState = {},
+  {
+    history,
+    blobProblems = [],
+    missingStandby,
+    certificates,
+    backups,
+    outboxes = [],
+    otherProcesses = [],
+  }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
@@ -166,6 +178,7 @@ export function checkOverview(
   ].flat();
   const stuck = reasons.filter(({ code }) => STUCK.has(code));
   const warnings = [
+    ...otherProcesses,
     ...(ensemble === undefined ? [] : listCoordinatorProblems(ensemble)),
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),

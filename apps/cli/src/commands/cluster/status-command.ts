@@ -35,6 +35,7 @@ interface Status extends Overview {
   readonly outboxes?: readonly OutboxStatus[];
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string;
+  readonly otherProcesses?: readonly string[];
 }
 
 export function addStatus(program: Command, act: Act): void {
@@ -68,14 +69,16 @@ export function addStatus(program: Command, act: Act): void {
 async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
   const { signal } = context;
   const { describeMissingStandby, findBlobProblems, readHistoryState } = await import('./read-history-state.ts');
+  const { readOtherProcesses } = await import('./read-other-processes.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
-  const [overview, history, backups, outboxes, coordinatorProblems] = await Promise.all([
+  const [overview, history, backups, outboxes, coordinatorProblems, otherProcesses] = await Promise.all([
     reeve.status({ signal }),
     readHistoryState(reeve, { signal }),
     readBackups(reeve, { signal }),
     readOutboxStatuses(reeve, { signal }),
     readCoordinatorProblems(context),
+    readOtherProcesses(reeve, { signal }),
   ]);
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
@@ -84,6 +87,7 @@ async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
     ...(coordinatorProblems.length > 0 && { coordinatorProblems }),
     ...(blobProblems.length > 0 && { blobProblems }),
     ...(missingStandby && { missingStandby }),
+    ...(otherProcesses.length > 0 && { otherProcesses }),
     ...(backups && { backups }),
     ...(outboxes.length > 0 && { outboxes }),
   };
@@ -123,6 +127,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['ensemble', overview.coordinatorProblems?.join('\n')],
       ['failing', truncateLines(overview.failingHandlers?.map(({ message }) => message) ?? [], 'handlers')],
       ['history', overview.missingStandby],
+      ['version', truncateLines(overview.otherProcesses ?? [], 'processes')],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
       ['stranded', reasonLines(reasons.filter(isStranded))],
       ['backup', backupLines(overview, now)],

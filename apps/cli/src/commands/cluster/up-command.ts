@@ -129,7 +129,7 @@ function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): Loca
     throw usageError('The workers have nothing to run', 'Add --handlers FILE, or remove --no-commands.');
   }
   if (!raw.console && (raw.consolePort ?? raw.notifyTo ?? raw.allowOrigin) !== undefined) {
-    output.note('Warning: --console-port, --notify-to and --allow-origin have no effect with --no-console.');
+    throw usageError('--console-port, --notify-to and --allow-origin cannot be used with --no-console', 'Remove them.');
   }
   if (raw.jaas !== undefined && settings.auth.length === 0) {
     throw usageError('With --jaas, the masters and workers must log in too', 'Set REEVE_AUTH=sasl:USER:PASSWORD.');

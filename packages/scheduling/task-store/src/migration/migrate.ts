@@ -42,7 +42,7 @@ export async function checkMigration(target: Target): Promise<boolean> {
   if ((await readDataRecord(target.client, target.layout)).version === DATA_VERSION) return false;
   // A copy may have replaced the data since the master started.
   await prepareMigration(target);
-  const others = await listOtherProcesses(target);
+  const others = (await listOtherProcesses(target)).flatMap(({ description, isIdle }) => (isIdle ? [] : description));
   if (others.length === 0) return true;
   const more = others.length > PROCESSES_NAMED_MAX ? ` and ${others.length - PROCESSES_NAMED_MAX} more` : '';
   const reason = `Stop the processes of the earlier version: ${others.slice(0, PROCESSES_NAMED_MAX).join(', ')}${more}.`;

@@ -1,14 +1,18 @@
-import { PROTOCOL, tryParseJson } from '@reeve/base';
+import { ignoreCodes, PROTOCOL, tryParseJson } from '@reeve/base';
 import { HistoryLayout } from '@reeve/tasks';
 import type { Target } from '../families/family-task.ts';
 import { listFolders } from '../journal-folders.ts';
 import { readAll } from '../read-records.ts';
 
-/**
- * Names the processes with another protocol number that could still write the old format, or misread the new one. An idle
- * worker does not count, because it gets no more work.
- */
-export async function listOtherProcesses(target: Target): Promise<readonly string[]> {
+export interface OtherProcess {
+  /** Such as "the master on host-1 (process 7)". */
+  readonly description: string;
+  /** A worker without tasks. It gets none, so it cannot write another format. */
+  readonly isIdle: boolean;
+}
+
+/** Lists the registered processes with another protocol number. */
+export async function listOtherProcesses(target: Target): Promise<readonly OtherProcess[]> {
   const { client, layout } = target;
   const [masters, history, workers] = await Promise.all([
     listOthers(target, layout.masters),
@@ -18,16 +22,18 @@ export async function listOtherProcesses(target: Target): Promise<readonly strin
   const folders = workers.flatMap(({ name }) => [layout.assignmentsOf(name), `${layout.batches}/${name}`]);
   const work = await listFolders(client, folders);
   return [
-    ...masters.map(({ place }) => `the master ${place}`),
-    ...history.map(({ place }) => `the history process ${place}`),
-    ...workers
-      .filter((_, at) => work[2 * at]?.length || work[2 * at + 1]?.length)
-      .map(({ place }) => `the worker ${place}`),
+    ...masters.map(({ place }) => ({ description: `the master ${place}`, isIdle: false })),
+    ...history.map(({ place }) => ({ description: `the history process ${place}`, isIdle: false })),
+    ...workers.map(({ place }, at) => ({
+      description: `the worker ${place}`,
+      isIdle: !work[2 * at]?.length && !work[2 * at + 1]?.length,
+    })),
   ];
 }
 
 async function listOthers({ client }: Target, folder: string) {
-  const [names = []] = await listFolders(client, [folder]);
+  // Not every role may list the history processes.
+  const names = (await client.getChildren(folder).catch(ignoreCodes('no_node', 'no_auth'))) ?? [];
   const results = await readAll(
     client,
     names.map((name) => `${folder}/${name}`),

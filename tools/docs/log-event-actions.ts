@@ -27,6 +27,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   http_certificate_unusable: FIX_CERTIFICATES,
   log_lines_dropped: 'Check the program that reads the standard error of `reeve serve`.',
   orphan_killed: NO_ACTION,
+  role_not_granted: 'Delete the identity of `person` from `roles`, or run `reeve access readmit` and restart.',
   setup_retrying: 'Normal without a quorum. Otherwise check that `console.auth` has the operator role.',
   agent_not_registered:
     'See `reason`. `name_taken` means that another agent has the same `--host`. `not_initialised` is normal until the first master has started.',

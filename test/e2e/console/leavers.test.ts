@@ -1,9 +1,14 @@
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { AccessStore } from '@reeve/access';
 import { parseGrant } from '@reeve/console/grants';
+import { People } from '@reeve/console/people';
 import { startReeve } from '@reeve/library/testing';
-import { atTestEnd, eventuallyPasses, TestProcess } from '@reeve/testkit';
+import { atTestEnd, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import type { Browser, Page } from 'playwright-core';
+import { setUpCluster } from '../../../apps/cli/src/serve/set-up-cluster.ts';
 import { startCoordinator } from '../../../apps/history/test/cluster.ts';
 import { browserPath, startBrowser } from '../browser.ts';
 import { type Asking, enter, startConsole, type TestConsole } from '../console-stage.ts';
@@ -66,7 +71,7 @@ async function createKey(it: TestConsole, headers: Headers, name: string, may = 
 
 async function run(...words: string[]) {
   const child = new TestProcess(reeve(...words, '--connect', connect), {});
-  return { ...(await child.exited), stdout: child.stdout };
+  return { ...(await child.exited), stdout: child.stdout, stderr: child.stderr };
 }
 
 (browserPath === undefined ? describe.skip : describe)('in a browser', () => {
@@ -194,4 +199,41 @@ test("an operator's keys outlast a new password, and end with the role", async (
     '',
     expect.not.stringContaining('ada'),
   ]);
+});
+
+test('a removed person gets no role from reeve serve or a command until they are readmitted', async () => {
+  const { port, client } = await startCoordinator();
+  const login = (user: string) => `${user}:a-password-of-twenty-characters`;
+  const [root = '', ada = ''] = ['root', 'ada'].map((user) => `digest:${user}:${hash('sha1', login(user), 'base64')}`);
+  const [servers, auth] = [`127.0.0.1:${port}`, [{ scheme: 'digest', auth: Buffer.from(login('root')) }]];
+  const logger = { debug() {}, info() {}, warn() {}, error: jest.fn() };
+  const roles = { operator: [root, ada] };
+  const start = async () => {
+    const { signal } = new AbortController();
+    await setUpCluster({ roles }, { connect: servers, root: '/reeve', auth, tls: undefined, logger, signal });
+    return (await new AccessStore(client, '/reeve').read()).roles.operator?.toSorted();
+  };
+  const runAsRoot = async (...words: string[]) => {
+    const child = new TestProcess(
+      reeve('access', ...words, '--auth', `digest:${login('root')}`, '--connect', servers),
+      {},
+    );
+    return [(await child.exited).code, child.stderr];
+  };
+  await client.addAuth('digest', Buffer.from(login('root')));
+  expect(await start()).toEqual([ada, root]);
+  expect(await runAsRoot('remove', 'digest:ada')).toEqual([0, '']);
+
+  expect(await start()).toEqual([root]);
+  expect(logger.error.mock.calls).toMatchObject([
+    [{ event: 'role_not_granted', person: 'digest:ada' }, expect.any(String)],
+  ]);
+  const file = join(temporaryDirectory(), 'roles.json');
+  writeFileSync(file, JSON.stringify(roles));
+  const refusal = [5, expect.stringContaining('reeve access readmit "digest:ada"')];
+  expect(await runAsRoot('grant', 'viewer', `digest:${login('ada')}`)).toEqual(refusal);
+  expect(await runAsRoot('apply', '--roles', file)).toEqual(refusal);
+
+  await new People(client, '/reeve').readmit('digest:ada');
+  expect(await start()).toEqual([ada, root]);
 });

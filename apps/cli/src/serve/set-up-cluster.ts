@@ -9,6 +9,7 @@ import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { createRootWithRoles } from '../ensure-root.ts';
 import { parseMemory } from '../input/memory.ts';
 import { clientTls } from '../input/tls-files.ts';
+import { dropRemoved } from '../removed-people.ts';
 import type { Settings } from '../settings.ts';
 import type { Section, ServeConfig } from './config/schema.ts';
 
@@ -38,12 +39,12 @@ export function setUpCluster(
   const setUp = async () => {
     // Grant the roles first, because a new namespace copies the operators and masters of the default one.
     if (roles !== undefined) {
-      await grantRoles(roles, options);
+      await grantRoles(roles, root, options);
       await closeOpenNamespaces(options);
     }
     await createNamespaces(namespaces, options);
     for (const [namespace, settings] of Object.entries(namespaces)) {
-      if (settings?.roles) await grantRoles(settings.roles, { ...options, root: namespaceRoot({ root, namespace }) });
+      if (settings?.roles) await grantRoles(settings.roles, namespaceRoot({ root, namespace }), options);
     }
   };
   // Members that start together take turns, or one could apply the roles that another has only partly granted.
@@ -82,9 +83,15 @@ function createRoot(roles: Section<'roles'>, options: SetupOptions): Promise<voi
   });
 }
 
-function grantRoles(roles: Section<'roles'>, options: SetupOptions): Promise<void> {
-  const { root, logger, signal } = options;
-  return withClient(options, async (client) => {
+function grantRoles(configured: Section<'roles'>, root: string, options: SetupOptions): Promise<void> {
+  const { logger, signal } = options;
+  return withClient({ ...options, root }, async (client) => {
+    const { roles, removed } = await dropRemoved(client, [options.root, root], configured);
+    for (const person of removed)
+      logger.error(
+        { event: 'role_not_granted', root, person },
+        'a removed person is in the configured roles; skipping them. Delete the identity from the file, or run "reeve access readmit" and restart',
+      );
     const store = new AccessStore(client, root);
     const record = await store.read({ signal });
     const lacking = ROLES.filter((role) => roles[role]?.some((identity) => !record.roles[role]?.includes(identity)));

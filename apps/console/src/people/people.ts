@@ -78,6 +78,12 @@ export class People {
     return { ...holdings, removed: holdings.removed || how === 'remove', keys: keys.map(toSummary) };
   }
 
+  /** Returns those of the names that are removed. */
+  async filterRemoved(names: readonly string[]): Promise<readonly string[]> {
+    const { signOuts } = await this.#users.readSignOuts();
+    return names.filter((name) => isRemoved(signOuts, [name]));
+  }
+
   /** Lets a removed person sign in again. Returns whether they were removed. */
   async readmit(name: string): Promise<boolean> {
     if (!isRemoved((await this.#users.readSignOuts()).signOuts, [name])) return false;

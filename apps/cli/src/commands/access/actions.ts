@@ -28,8 +28,10 @@ export async function changeAccess(
   { role, identities }: { readonly role: Role; readonly identities: readonly string[] },
 ): Promise<ExitCode> {
   const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
-  const { endFormerOperators } = await import('./people-actions.ts');
+  const { endFormerOperators, requireNoneRemoved } = await import('./people-actions.ts');
   return withAccess(context, async (own, signal, client) => {
+    const granted = { [role]: identities };
+    if (how === 'grant') await requireNoneRemoved(context, client, { own: granted, others: granted });
     const change = async ({ store, ...place }: NamespaceAccess) => {
       const record = await store[how](role, identities, { signal });
       if (record.state === 'in effect') warnAboutSkipped(context, await applyRoles(context, store, signal));
@@ -120,10 +122,14 @@ export interface RawApply {
 export async function applyAccess(context: Context, { roles }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
-  const { endFormerOperators } = await import('./people-actions.ts');
+  const { endFormerOperators, requireNoneRemoved } = await import('./people-actions.ts');
   if (wanted !== undefined) await createCluster(context, wanted);
   return withAccess(context, async (own, signal, client) => {
     const before = await own.read({ signal });
+    if (wanted !== undefined) {
+      const inherited = followRoles({}, { before: {}, after: wanted });
+      await requireNoneRemoved(context, client, { own: wanted, others: inherited });
+    }
     const after = wanted === undefined ? before : await own.assign(wanted, { signal });
     const { root, place } = context.settings;
     const former = before.state === 'in effect' ? (before.roles.operator ?? []) : [];

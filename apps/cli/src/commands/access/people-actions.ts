@@ -10,6 +10,7 @@ import { namespaceRoot } from '@reeve/tasks/namespace-name';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { dropRemoved } from '../../removed-people.ts';
 
 const IDENTITY = /^(sasl|digest|x509|ip):/;
 
@@ -86,6 +87,29 @@ export async function readmit(context: Context, name: string, scope: Scope): Pro
     () => `${name}  readmitted in: ${namespaces.join(', ')}`,
   );
   return EXIT_CODES.ok;
+}
+
+/**
+ * Checks the grants of a command before it changes any namespace.
+ *
+ * @throws CliError `refused` if a removed person would get a role
+ */
+export async function requireNoneRemoved(
+  { settings, signal }: Context,
+  client: Client,
+  { own, others }: Record<'own' | 'others', RoleHolders>,
+): Promise<void> {
+  const { root, place, isNamespaceNamed } = settings;
+  const namespaces = isNamespaceNamed ? [] : await new NamespaceStore(client, root, { signal }).candidates();
+  const otherRoots = namespaces.map((namespace) => namespaceRoot({ root, namespace }));
+  const checks = [dropRemoved(client, [place.root, root], own), dropRemoved(client, otherRoots, others)];
+  const [name] = (await Promise.all(checks)).flatMap(({ removed }) => removed);
+  if (name === undefined) return;
+  const advice = `Leave that identity out, or first run: reeve access readmit ${quote(name)}`;
+  throw new CliError(
+    { code: 'refused', exitCode: EXIT_CODES.refused, advice },
+    `Cannot grant a role to ${quote(name)}: that person was removed. Nothing was changed.`,
+  );
 }
 
 /** Only an operator can create links and API keys, so they end with that role. A changed password ends nothing. */

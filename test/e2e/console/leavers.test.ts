@@ -154,13 +154,17 @@ async function run(...words: string[]) {
   });
 });
 
-test("reeve access remove ends a proxy's user, and hands their keys over", async () => {
+test("reeve access remove ends a proxy's user, hands their keys over, and fails without roles", async () => {
   const bob = { 'x-user': 'bob@example.com' };
   const key = await createKey(proxied, bob, 'of-bob');
   expect((await run('access', 'remove', 'Bob@example.com', '--dry-run')).stdout).toContain('of-bob: would be revoked');
   expect(await statusOf(proxied, bob)).toBe(200);
   const removed = await run('access', 'remove', 'bob@example.com', '--hand-over-to', 'team-billing');
-  expect(removed).toMatchObject({ code: 0, stdout: expect.stringContaining('of-bob: handed over to team-billing') });
+  expect(removed).toMatchObject({ code: 5, stdout: expect.stringContaining('of-bob: handed over to team-billing') });
+  expect([removed.stdout, removed.stderr]).toEqual([
+    expect.stringContaining('partly removed'),
+    expect.stringContaining('owner.auth'),
+  ]);
   expect([await statusOf(proxied, bob), (await call(proxied, bob, ['POST', '/session', {}])).status]).toEqual([
     401, 401,
   ]);

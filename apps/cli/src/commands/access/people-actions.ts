@@ -7,12 +7,20 @@ import { hasName, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/
 import { toPersonName } from '@reeve/console/person-name';
 import { NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { OWNER_USER } from '@reeve/wire';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { dropRemoved } from '../../removed-people.ts';
 
 const IDENTITY = /^(sasl|digest|x509|ip):/;
+const SHARED_ACCESS = [
+  "The person may still have full access: the cluster has no roles, or your own access rests on the owner's shared credential.",
+  'If they may hold the line of owner.auth, delete that file from the data directory and restart the coordinator.',
+  'In an ensemble, replace its secret instead. Also withdraw any password or certificate of theirs, and --allow-anonymous.',
+  'Then run this command again, to revoke the API keys that they have created meanwhile.',
+  'It exits with 5 until roles are in effect and you run it with an identity of your own. See "reeve access apply --help".',
+].join('\n');
 
 /** Parsed options of `reeve console sign-out` and `reeve access remove`. */
 export interface RawEnding {
@@ -26,6 +34,8 @@ interface Scope {
 
 interface Ending extends RawEnding {
   readonly how: 'sign-out' | 'remove';
+  /** The person may keep access through a credential that no removal ends. */
+  readonly isPartial?: boolean;
 }
 
 interface Place {
@@ -46,8 +56,10 @@ export async function endAccess(context: Context, names: readonly string[], endi
   if (how === 'remove' && hasName(names, [handOverTo ?? '']))
     throw usageError('API keys cannot be handed over to the person who leaves');
   const everybody: string[] = [];
+  let isPartial = false;
   const { results, failure } = await visitNamespaces(context, ending, async (place) => {
     everybody.push(...(await new People(place.client, place.root).list()).map(({ name }) => name));
+    isPartial ||= how === 'remove' && (await isAccessShared(context, place));
     const findings: Finding[] = [];
     for (const name of names) findings.push(await endIn(context, place, { ...ending, name }));
     return findings;
@@ -55,17 +67,25 @@ export async function endAccess(context: Context, names: readonly string[], endi
   // Once this command returns, every console refuses the next request.
   if (!dryRun) await sleep(SIGN_OUT_MS);
   const found = results.flat().filter(({ known }) => known);
-  const done = dryRun ? 'nothing' : how === 'remove' ? 'removed' : 'signed out';
+  const done = dryRun ? 'nothing' : formatEnding({ how, isPartial });
   const namespaces = [...new Set(results.flat().map(({ namespace }) => namespace))];
   if (found.length > 0)
     await context.output.show({ names, done, namespaces, found }, () =>
-      found.flatMap((finding) => formatFinding(finding, ending)).join('\n'),
+      found.flatMap((finding) => formatFinding(finding, { ...ending, isPartial })).join('\n'),
     );
+  if (isPartial) context.output.note(SHARED_ACCESS);
   if (failure !== undefined) throw failure;
   const unknown = names.find((name) => !found.some((finding) => finding.name === name));
   if (unknown !== undefined) throw toUnknownError(unknown, everybody, ending);
   if (done === 'signed out') context.output.note('To prevent a new sign-in, run "reeve access remove".');
-  return EXIT_CODES.ok;
+  return isPartial && !dryRun ? EXIT_CODES.refused : EXIT_CODES.ok;
+}
+
+/** Whether a client needs no identity of its own for full access: roles are off, or the caller has none itself. */
+async function isAccessShared({ signal }: Context, { client, root }: Place): Promise<boolean> {
+  if ((await new AccessStore(client, root).read({ signal })).state !== 'in effect') return true;
+  const isOwner = (user: string) => user === OWNER_USER || (user.startsWith(`${OWNER_USER}@`) && /:\d+$/.test(user));
+  return (await client.whoAmI({ signal })).every(({ scheme, user }) => scheme === 'ip' || isOwner(user));
 }
 
 /** `reeve access readmit`. */
@@ -185,10 +205,16 @@ async function visitNamespaces<T>(context: Context, { scope }: Scope, work: (pla
   return { results, failure: failures.size > 0 ? new CliError(facts, `Failed in ${reasons.join(', ')}`) : undefined };
 }
 
-function formatFinding(finding: Finding, { how, handOverTo, dryRun }: Ending): readonly string[] {
+function formatEnding({ how, isPartial }: Ending): string {
+  if (how === 'sign-out') return 'signed out';
+  return isPartial ? 'partly removed' : 'removed';
+}
+
+function formatFinding(finding: Finding, ending: Ending): readonly string[] {
+  const { how, handOverTo, dryRun } = ending;
   const { name, namespace, users, roles, keys, otherKeys, schedules, unattributed, webhooks, fleets } = finding;
   const fate = handOverTo === undefined ? 'revoked' : `handed over to ${handOverTo}`;
-  const [will, done] = [dryRun ? 'would be ' : '', how === 'remove' ? 'removed' : 'signed out'];
+  const [will, done] = [dryRun ? 'would be ' : '', formatEnding(ending)];
   const posts = (webhook: string | undefined) => (webhook === undefined ? '' : `, posts to ${webhook}`);
   const lines = [
     ...users.filter((user) => user !== name).map((user) => `user ${user}`),

@@ -177,6 +177,8 @@ test('reeve console sign-out ends the links of an identity, their sessions and t
   const link = async () => (await run('console', 'link', '--auth', 'digest:eve:a-password')).stdout.trim();
   const [session, unused] = [{ cookie: await enter(sso.send, await link()) }, await link()];
   const key = await createKey(sso, session, 'by-link');
+  const { json } = await call(sso, session, ['GET', '/audit?by=digest:eve&action=key']);
+  expect(json.entries).toMatchObject([{ action: 'key.create', object: 'key:by-link' }]);
   const auth = ['--auth', 'digest:eve:a-password'];
   await run('schedules', 'put', 'of-eve', 'report', '--every', '1d', ...auth);
   await run('notify', 'add', 'alerts', `http://127.0.0.1:${sso.port}/secret`, ...auth);

@@ -125,7 +125,7 @@ export function restrictFilter<T extends Pick<IndexFilter, 'queue' | 'text'>>(ca
   return { ...filter, queue: filter.queue?.filter((queue) => queues.includes(queue)) ?? queues };
 }
 
-/** Returns the name to record for a change. A link user may give any name; other callers are always named too. */
+/** Returns the name to record for a change. The user of a link without an owner may give any name; other callers are always named too. */
 export function formatAuthor({ kind, name }: Caller, claimed?: string): string {
   if (claimed === undefined) return name;
   return kind === 'link' && name === LINK_USER_NAME ? claimed : `${claimed}, by ${name}`;

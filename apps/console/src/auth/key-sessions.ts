@@ -8,7 +8,7 @@ import { KEY_SESSION_MS } from './users/session-lifetime.ts';
 import { isRemoved, isSignedOut } from './users/sign-outs.ts';
 import type { Directory } from './users/user-directory.ts';
 
-/** The callers for link sessions, by cookie claim. The names are stored in the audit log. */
+/** The callers for link sessions, by cookie claim. The audit log has these names for links without an owner. */
 const LINK_CALLERS: Readonly<Record<LinkKind, Caller>> = {
   read: { kind: 'link', id: VISITOR_NAME, name: VISITOR_NAME, rights: toRights(READ_ONLY_RIGHTS) },
   operate: { kind: 'link', id: LINK_USER_NAME, name: LINK_USER_NAME, rights: toRights(RIGHTS) },
@@ -23,7 +23,10 @@ export interface Principal {
 
 export function findLinkCaller(kind: string, person: Person | undefined): Principal | undefined {
   if (!Object.hasOwn(LINK_CALLERS, kind)) return undefined;
-  return { caller: { ...LINK_CALLERS[kind as LinkKind], ...(person && { person }) }, claim: kind };
+  return {
+    caller: { ...LINK_CALLERS[kind as LinkKind], ...(person?.[0] !== undefined && { person, name: person[0] }) },
+    claim: kind,
+  };
 }
 
 /** The content of a cookie. */
@@ -74,7 +77,7 @@ export class KeySessions {
     const caller = expiresAt > now ? (await find(claim, person))?.caller : undefined;
     if (caller === undefined) return undefined;
     const signOuts = await this.#directory.getSignOuts();
-    if (isSignedOut(signOuts, [name, caller.name, ...(person ?? [])], stamp)) return undefined;
+    if (isSignedOut(signOuts, [name, caller.id, ...(person ?? [])], stamp)) return undefined;
     return isRemoved(signOuts, person ?? []) ? undefined : { ...caller, expiresAt, sessionNames: [name] };
   }
 }

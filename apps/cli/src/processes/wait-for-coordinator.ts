@@ -48,7 +48,7 @@ function unreachable({ message, advice }: Diagnosis, cause: unknown): CliError {
 }
 
 function refused(connect: string, reason: string, cause: unknown): CliError {
-  const advice = 'Pass credentials with --auth or REEVE_AUTH, such as sasl:user:password.';
+  const advice = 'Credentials come from --auth or REEVE_AUTH, such as sasl:user:password.';
   const code = codeOf(cause) === 'refused' ? 'refused' : 'auth_failed';
   const facts = { code, exitCode: EXIT_CODES.refused, advice } as const;
   return new CliError(facts, `Authentication with the coordinator at ${connect} failed: ${reason}`, { cause });

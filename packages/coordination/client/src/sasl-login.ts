@@ -22,6 +22,9 @@ export type LoginStep =
   | { readonly kind: 'failed' | 'no_credentials'; readonly reason: string };
 
 const CNONCE_BYTES = 24;
+const NO_SASL =
+  'the server does not support SASL logins. If it runs with --allow-anonymous, connect without the "sasl:" ' +
+  'credential: unset REEVE_AUTH, or omit the auth option';
 const md5: Md5 = (bytes) => createHash('md5').update(bytes).digest();
 
 /** The client side of a DIGEST-MD5 exchange. The server sends its challenge in response to an empty token. */
@@ -37,7 +40,8 @@ export class SaslLogin {
 
   /** Processes the next server token. */
   take(token: Buffer | null): LoginStep {
-    if (token === null) return failed('the server does not support SASL, or does not know this user');
+    if (token === null)
+      return failed(this.#proof === undefined ? NO_SASL : 'the server rejected the user name or password');
     const directives = saslDirectives(token);
     if (directives === undefined) return failed('the server sent a malformed DIGEST-MD5 message');
     return this.#proof === undefined ? this.#answer(directives) : this.#verifyServer(this.#proof, directives);

@@ -21,7 +21,8 @@ describe('SaslLogin', () => {
   });
 
   test.each([
-    ['has no SASL', [null], /does not support SASL/],
+    ['has no SASL', [null], /does not support SASL.*--allow-anonymous.*unset REEVE_AUTH/],
+    ['declines the proof', [saslChallenge('n'), null], /rejected the user name or password/],
     ['sends a malformed message', [Buffer.from('"')], /malformed DIGEST-MD5 message/],
     ['offers another algorithm', [Buffer.from('nonce="n",algorithm=md5')], /unsupported DIGEST-MD5 challenge/],
     ['does not know the password', [saslChallenge('n'), Buffer.from('rspauth=00')], /failed mutual authentication/],

@@ -42,7 +42,7 @@ function adviceFor(reason: string): string {
 }
 
 function authenticationFailed(connect: string, cause: ClientError): ReeveError {
-  const advice = 'Pass credentials with REEVE_AUTH, the `auth` option, or --auth on the command line.';
+  const advice = 'Credentials come from REEVE_AUTH, the `auth` option, or --auth on the command line.';
   const message = `Authentication with the coordinator at ${connect} failed: ${cause.facts.reason ?? cause.message}`;
   return new ReeveError({ code: 'refused', reason: cause.code, advice }, message, { cause });
 }

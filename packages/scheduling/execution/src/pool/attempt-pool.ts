@@ -37,6 +37,8 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #blocked = new Set<AttemptSpec>();
   /** Those of them whose wait is over, and that need a slot. They go before all queued attempts. */
   readonly #resuming = new Set<AttemptSpec>();
+  /** Queued attempts behind their handler's limit while an attempt waits for another task, which may need their slots. */
+  #stalled: readonly AttemptSpec[] = [];
   readonly #idleWaiters: (() => void)[] = [];
   #slots: number;
   #leaseMs = Number.POSITIVE_INFINITY;
@@ -83,13 +85,17 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   }
 
   get extraSlots(): number {
-    let extra = this.#blocked.size - this.#resuming.size + this.#slotless.size;
+    let extra = this.#blocked.size - this.#resuming.size + this.#slotless.size + this.#stalled.length;
     for (const { slotsAbandoned = 0 } of this.#executors) extra -= slotsAbandoned;
     return extra;
   }
 
   get hasBlockedHolder(): boolean {
     return [...this.#blocked].some(({ needs }) => needs !== undefined);
+  }
+
+  get stalledHandlers(): readonly string[] {
+    return [...new Set(this.#stalled.flatMap(({ work }) => (work.kind === 'handler' ? [work.handler] : [])))];
   }
 
   get slotsMax(): number {
@@ -205,6 +211,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
       this.#isDispatchScheduled = false;
       if (this.#requeuesWaiting) this.#abortBlocked();
       if (this.#mayRun()) this.#dispatch();
+      this.#updateStalled();
       for (const resolve of this.#idleWaiters.splice(0)) resolve();
     });
   }
@@ -215,8 +222,16 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   }
 
   #hasDispatchWork(): boolean {
-    const waiting = this.#queue.size + this.#resuming.size + this.#idleWaiters.length;
+    const waiting = this.#queue.size + this.#resuming.size + this.#stalled.length + this.#idleWaiters.length;
     return waiting > 0 || this.#requeuesWaiting || this.#supervisor !== undefined;
+  }
+
+  #updateStalled(): void {
+    const before = this.#stalled;
+    if (this.#blocked.size + before.length === 0) return;
+    this.#stalled =
+      this.#blocked.size === 0 ? [] : [...this.#queue.values()].filter((spec) => this.handlers.isAtLimit(spec));
+    if (before.length + this.#stalled.length > 0) this.#events.onSlots();
   }
 
   /** A durable handler is left to suspend itself, because it may be running a step as well. */

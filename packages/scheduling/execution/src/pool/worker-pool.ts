@@ -23,6 +23,8 @@ export interface WorkerPool {
   readonly extraSlots: number;
   /** Whether one of those attempts holds resources. */
   readonly hasBlockedHolder?: boolean;
+  /** The handlers whose queued attempts count as extra slots too, because they wait behind the handler's limit meanwhile. */
+  readonly stalledHandlers?: readonly string[];
   /** The loaded handlers, or those that an HTTP worker has registered. */
   readonly handlers?: Pick<
     HandlerCatalog,

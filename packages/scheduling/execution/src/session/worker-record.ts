@@ -56,6 +56,7 @@ export function buildSessionRecord(options: WorkerSessionOptions, session: Sessi
   const { settings, handlers, startedAt, pool, remote } = options;
   const { slots, queues, phase, host, awaitingStore, awaitingBlob } = session;
   const { hasDurableFallback, declared, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
+  const { stalledHandlers = [] } = pool;
   const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers };
   const record = workerRecord({ ...settings, slots, queues }, state);
   return {
@@ -64,6 +65,7 @@ export function buildSessionRecord(options: WorkerSessionOptions, session: Sessi
     ...(remote === undefined && { workflows: 'run' }),
     ...(declared && { declared }),
     ...(pool.hasBlockedHolder === true && { hasBlockedHolder: true }),
+    ...(stalledHandlers.length > 0 && { stalledHandlers }),
     ...(awaitingStore.length > 0 && { awaitingStore }),
     ...(awaitingBlob.length > 0 && { awaitingBlob }),
     host,

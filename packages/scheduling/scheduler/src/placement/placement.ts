@@ -60,6 +60,20 @@ export function plan(input: PlacementInput, { decisionsMax, prefetch }: PlanLimi
   return { decisions, room: decisions.length < decisionsMax && workers.hasRoom ? 'left' : 'none' };
 }
 
+function isStalled({ record }: WorkerLoad, { handler }: TaskRequirements): boolean {
+  return handler !== undefined && record.stalledHandlers?.includes(handler) === true;
+}
+
+/** Returns the least loaded worker with a free slot in which the handler could start. Takes O(n). */
+function pickUnstalled({ workers, requirements }: ReadyQueue): WorkerLoad | undefined {
+  let best: WorkerLoad | undefined;
+  for (const load of workers) {
+    if (load.room('never') === 0 || isStalled(load, requirements)) continue;
+    if (best === undefined || load.tasksPerSlot < best.tasksPerSlot) best = load;
+  }
+  return best;
+}
+
 /** The state of one plan. */
 class Placement {
   readonly #input: PlacementInput;
@@ -149,6 +163,7 @@ class Placement {
     const isShared = groups.length !== 1;
     if (isShared && !this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
     const load = (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
+    if (load !== undefined && isStalled(load, requirements)) return pickUnstalled(readyQueue);
     if (load === undefined || prefetch !== 'allowed') return load;
     // Do not prefetch a task that this worker would pin: if the worker stopped first, it would stay pinned to a release
     // that never ran it.

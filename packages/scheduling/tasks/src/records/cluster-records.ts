@@ -43,6 +43,8 @@ export interface WorkerRecord {
   readonly awaitingStore?: readonly TaskId[];
   /** Set while one of its tasks holds resources and waits for another task. */
   readonly hasBlockedHolder?: true;
+  /** The handlers at their `concurrency` limit while one of its tasks waits for another task. It takes no more of their tasks. */
+  readonly stalledHandlers?: readonly string[];
   readonly fleet: string;
   readonly startedAt: number;
   /** `starts`: it removes `started` from an assignment before it starts the attempt. */

@@ -343,6 +343,7 @@ const worker = z.object({
   awaitingBlob: z.array(z.string().refine(isTaskId)).exactOptional(),
   awaitingStore: z.array(z.string().refine(isTaskId)).exactOptional(),
   hasBlockedHolder: z.literal(true).exactOptional(),
+  stalledHandlers: z.array(z.string()).exactOptional(),
   isDisconnected: z.literal(true).exactOptional(),
   devices: z.record(z.string(), z.array(z.string())).exactOptional(),
   fleet: z.string(),

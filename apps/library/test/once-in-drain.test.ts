@@ -36,3 +36,21 @@ test.each([
   await drained;
   expect(await task.finished()).toMatchObject({ outcome });
 });
+
+test('drain() aborts an at-most-once task that waits for a child for drainMs', async () => {
+  const { reeve, connect, stop } = await startReeve({ handlers: { probe: () => {} } });
+  atTestEnd(stop);
+  const [charging, draining] = [deferred(), deferred()];
+  const charge = async (_: unknown, context: AttemptContext) => {
+    charging.resolve();
+    await draining.promise;
+    await (await context.submit('receipt')).result();
+  };
+  const worker = await runWorker({ connect, handlers: { charge }, signals: [], drainMs: 1, onError: () => {} });
+  const task = await reeve.submit('charge', null, { once: true });
+  await charging.promise;
+  const drained = worker.drain();
+  draining.resolve();
+  await drained;
+  expect(await task.finished()).toMatchObject({ outcome: 'lost' });
+});

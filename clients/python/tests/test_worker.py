@@ -420,6 +420,18 @@ def test_a_drain_finishes_at_most_once_tasks_after_its_timeout(console: MemoryCo
     assert (console.finished[once].get("result"), console.finished[repeatable].get("returned")) == (1, True)
 
 
+def test_a_drain_stops_an_at_most_once_task_that_waits_for_another_task(
+    console: MemoryConsole, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with working(console, drain_timeout=0) as (worker, ended):
+        task = console.add("patient", once=True)
+        console.progress(task)
+        monkeypatch.setattr("reeve_tasks._worker.attempt.Attempt.is_blocked", True)
+        worker.drain()
+        ended.result(WAIT_SECONDS)
+    assert task not in console.finished
+
+
 def test_the_end_of_a_drain_hands_back_all_but_at_most_once_tasks(console: MemoryConsole) -> None:
     with working(console):
         tasks = [console.add("patient"), console.add("patient", once=True)]

@@ -47,6 +47,7 @@ class Poller:
         self._downloaded = deque[tuple[Attempt, Json]]()
         self._leave_at = math.inf
         self._is_finishing_once = False
+        self._blocked_since: dict[Attempt, float] = {}
 
     def run(self) -> None:
         """Returns when the worker has drained. Raises `ReeveError` if a console refuses the worker."""
@@ -238,9 +239,10 @@ class Poller:
         if not self._shutdown.draining.is_set():
             return False
         now, attempts = time.monotonic(), self._attempts.list_all()
+        blocked = [one for one in attempts if one.is_blocked and not one.is_resuming]
+        self._blocked_since = {one: self._blocked_since.get(one, now) for one in blocked}
         if attempts and now >= self._shutdown.deadline and self._leave_at == math.inf:
-            spares_once = now < self._shutdown.once_deadline
-            due = [one for one in attempts if not (one.is_once and spares_once)]
+            due = [one for one in attempts if not self._is_spared(one, now)]
             if running := [one for one in due if one.stop_reason is None and one.end is None]:
                 log.warning("stopping %d unfinished tasks, and handing them back", len(running))
             for attempt in running:
@@ -251,6 +253,13 @@ class Poller:
         if self._leave_at == math.inf:
             return not attempts
         return now >= self._leave_at or all(_has_nothing_to_report(one) for one in attempts)
+
+    def _is_spared(self, attempt: Attempt, now: float) -> bool:
+        """An at-most-once task may finish, unless it waits too long for another task, which may never run."""
+        if not attempt.is_once or attempt.is_left_to_primary or now >= self._shutdown.once_deadline:
+            return False
+        since = self._blocked_since.get(attempt)
+        return since is None or now - since < self._shutdown.wait_seconds_max
 
     def _leave(self) -> None:
         """If no console answers, the tasks are reassigned when the lease expires."""

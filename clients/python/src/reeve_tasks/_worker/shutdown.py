@@ -52,12 +52,15 @@ class Shutdown:
         """When the tasks that still run are handed back, by the monotonic clock."""
         self.once_deadline = math.inf
         """When at-most-once tasks are stopped too."""
+        self.wait_seconds_max = math.inf
+        """How long an at-most-once task may wait for another task during a drain."""
         self._lock = threading.Lock()
 
     def drain(self, seconds: float, *, once_seconds: float) -> None:
         with self._lock:
             now = time.monotonic()
             self.deadline = min(self.deadline, now + seconds)
+            self.wait_seconds_max = min(self.wait_seconds_max, seconds)
             self.once_deadline = min(self.once_deadline, now + once_seconds)
         self.draining.set()
         self.news.announce()

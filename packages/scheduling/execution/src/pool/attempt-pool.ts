@@ -1,3 +1,4 @@
+import { setTimeout } from '@reeve/base/timers';
 import { DevicePool, type Devices, type Resources, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, abortError, toFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -39,6 +40,8 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #resuming = new Set<AttemptSpec>();
   /** Queued attempts behind their handler's limit while an attempt waits for another task, which may need their slots. */
   #stalled: readonly AttemptSpec[] = [];
+  readonly #waitTimers = new Map<AttemptSpec, NodeJS.Timeout>();
+  #waitMsMax: number | undefined;
   readonly #idleWaiters: (() => void)[] = [];
   #slots: number;
   #leaseMs = Number.POSITIVE_INFINITY;
@@ -143,6 +146,12 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     this.wake();
   }
 
+  /** From now on, aborts an at-most-once attempt that waits this long for another task, which may have no other worker. */
+  limitWaits(waitMsMax: number): void {
+    this.#waitMsMax = waitMsMax;
+    for (const spec of this.#blocked) this.#updateWaitTimer(spec);
+  }
+
   async abortAll(reason: AbortReason): Promise<void> {
     // First, because `takeUnstarted` would stop these with the reason `draining`.
     for (const spec of [...this.#slotless]) this.abort(spec, reason);
@@ -189,6 +198,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     if (!this.#active.has(spec)) return;
     if (state === 'blocked') this.#blocked.add(spec);
     else this.#resuming.add(spec);
+    this.#updateWaitTimer(spec);
     if (state === 'resuming' && this.#mayRun()) this.#resumeWhileFree();
     this.slotsChanged();
   }
@@ -240,6 +250,17 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
       if (this.#resuming.has(spec)) continue;
       if (spec.repeat === 'repeatable' && !this.handlers.isDurable(spec)) this.abort(spec, 'draining');
     }
+  }
+
+  #updateWaitTimer(spec: AttemptSpec): void {
+    if (this.#waitMsMax === undefined || spec.repeat !== 'once') return;
+    clearTimeout(this.#waitTimers.get(spec));
+    this.#waitTimers.delete(spec);
+    if (!this.#blocked.has(spec) || this.#resuming.has(spec)) return;
+    this.#waitTimers.set(
+      spec,
+      setTimeout(() => this.abort(spec, 'draining'), this.#waitMsMax),
+    );
   }
 
   #resumeWhileFree(): void {
@@ -298,6 +319,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     if (spec.devices !== undefined) this.#devices.release(spec);
     this.#resuming.delete(spec);
     if (this.#blocked.delete(spec) || this.#slotless.delete(spec)) this.#events.onSlots();
+    this.#updateWaitTimer(spec);
   }
 
   #dequeue(queuedMs: number): readonly AttemptSpec[] {

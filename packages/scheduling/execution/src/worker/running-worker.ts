@@ -19,7 +19,8 @@ export interface RunningWorker {
   report(): WorkerReport;
   /**
    * Shuts down gracefully: accepts no new tasks, hands back queued ones, and waits up to `drainMs` for running ones.
-   * Tasks that are still running then are aborted and reassigned. At-most-once tasks are allowed to finish.
+   * Tasks that are still running then are aborted and reassigned. At-most-once tasks are allowed to finish, but each
+   * of their waits for another task is limited to `drainMs`.
    */
   drain(): Promise<void>;
   /** Aborts running tasks and shuts down, also during a drain. The tasks are reassigned. */

@@ -224,6 +224,7 @@ class Worker implements RunningWorker {
     this.#stopping.abort();
     this.#logger.info({ event: 'worker_stopping', workerId: this.#workerId, waitMs }, 'worker stopping');
     const session = this.#session;
+    if (once === 'finished') this.#pool.limitWaits(waitMs);
     const waitFor = (work: Promise<void>) => Promise.race([work, this.#hurried.promise]);
     if (session !== undefined) await withTimeout(waitFor(session.drain()), waitMs);
     if (session !== undefined && once === 'finished' && session.once > 0) await waitFor(session.drainOnce());

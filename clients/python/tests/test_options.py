@@ -53,6 +53,13 @@ def test_every_task_option_of_the_typescript_sdk_exists() -> None:
     assert {to_camel_case(name) for name in TASK_OPTIONS} == canonical
 
 
+def test_the_keys_of_a_submit_add_to_the_default_keys() -> None:
+    @handler(keys=["serial:a"])
+    def book(_: None) -> None: ...
+
+    assert TaskRequest(book, None, keys=["customer:1", "serial:a"]).fields["keys"] == ["serial:a", "customer:1"]
+
+
 def test_the_options_of_a_submit_replace_the_defaults_that_they_conflict_with() -> None:
     unique = Unique("a", while_="waiting", for_="1s", latest_only=True)
     assert TaskRequest(

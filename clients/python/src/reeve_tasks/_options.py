@@ -159,6 +159,8 @@ def merge_defaults(defaults: Mapping[str, Any], options: Mapping[str, Any]) -> d
     merged = {**{name: value for name, value in defaults.items() if name not in replaced}, **options}
     if "sensitive" in defaults and "sensitive" in options:
         merged["sensitive"] = [*defaults["sensitive"], *options["sensitive"]]
+    if isinstance(defaults.get("keys"), list) and isinstance(options.get("keys"), list):
+        merged["keys"] = [*defaults["keys"], *(key for key in options["keys"] if key not in defaults["keys"])]
     return merged
 
 

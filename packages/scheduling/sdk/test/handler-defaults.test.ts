@@ -34,6 +34,11 @@ describe('handler defaults', () => {
     }
   });
 
+  test.each([[[]], [['customer:1']], [['serial:b']]])('add their keys to the keys %j of a submit', (keys: string[]) => {
+    const spec = store(mergeDefaults({ defaults: { keys: ['serial:a'] } }, { keys }));
+    expect(spec).toMatchObject({ keys: ['serial:a', ...keys], keepOrder: true });
+  });
+
   test('give an at-most-once task no retries', () => {
     for (const spec of [store({ once: true }), store(mergeDefaults({ defaults }, { once: true }))]) {
       const applied = applyHandlerDefaults(spec, toAttemptOptions(defaults));

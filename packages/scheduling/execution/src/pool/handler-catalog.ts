@@ -83,6 +83,10 @@ export class HandlerCatalog {
     return this.#problems.size === 0 ? undefined : this.#problems.get(this.#resolve(work));
   }
 
+  findKeys(work: HandlerWork): readonly string[] | undefined {
+    return this.#declared.get(this.#resolve(work))?.keys;
+  }
+
   findSubmitOnly(work: HandlerWork): readonly SubmitOnlyOption[] | undefined {
     return this.#options.get(this.#resolve(work))?.submitOnly;
   }

@@ -31,6 +31,7 @@ export interface WorkerPool {
     | 'hasDurableFallback'
     | 'declared'
     | 'findDefaults'
+    | 'findKeys'
     | 'findProblem'
     | 'findSubmitOnly'
     | 'isDurable'

@@ -1,5 +1,5 @@
 import type { AssignedTask } from '@reeve/task-store';
-import { applyHandlerDefaults, findUnappliedOption, type TaskError } from '@reeve/tasks';
+import { applyHandlerDefaults, findUnappliedOption, hasTooManyKeys, KEYS_MAX, type TaskError } from '@reeve/tasks';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 
 /** Gives an assigned task the default options of its handler, unless its submitter set them. */
@@ -24,6 +24,11 @@ export function findDefaultsError(
   const { work } = spec.value;
   const problem = handlers?.findProblem(work);
   if (problem !== undefined) return { code: 'defaults_not_applied', message: problem };
+  const keys = handlers?.findKeys(work);
+  if (keys !== undefined && hasTooManyKeys(spec.value, keys)) {
+    const message = `With the default keys of the handler "${work.handler}", the task has more than ${KEYS_MAX} concurrency keys. Submit it with fewer keys.`;
+    return { code: 'defaults_not_applied', message };
+  }
   const names = handlers?.findSubmitOnly(work);
   const name = names && findUnappliedOption(spec, names);
   if (name === undefined) return undefined;

@@ -31,7 +31,7 @@ export function listSensitive(handler: Declaring | undefined): readonly string[]
   return [handler?.sensitive ?? [], handler?.defaults?.sensitive ?? []].flat();
 }
 
-/** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. Sensitive paths add up. */
+/** Merges a handler's defaults with the options of one submit, which take precedence in either spelling. Keys and sensitive paths add up. */
 export function mergeDefaults<T extends SubmitOptions>(handler: Declaring | undefined, own: T): T {
   const sensitive = listSensitive(handler).concat(own.sensitive ?? []);
   const options = sensitive.length > 0 ? { ...own, sensitive } : own;
@@ -43,7 +43,10 @@ export function mergeDefaults<T extends SubmitOptions>(handler: Declaring | unde
     for (const replaced of REPLACES[name as keyof TaskOptions] ?? []) delete merged[replaced];
     if (name === 'repeat' && value === 'once') delete merged.retries;
   }
-  return { ...merged, ...Object.fromEntries(given) } as T;
+  Object.assign(merged, Object.fromEntries(given));
+  if (Array.isArray(defaults.keys) && Array.isArray(own.keys))
+    merged.keys = [...new Set([...defaults.keys, ...own.keys])];
+  return merged as T;
 }
 
 /** Returns the defaults that a worker applies to every task of the handler. @throws ReeveError `invalid_task` */

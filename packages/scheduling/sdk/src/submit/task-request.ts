@@ -118,7 +118,6 @@ function markExplicit(spec: TaskSpec, task: TaskRequest): TaskSpec {
   if (keepOrder !== undefined) explicit.push('keepOrder');
   if (task.queue === SPEC_DEFAULTS.queue) explicit.push('queue');
   if (task.priority === SPEC_DEFAULTS.priority) explicit.push('priority');
-  if (task.keys?.length === 0) explicit.push('keys');
   if (task.cost !== undefined && spec.cost === undefined) explicit.push('cost');
   if (task.on !== undefined && spec.on === undefined) explicit.push('on');
   if (task.needs !== undefined && spec.needs === undefined) explicit.push('needs');

@@ -2,6 +2,7 @@
 import { isDebounceLimitKey } from '../deduplication/debounce.ts';
 import { canKeepOrder } from '../limits/kept-keys.ts';
 import { findNamedKeys } from '../limits/key-holds.ts';
+import { KEYS_MAX } from '../limits/limit-key.ts';
 import { HOST_LABEL, LABELS_MAX } from '../placement/worker-demands.ts';
 import { SPEC_DEFAULTS, type TaskSpec } from '../records/task.ts';
 
@@ -42,7 +43,7 @@ export function scheduleLimitKey(name: string): string {
   return `${SCHEDULE_KEY_PREFIX}${name}`;
 }
 
-/** Returns what a spec lacks of its handler's defaults, or undefined if it is complete. An option of the submit replaces a default. */
+/** Returns what a spec lacks of its handler's defaults, or undefined if it is complete. An option of the submit replaces a default, but keys add up. */
 export function findDefaultsChange(read: ReadSpec, declared: DeclaredOptions): DefaultsChange | undefined {
   const spec = read.value;
   const open: DeclaredOptions = Object.fromEntries(
@@ -64,7 +65,7 @@ export function findDefaultsChange(read: ReadSpec, declared: DeclaredOptions): D
 
 function findKeysChange(spec: TaskSpec, open: DeclaredOptions): DefaultsChange {
   const before = spec.keys ?? [];
-  const addsKeys = open.keys?.some((key) => !before.includes(key)) === true && before.every(isAddedByReeve);
+  const addsKeys = open.keys?.some((key) => !before.includes(key)) === true && !hasTooManyKeys(spec, open.keys);
   const keys = addsKeys ? [...new Set([...(open.keys ?? []), ...before])] : before;
   const costs = Object.entries(open.cost ?? {}).filter(([name]) => findNamedKeys(name, keys).length > 0);
   const addsOrder = addsKeys && canKeepOrder(open) && !spec.explicit?.includes('keepOrder');
@@ -74,6 +75,11 @@ function findKeysChange(spec: TaskSpec, open: DeclaredOptions): DefaultsChange {
     ...(spec.cost === undefined && costs.length > 0 && { cost: Object.fromEntries(costs) }),
     ...(keepOrder !== (spec.keepOrder === true) && { keepOrder: keepOrder || undefined }),
   };
+}
+
+/** Whether a task has no room for the default keys of its handler. Its worker then fails it. */
+export function hasTooManyKeys({ keys = [] }: TaskSpec, declared: readonly string[] = []): boolean {
+  return new Set([...declared, ...keys.filter((key) => !isAddedByReeve(key))]).size > KEYS_MAX;
 }
 
 /** A handler's default goes before what a child has inherited, and adds to the host of a broadcast. */

@@ -1,14 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { invariant } from '@reeve/base';
 import { thisBuild } from '@reeve/testkit';
 
 const CHUNKS = join(thisBuild.directory, 'dist/chunks');
 
-/** Returns the source files in a bundled file. The bundler starts each one with a comment that holds its path. */
+const SOURCES = JSON.parse(readFileSync(join(thisBuild.directory, 'dist/sources.json'), 'utf8'));
+
+/** Returns the source files in a bundled file. Any other file is its own source. */
 export function sourcesIn(file: string): readonly string[] {
-  const comments = readFileSync(file, 'utf8').matchAll(/^\/\/ ((?:apps|packages|node_modules)\/\S+)$/gm);
-  return [...comments].map(([, source = '']) => source);
+  const path = relative(thisBuild.directory, file);
+  return SOURCES[path] ?? [path];
 }
 
 /** Returns the paths of all chunks of the bundle. */

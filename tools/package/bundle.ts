@@ -104,7 +104,19 @@ export async function bundle(): Promise<readonly Metafile[]> {
   for (const name of Object.keys(SHARED))
     writeFileSync(`${OUT}/cjs/${name}.cjs`, `module.exports = require('./library.cjs').${name}();\n`);
   for (const name of STATIC_RUNNERS) checkStatic(name);
-  return built.map(({ metafile }) => metafile);
+  const metafiles = built.map(({ metafile }) => metafile);
+  writeSources(metafiles);
+  return metafiles;
+}
+
+/** Lists the sources of each output, for the tests of what a command loads. The package does not ship the list. */
+function writeSources(metafiles: readonly Metafile[]): void {
+  const outputs = metafiles.flatMap(({ outputs }) => Object.entries(outputs));
+  const sources = outputs.map(([file, { inputs }]) => [
+    file,
+    Object.keys(inputs).filter((source) => inputs[source]?.bytesInOutput),
+  ]);
+  writeFileSync(`${OUT}/sources.json`, JSON.stringify(Object.fromEntries(sources)));
 }
 
 /** `reeve/nestjs` is apart, because an application's bundler would look for NestJS wherever it is named. */

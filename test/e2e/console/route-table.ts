@@ -164,7 +164,7 @@ export const TABLE: readonly Row[] = [
   row('POST workflows/:id/retry with a definition', [['operate', 'submit'], 'queue'], (on) => ({ url: retryUrl(on), body: { workflow: define(task(on)) } })),
   row('POST workflows/:id/retry with a command', [['operate', 'submit', 'commands'], 'queue'], (on) => ({ url: retryUrl(on), body: { workflow: define(command(on)) } })),
 
-  row('POST workers', [['work'], 'queue', API], ({ queue }) => ({ body: { handlers: ['other'], queues: [queue] } })),
+  row('POST workers', [['work'], 'queue', API], ({ queue }) => ({ body: { protocol: 2, handlers: ['other'], queues: [queue] } })),
   row('POST workers/:id/turn', [['work'], 'free', API]),
   row('POST workers/:id/upload', [['work'], 'free', API]),
   row('POST workers/:id/download', [['work'], 'free', API]),

@@ -47,7 +47,8 @@ test.each([
     const config = `${temporaryDirectory()}/zoo.cfg`;
     const settings = [`dataDir=${directory}/data`, `clientPort=${port}`, 'clientPortAddress=127.0.0.1', setting];
     writeFileSync(config, [...settings, 'admin.enableServer=false'].join('\n'));
-    const words = reeve('coordinator', '--config', config);
+    // The data directory, with the owner's credential, exists only in the coordinator's mount namespace.
+    const words = reeve('coordinator', '--config', config, '--allow-anonymous');
     const coordinator = await startProcess([...unshare, 'sh', '-ec', SCRIPT, directory, ...words], {
       ready: /coordinator started/,
     });

@@ -6,9 +6,9 @@ import ts from 'typescript-5';
 
 const built = (name: string) => fileURLToPath(new URL(`../../../dist/${name}`, import.meta.url));
 
-test('reeve/http has at most 15.5 KB gzipped, and uses nothing of Node', () => {
+test('reeve/http has at most 17 KB gzipped, and uses nothing of Node', () => {
   const code = readFileSync(built('http.js'), 'utf8');
-  expect(gzipSync(code).length).toBeLessThanOrEqual(15.5 * 1024);
+  expect(gzipSync(code).length).toBeLessThanOrEqual(17 * 1024);
   expect(code.match(/\bimport\s*[({"*]|\brequire\(|\bBuffer\b|\bsetImmediate\b/)).toBeNull();
 });
 

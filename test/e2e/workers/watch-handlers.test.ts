@@ -12,7 +12,7 @@ test('reeve up --watch reloads changed and new handlers', async () => {
   const box = ['--port', '0', '--data-dir', join(directory, 'data'), '--masters', '1', '--workers', '1'];
   const words = reeve('up', '--no-history', '--json', ...box, '--watch', '--handlers', file);
   const up = await startProcess(words, { ready: /"connect".*\n/, readyDeadlineMs: 60_000 });
-  const client = await connect(JSON.parse(up.stdout) as { connect: string });
+  const client = await connect({ connect: JSON.parse(up.stdout).connect });
   atTestEnd(() => client.close());
   expect(await (await client.submit('first')).result()).toBe('old');
   writeFileSync(file, "export const first = (): string => 'newer';\nexport const second = first;\n");

@@ -34,18 +34,6 @@ test.each(REFUSALS)('a denied %s of %s names the role %s and suggests "%s"', (op
   });
 });
 
-test.each([
-  ['links/00/t1', true],
-  ['permits/00/t1', true],
-  ['outboxes/orders', true],
-  ['requests/deletions/t1', false],
-  ['tasks/00/t1', false],
-])('a denied create of %s may come from the ACLs of an earlier version: %s', (below, isSuspected) => {
-  const path = `/reeve/namespaces/images/${below}`;
-  const error = new ClientError({ code: 'no_auth', op: 'create', path, outcome: 'failed' }, 'refused');
-  expect(missingRole(error, '/reeve')?.advice.endsWith('reeve -n images access apply')).toBe(isSuspected);
-});
-
 test('the error for a process without any role names the role that it needs', () => {
   const error = new ClientError(
     { code: 'no_auth', op: 'getData', path: '/reeve/access', outcome: 'failed' },

@@ -13,12 +13,12 @@ test.each<[object, SubmitOptions]>([
   [{ delay: 1000 / 3 }, { delayMs: 334 }],
   [{ delayMs: 1000 / 3 }, { delayMs: 334 }],
   [{ runAt: NOW + 0.5 }, { runAt: NOW + 1 }],
-  [{ delay: -5 }, {}],
-  [{ delay: '-5s' }, {}],
-  [{ delayMs: -0.5 }, {}],
+  [{ delay: -5 }, { delay: 0 }],
+  [{ delay: '-5s' }, { delay: 0 }],
+  [{ delayMs: -0.5 }, { delay: 0 }],
   [{ timeout: 0.2 }, { timeoutMs: 1 }],
   [{ fairnessKey: 42 }, { fairnessKey: '42' }],
-  [{ needs: { gpu: 0 } }, {}],
+  [{ needs: { gpu: 0 } }, { needs: {} }],
   [{ needs: { gpu: 0, cpu: '500m' } }, { needs: { cpu: 0.5 } }],
 ])('buildSpec() reads %j as %j, also from files and HTTP', (given, meant) => {
   expect(specOf(schema.parse(given))).toEqual(specOf(meant));

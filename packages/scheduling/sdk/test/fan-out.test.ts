@@ -23,7 +23,7 @@ describe('buildSpec() with shards or eachHost', () => {
   });
 
   test('treats eachHost: false as a plain task', () => {
-    expect(build({ eachHost: false })).toEqual(build({}));
+    expect(build({ eachHost: false })).toEqual({ ...build({}), explicit: ['eachHost'] });
   });
 
   test.each([

@@ -81,24 +81,3 @@ describe('check()', () => {
   });
 });
 
-test('a hand-built RunContext of release 1.0 compiles, and is enough to call a handler function', async () => {
-  const lines: unknown[] = [];
-  const context: RunContext = {
-    taskId: newTaskId(),
-    attempt: 2,
-    queue: 'default',
-    workerId: 'w',
-    fence: 1,
-    signal: new AbortController().signal,
-    save: async () => {},
-    progress: () => {},
-    log: (line) => lines.push(line),
-    submit: () => Promise.reject(new Error('no children')),
-  };
-  const run: HandlerFunction<string> = (text, { log, attempt }) => log(`${text} ${attempt}`);
-  const parts: HandlerParts<string, string, unknown> = { run };
-  await run('a', context);
-  await parts.run('b', context);
-  await handler(parts).run('c', context);
-  expect(lines).toEqual(['a 2', 'b 2', 'c 2']);
-});

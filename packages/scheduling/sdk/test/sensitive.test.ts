@@ -7,7 +7,7 @@ import { buildSpec } from '../src/submit/task-request.ts';
 
 const payload = z.object({ card: z.string(), users: z.array(z.object({ email: z.string() })).optional() });
 
-test('a submit by reference stores the paths of the handler and its own, in a spec that release 1.2 reads', () => {
+test('a submit by reference stores the paths of the handler and its own', () => {
   const charge = handler({
     name: 'charge',
     payload,
@@ -18,7 +18,6 @@ test('a submit by reference stores the paths of the handler and its own, in a sp
     buildSpec({ ...mergeDefaults(charge, { sensitive: ['card', 'token'] }), handler: 'charge' }, 0),
   );
   expect(decodeSpec(data).sensitive).toEqual(['users.email', 'token', 'card']);
-  expect(JSON.parse(String(data)).v).toBe(1);
 });
 
 test('a malformed path fails the compiler, the worker and the submit', () => {

@@ -25,7 +25,7 @@ describe('buildSpec()', () => {
     [{ memory: '2G' }, { memoryMb: 2_048 }],
     [{ runAt: '2030-01-01T02:00:00+01:00' }, { runAt: NOW + 3_600_000 }],
     [{ runAt: new Date(NOW + 5) }, { runAt: NOW + 5 }],
-    [{ runAt: NOW - 5 }, {}],
+    [{ runAt: NOW - 5 }, { delay: 0 }],
   ])('reads %j as %j', (options, canonical) => {
     expect(build(options)).toEqual(build(canonical));
   });

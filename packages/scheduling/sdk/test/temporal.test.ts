@@ -20,8 +20,8 @@ const copy = (value: object) => JSON.parse(JSON.stringify(value));
 
 test.each<[TemporalOptions, SubmitOptions]>([
   [{ delay: duration('P1W2DT3H4M5S') }, { delay: '9d 3h 4m 5s' }],
-  [{ delay: duration('-PT5S') }, {}],
-  [{ delay: duration('PT0S') }, {}],
+  [{ delay: duration('-PT5S') }, { delay: 0 }],
+  [{ delay: duration('PT0S') }, { delay: 0 }],
   [{ timeout: duration('PT2.007S') }, { timeoutMs: 2_007 }],
   [{ timeout: duration('PT0.000000001S') }, { timeoutMs: 1 }],
   [{ backoff: duration('PT2M') }, { backoff: '2m' }],

@@ -22,9 +22,16 @@ function resolves(page: string, link: string): boolean {
   return exists(target) && (anchor === undefined || anchorsIn(read(target) ?? '').has(anchor));
 }
 
-function isPublished(page: string, link: string): boolean {
+function isPublished(path: string): boolean {
+  const isBelow = (entry: string) => path === entry || path.startsWith(`${entry}/`);
+  return published.some(isBelow) && !published.some((entry) => entry.startsWith('!') && isBelow(entry.slice(1)));
+}
+
+/** The two indexes also lead readers of the repository to the pages for contributors. */
+function worksInPackage(page: string, link: string): boolean {
   const target = link.startsWith('#') ? page : join(dirname(page), link.replace(/#.*/, ''));
-  return published.some((entry) => target === entry || target.startsWith(`${entry}/`));
+  const isIndex = page === 'README.md' || page === 'docs/README.md';
+  return !isPublished(page) || isPublished(target) || (isIndex && target.endsWith('.md'));
 }
 
 for (const page of listPages()) {
@@ -35,7 +42,7 @@ for (const page of listPages()) {
   );
   report(
     page,
-    deadLinks(text, (link) => isPublished(page, link)),
+    deadLinks(text, (link) => worksInPackage(page, link)),
     'not in the npm package; write the path in backticks instead of a link',
   );
   // User guides name the reader's own files, which are not in the repository.

@@ -30,7 +30,7 @@ export function faultsOf(task: EndedTask): readonly string[] {
 }
 
 /** Describes a task in one line for failure messages. */
-export function describe({ taskId, status, witnessed }: EndedTask): string {
+function describe({ taskId, status, witnessed }: EndedTask): string {
   const { starts, ends, failures, by } = witnessed;
   const endOf = (fence: number) =>
     ends.includes(fence) ? 'ended' : failures.includes(fence) ? 'failed as it was to' : 'did not end';

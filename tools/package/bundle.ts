@@ -34,6 +34,18 @@ export default (text) => (/^[ -~]*$/.test(text) ? text.length : load('string-wid
   },
 };
 
+/** Without this, a chunk would import a library even if it has dropped all the code that uses it. */
+const PURE_LIBRARIES: Plugin = {
+  name: 'pure-libraries',
+  setup({ onResolve, initialOptions: { external = [] } }) {
+    onResolve({ filter: /^[@a-z]/ }, ({ path }) =>
+      external.some((name) => path === name || path.startsWith(`${name}/`))
+        ? { external: true, sideEffects: false }
+        : undefined,
+    );
+  },
+};
+
 /** Nest injects by class, so `reeve/nestjs` must use the same `Reeve` as the application. */
 const SHARED_MAIN_ENTRY: Plugin = {
   name: 'shared-main-entry',
@@ -67,6 +79,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
     target: 'node26',
     tsconfig: PROJECT,
     external: dependencies(),
+    plugins: [PURE_LIBRARIES],
     minifySyntax: true,
     minifyWhitespace: true,
     // Node.js prints the line of an uncaught error.
@@ -84,14 +97,14 @@ export async function bundle(): Promise<readonly Metafile[]> {
     external: commonJs().external,
     target: 'es2022',
     minify: true,
-    plugins: [PURE_INDEXES],
+    plugins: [PURE_INDEXES, PURE_LIBRARIES],
   } satisfies BuildOptions;
   const built = await Promise.all([
     build({
       ...common,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [LAZY_STRING_WIDTH],
+      plugins: [LAZY_STRING_WIDTH, PURE_LIBRARIES],
       chunkNames: 'chunks/[name]-[hash]',
     }),
     ...Object.entries(RUNNERS).map(([name, source]) =>

@@ -80,4 +80,3 @@ describe('check()', () => {
     expect(await check(undefined, 7)).toEqual({ ok: true, value: 7 });
   });
 });
-

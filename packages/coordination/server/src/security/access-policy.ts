@@ -16,7 +16,7 @@ export const STATISTICS_ONLY = 'it has no login, and so requires allowAnonymous=
 const ANY_CREDENTIAL: ReadonlySet<string> = new Set([KNOWN_PASSWORD, 'digest', 'x509']);
 
 /** The configuration would admit clients or members without authentication. */
-export class AccessError extends CodedError<{ readonly code: 'access_open' }> {}
+class AccessError extends CodedError<{ readonly code: 'access_open' }> {}
 
 /** Returns the schemes of which a client must prove one. Empty if it needs none. */
 export function findRequiredSchemes({ allowAnonymous, identity }: CoordinatorConfig): ReadonlySet<string> {

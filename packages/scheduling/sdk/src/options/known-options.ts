@@ -26,7 +26,7 @@ const BULLMQ_NAMES: Readonly<Record<string, ReadonlyMap<string, string>>> = {
   ]),
 };
 
-export const CALL_OPTIONS: readonly string[] = ['signal', 'timeoutMs'];
+const CALL_OPTIONS: readonly string[] = ['signal', 'timeoutMs'];
 
 export interface KnownOptions {
   /** The function or the option that takes the options, such as `connect()`. */

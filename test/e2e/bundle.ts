@@ -13,14 +13,9 @@ export function sourcesIn(file: string): readonly string[] {
   return SOURCES[path] ?? [path];
 }
 
-/** Returns the paths of all chunks of the bundle. */
-export function listChunks(): readonly string[] {
-  return readdirSync(CHUNKS).map((name) => join(CHUNKS, name));
-}
-
 /** Returns the chunk that exports the CLI's `run()`. */
 export function findProgramChunk(): string {
-  const chunk = listChunks().find((path) => /\/program-\w+\.js$/.test(path));
+  const chunk = readdirSync(CHUNKS).find((name) => /^program-\w+\.js$/.test(name));
   invariant(chunk !== undefined, `${CHUNKS} contains the chunk of program.ts`);
-  return chunk;
+  return join(CHUNKS, chunk);
 }

@@ -294,7 +294,7 @@ def test_stream_response_continues_where_the_browser_has_left_off(serve: Serve, 
     response = task.stream_response(SimpleNamespace(headers={"Last-Event-ID": "1-1"}, GET={"lastEventId": "0"}))
     assert (response.status, console.requests) == (200, [])
     assert b'id: 1-2\ndata: {"type":"chunk"' in b"".join(run(response.body))
-    assert console.requests[0].path.endswith("lastEventId=1-1")
+    assert console.requests[0].path.endswith("lastEventId=1-1&maskPaths=true")
     positions = ["1-9-end", "nonsense"]
     responses = [
         task.stream_response(SimpleNamespace(headers={}, query_params={"lastEventId": at})) for at in positions

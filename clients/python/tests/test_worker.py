@@ -276,7 +276,7 @@ def test_a_thread_that_ignores_its_stop_keeps_the_limits_of_its_task(console: Me
 
 
 def test_a_parent_whose_wait_is_over_resumes_in_the_next_free_slot() -> None:
-    held = attempts.Attempts(slots=1, blocked_max=1, upload=lambda *_: None)
+    held = attempts.Attempts(slots=1, blocked_max=1, upload=Mock())
     parent, other = (attempt.Attempt({"taskId": name, "fence": 1}, lambda: None) for name in ("parent", "other"))
     control = Mock()
     held.add(parent)

@@ -1,5 +1,5 @@
 import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
-import { isOutputTruncated } from '@reeve/tasks';
+import { isOutputTruncated } from '@reeve/tasks/truncated-output';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeStatus, paintState } from '../../output/format.ts';

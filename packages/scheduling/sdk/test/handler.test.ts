@@ -1,15 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import {
-  check,
-  type HandlerFunction,
-  type HandlerParts,
-  handler,
-  handlersOf,
-  isHandler,
-  newTaskId,
-  type RunContext,
-} from '../src/index.ts';
+import { check, handler, handlersOf, isHandler } from '../src/index.ts';
 
 const resize = handler({
   name: 'resize',

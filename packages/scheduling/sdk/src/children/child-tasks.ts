@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { existAll, type BlobWaits, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
+import { type BlobWaits, existAll, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
 import {
   type AttemptHolder,
   type ChildLink,

@@ -27,10 +27,10 @@ import { ReeveError } from '../reeve-error.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 import { buildSpec } from '../submit/task-request.ts';
 import { toHashedWork } from '../values/payload-uploader.ts';
+import { withStoredVersions } from '../workflows/workflow-version.ts';
 import type { AttemptRecord } from './attempt-record.ts';
 import type { Parent } from './child-id.ts';
 import type { ChildRequest } from './child-request.ts';
-import { withStoredVersions } from '../workflows/workflow-version.ts';
 
 const POLLING: Backoff = { baseMs: 5, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 /** The primary refuses a request that has passed the check only if the task or its key has changed meanwhile. */

@@ -18,12 +18,13 @@ test.each([
   ['no authentication', Buffer.concat([toRequest(0), Buffer.from('Z\0\0\0\x05I')])],
 ])('ChannelBoundClient refuses a server that requests %s, and sends it nothing', async (_, request) => {
   const replies = Promise.withResolvers<readonly unknown[]>();
-  await using server = createServer((socket) =>
+  const server = createServer((socket) =>
     socket.once('data', () => {
       replies.resolve(socket.toArray());
       socket.write(request);
     }),
   ).listen(0, '127.0.0.1');
+  server.unref();
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const target = { host: '127.0.0.1', port, user: 'ada', password: 'made-up', Client: ChannelBoundClient };
@@ -31,4 +32,5 @@ test.each([
   await expect(pool.connect()).rejects.toThrow('offers no channel binding');
   expect(await replies.promise).toEqual([]);
   await pool.close();
+  server.close();
 });

@@ -266,9 +266,6 @@ importers:
       tar:
         specifier: ^7.5.24
         version: 7.5.24
-      uuid:
-        specifier: ^14.0.3
-        version: 14.0.3
       yaml:
         specifier: ^2.9.1
         version: 2.9.1
@@ -1151,9 +1148,6 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
-      uuid:
-        specifier: 14.0.3
-        version: 14.0.3
       zod:
         specifier: 4.7.4
         version: 4.7.4
@@ -4693,10 +4687,6 @@ packages:
     peerDependencies:
       react: ^16.8.0 || ^17.0.0 || ^18.0.0 || ^19.0.0
 
-  uuid@14.0.3:
-    resolution: {integrity: sha512-Sc5u1VVln93y1Xnz4R+CunOZc7R9LUcTmhj7Rc7Eg3HVcf7rVn2FOoa812fe0W8p3jD7xeoGSYbfqCGGH2B6xw==}
-    hasBin: true
-
   v8-to-istanbul@9.3.0:
     resolution: {integrity: sha512-kiGUalWN+rgBJ/1OHZsBtU4rXZOfj/7rKQxULKlIzwzQSvMJUUNgPwJEEh7gU6xEVxC0ahoOBvN2YI8GH6FNgA==}
     engines: {node: '>=10.12.0'}
@@ -7970,8 +7960,6 @@ snapshots:
   use-sync-external-store@1.7.0(react@19.3.1):
     dependencies:
       react: 19.3.1
-
-  uuid@14.0.3: {}
 
   v8-to-istanbul@9.3.0:
     dependencies:

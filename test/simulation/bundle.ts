@@ -88,7 +88,7 @@ export async function bundle(
     format: 'esm',
     target: 'node26',
     conditions: ['source'],
-    alias: { uuid: './test/simulation/runtime/uuid.ts' },
+    alias: { '@reeve/base/uuid': './test/simulation/runtime/uuid.ts' },
     // Loaded lazily, and never in a simulation.
     external: ['jiti'],
     banner: { js: `const require = process.getBuiltinModule('module').createRequire(${JSON.stringify(ROOT)});` },

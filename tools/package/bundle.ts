@@ -17,8 +17,8 @@ const STATIC_RUNNERS = ['runner/commands-main', 'runner/watchdog'];
 /** The CommonJS replacement for `import.meta.url`. */
 const MODULE_URL = "const $moduleUrl = require('node:url').pathToFileURL(__filename).href;";
 
-/** The portable files import nothing for these few functions, and the CommonJS copy could not require them. */
-const INLINED = ['uuid', '@noble/hashes'];
+/** An ES module, which the CommonJS files could not require. */
+const INLINED = ['@noble/hashes'];
 
 /** Loading string-width compiles Unicode patterns, which takes a sixth of a command's time. ASCII text does not need them. */
 const LAZY_STRING_WIDTH: Plugin = {
@@ -94,7 +94,6 @@ export async function bundle(): Promise<readonly Metafile[]> {
     entryPoints: PORTABLE,
     platform: 'neutral',
     mainFields: ['module'],
-    external: commonJs().external,
     target: 'es2022',
     minify: true,
     plugins: [PURE_INDEXES, PURE_LIBRARIES],

@@ -1,10 +1,10 @@
-/* Stands in for the `uuid` package, whose module-level state would be shared by all simulated processes and runs. */
+/* Stands in for `@reeve/base/uuid`, whose module-level state would be shared by all simulated processes and runs. */
 import { randomBytes } from 'node:crypto';
 import { currentProcess } from './process.ts';
 
 const lastIds = new WeakMap<object, { readonly timeMs: number; readonly sequence: number }>();
 
-/** A UUID version 7. As in the package, the ids of one process increase, also within a millisecond. */
+/** A UUID version 7. The ids of one process increase, also within a millisecond. */
 export function v7(): string {
   const owner = currentProcess() ?? {};
   const last = lastIds.get(owner);

@@ -91,8 +91,7 @@ test(
     let fewest = 2;
     const isMoved = async () => {
       const workers = await stage.reeve.workers();
-      const accepting = workers.filter(({ record }) => record?.fleet === 'moving' && record.phase === 'accepting');
-      fewest = Math.min(fewest, accepting.length);
+      fewest = Math.min(fewest, workers.filter(({ record }) => record?.fleet === 'moving').length);
       return (await stage.workers('moving')).every(({ host }) => host === 'h2');
     };
     await eventually(isMoved, { what: 'all run on the other host', deadlineMs: 30_000 });

@@ -147,10 +147,8 @@ described('console pages', () => {
     await page.goto(new URL('/', it.link).href);
     await page.getByText('Sign in with a console link').waitFor();
     await page.goto(it.link);
-    const hold = page.getByTitle('Pause or resume live updates');
-    await hold.click();
+    await page.getByTitle('Pause or resume live updates').click();
     await context.clearCookies();
-    await hold.click();
     await page.getByText('Your session has ended.').waitFor();
   });
 

@@ -312,7 +312,11 @@ test('the routes for people follow a key from one owner to their removal', async
   await call('POST /people/ADA%40example.com/sign-out', { handOverTo: 'bob' });
   expect(await call('GET /people/bob')).toMatchObject({ keys: [{ name: 'passed-on', owner: 'bob' }] });
   expect((await send('POST /people/bob/remove', { handOverTo: 'Bob' })).status).toBe(400);
-  expect(await call('POST /people/bob/remove', {})).toMatchObject({ removed: true, keys: [{ name: 'passed-on' }] });
+  expect(await call('POST /people/bob/remove', {})).toMatchObject({
+    done: 'partly removed',
+    removed: true,
+    keys: [{ name: 'passed-on' }],
+  });
   expect(await call('POST /people/bob/readmit', {})).toMatchObject({ removed: false, keys: [] });
   expect((await send('POST /people/bob/readmit', {})).status).toBe(404);
 });

@@ -142,7 +142,7 @@ async function run(...words: string[]) {
     await page.getByRole('region', { name: /^Other API keys/ }).waitFor();
     await page.getByRole('button', { name: 'Remove…' }).click();
     await page.getByRole('button', { name: 'Remove', exact: true }).click();
-    await page.getByText('Removed. Revoked: child, laptop.').waitFor();
+    await page.getByText('Partly removed. Revoked: child, laptop. The person may still have full access').waitFor();
 
     await tab.getByText('Your session has ended.').waitFor();
     const callers = [ada, await signIn('ada@example.com'), ...[laptop, child, service].map(bearer)];
@@ -242,4 +242,8 @@ test('a removed person gets no role from reeve serve or a command until they are
 
   await new People(client, '/reeve').readmit('digest:ada');
   expect(await start()).toEqual([ada, root]);
+
+  const own = await startConsole(servers, { auth, grants, proxy: { addresses: ['127.0.0.1'], header: 'X-User' } });
+  const answer = await call(own, { 'x-user': 'grace@example.com' }, ['POST', '/people/bob/remove', {}]);
+  expect(answer.json).toMatchObject({ done: 'removed' });
 });

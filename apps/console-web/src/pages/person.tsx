@@ -1,4 +1,4 @@
-import type { PersonReport } from '@reeve/console/answers';
+import type { PersonReport, Removal } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { AuditLink } from '../components/buttons/audit-link.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
@@ -28,6 +28,11 @@ const ACTIONS = {
   },
   readmit: { verb: 'Readmit', done: 'Readmitted.', text: 'They can sign in again. Their API keys do not return.' },
 } as const;
+
+const SHARED_ACCESS =
+  "The person may still have full access: the cluster has no roles, or this console uses the owner's shared credential. " +
+  'If they may hold the line of owner.auth, replace that credential, and withdraw any password or certificate of theirs. ' +
+  'Then run "reeve access remove", to revoke the API keys that they have created meanwhile.';
 
 type Action = keyof typeof ACTIONS;
 
@@ -119,10 +124,12 @@ function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmPro
   const { verb, text, done } = ACTIONS[action];
   const submit = async (form: FormData) => {
     const handOverTo = String(form.get('owner') ?? '').trim() || undefined;
-    const report = await post<PersonReport>(`/people/${encodeURIComponent(name)}/${action}`, { handOverTo });
+    const report = await post<PersonReport | Removal>(`/people/${encodeURIComponent(name)}/${action}`, { handOverTo });
     const changed = action === 'readmit' ? [] : report.keys.map((key) => key.name);
     const fate = handOverTo === undefined ? 'Revoked' : `Handed over to ${handOverTo}`;
-    onDone(changed.length === 0 ? done : `${done} ${fate}: ${changed.join(', ')}.`);
+    const details = changed.length === 0 ? '' : ` ${fate}: ${changed.join(', ')}.`;
+    const isPartial = 'done' in report && report.done === 'partly removed';
+    onDone(isPartial ? `Partly removed.${details} ${SHARED_ACCESS}` : `${done}${details}`);
   };
   return (
     <FormDialog title={`${verb} ${name}?`} verb={verb} onSubmit={submit} onClose={onClose}>

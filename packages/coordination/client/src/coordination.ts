@@ -183,6 +183,8 @@ export interface Coordination {
   getAllChildrenNumber(path: string, options?: RequestOptions): Promise<number>;
   /** Adds credentials to the session. They are resent after every reconnect. */
   addAuth(scheme: string, auth: Uint8Array, options?: RequestOptions): Promise<void>;
+  /** Lists the identities that the server has authenticated for this session. */
+  whoAmI?(options?: RequestOptions): Promise<readonly { readonly scheme: string; readonly user: string }[]>;
   /** Subscribes to session state changes. Returns a function that unsubscribes. */
   onSession(listener: (change: SessionChange) => void): () => void;
   /**

@@ -1,4 +1,5 @@
 /** A ZooKeeper-protocol client with automatic reconnection, typed watches and coded errors. */
+export { OWNER_USER } from '@reeve/wire';
 export * from './client.ts';
 export { ClientError, type ClientErrorCode, type ClientFacts, type Outcome } from './client-error.ts';
 export type { AuthInfo, ClientOptions, SessionKey } from './client-options.ts';

@@ -3,11 +3,10 @@ import { ROLES, type Role } from '@reeve/access/roles';
 import { messageOf, nearest } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
-import { hasName, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
+import { hasName, isAccessShared, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
 import { toPersonName } from '@reeve/console/person-name';
 import { NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
-import { OWNER_USER } from '@reeve/wire';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -59,7 +58,7 @@ export async function endAccess(context: Context, names: readonly string[], endi
   let isPartial = false;
   const { results, failure } = await visitNamespaces(context, ending, async (place) => {
     everybody.push(...(await new People(place.client, place.root).list()).map(({ name }) => name));
-    isPartial ||= how === 'remove' && (await isAccessShared(context, place));
+    isPartial ||= how === 'remove' && (await isAccessShared(place.client, place.root, { signal: context.signal }));
     const findings: Finding[] = [];
     for (const name of names) findings.push(await endIn(context, place, { ...ending, name }));
     return findings;
@@ -79,13 +78,6 @@ export async function endAccess(context: Context, names: readonly string[], endi
   if (unknown !== undefined) throw toUnknownError(unknown, everybody, ending);
   if (done === 'signed out') context.output.note('To prevent a new sign-in, run "reeve access remove".');
   return isPartial && !dryRun ? EXIT_CODES.refused : EXIT_CODES.ok;
-}
-
-/** Whether a client needs no identity of its own for full access: roles are off, or the caller has none itself. */
-async function isAccessShared({ signal }: Context, { client, root }: Place): Promise<boolean> {
-  if ((await new AccessStore(client, root).read({ signal })).state !== 'in effect') return true;
-  const isOwner = (user: string) => user === OWNER_USER || (user.startsWith(`${OWNER_USER}@`) && /:\d+$/.test(user));
-  return (await client.whoAmI({ signal })).every(({ scheme, user }) => scheme === 'ip' || isOwner(user));
 }
 
 /** `reeve access readmit`. */

@@ -2,6 +2,7 @@ import { getSession } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { hasName } from '../../auth/users/person.ts';
 import { type EndOptions, People } from '../../people/people.ts';
+import { isAccessShared } from '../../people/shared-access.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
@@ -57,9 +58,14 @@ export const PEOPLE_ROUTES: readonly ApiRoute[] = [
     summary: 'Sign a person out, and refuse their sign-ins',
     description: 'Applies to this namespace, and revokes no role.',
     body: ending,
-    response: responses.person,
+    response: responses.removal,
     about: ({ params, body }) => ({ ...params, ...body }),
-    run: (context) => endAccess(context, { ...context.body, how: 'remove' }),
+    run: async (context): Promise<responses.Removal> => {
+      const { connection, layout } = getSession(context.state.reeve);
+      const isPartial = await connection.run((client, request) => isAccessShared(client, layout.root, request));
+      const report = await endAccess(context, { ...context.body, how: 'remove' });
+      return { ...report, done: isPartial ? 'partly removed' : 'removed' };
+    },
   }),
   route({
     method: 'POST',

@@ -102,6 +102,15 @@ export const person = z
   .meta({ id: 'Person' });
 export type PersonReport = z.infer<typeof person>;
 
+export const removal = person
+  .extend({
+    done: z
+      .enum(['removed', 'partly removed'])
+      .describe("`partly removed`: the cluster has no roles, or the console has only the owner's shared credential."),
+  })
+  .meta({ id: 'Removal' });
+export type Removal = z.infer<typeof removal>;
+
 const category = z.enum(AUDIT_CATEGORIES);
 
 const auditEntry = z

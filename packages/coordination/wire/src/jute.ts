@@ -96,7 +96,7 @@ export function tagged<F extends Fields>({ fields }: RecordCodec<F>, tag: string
   return compile(fields, `${tag}: ${JSON.stringify(value)}, `);
 }
 
-/** Appends an optional trailing field. Older peers omit it when sending and ignore it when receiving. */
+/** Appends an optional trailing field. Some ZooKeeper clients and servers omit it when sending and ignore it when receiving. */
 export function withLast<T extends object, K extends string, V>(
   fields: Codec<T>,
   name: K,

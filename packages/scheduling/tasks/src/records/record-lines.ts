@@ -4,8 +4,8 @@ import { RECORD_BYTES_MAX } from './task.ts';
 
 /*
  * A large payload or result is the last member of its record, and has a line of its own. A coordinator can return only the
- * first line of a znode, so a scan of many tasks does not download their values. The record is ordinary JSON for any reader.
- * A release that rewrites it with `JSON.stringify` removes the line break, and the record is then read whole.
+ * first line of a znode, so a scan of many tasks does not download their values. The record is still ordinary JSON.
+ * A record without the line break is read whole.
  */
 
 /** The keys that lead to the value of a record. */

@@ -30,7 +30,7 @@ export function checkDisaster(world: World, leader: Member, random: SeededRandom
     if (loss === 'empty disks') disk.replace(EMPTY_DISK);
     else disk.replace(loss === 'old copies' ? copy : { ...copy, epochs: undefined, lineage: undefined });
   }
-  // Release 1.1 wrote no lineage.
+  // A missing or torn lineage file counts as none.
   if (loss === 'empty disks' && random.happens(0.5)) survivor.disk.lineage = undefined;
   restart(others);
   for (let i = random.integer(1, 6); i > 0; i -= 1) writes(world, `/fork${i}`, RECOVERY_MS_MAX);

@@ -76,6 +76,7 @@ const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
 };
 
 const RECIPE_CODES: Readonly<Record<RecipeFacts['code'], ExitCode>> = {
+  invalid_argument: EXIT_CODES.usage,
   session_over: EXIT_CODES.lost,
   lost: EXIT_CODES.lost,
   stopped: EXIT_CODES.interrupted,
@@ -92,6 +93,7 @@ const RECIPE_CODES: Readonly<Record<RecipeFacts['code'], ExitCode>> = {
 
 /** Service discovery error codes. */
 const DISCOVERY_CODES: Readonly<Record<DiscoveryFacts['code'], ExitCode>> = {
+  invalid_argument: EXIT_CODES.usage,
   invalid_instance: EXIT_CODES.usage,
   no_instance: EXIT_CODES.notFound,
   probe_failed: EXIT_CODES.failed,
@@ -99,6 +101,7 @@ const DISCOVERY_CODES: Readonly<Record<DiscoveryFacts['code'], ExitCode>> = {
 
 /** Configuration error codes. */
 const CONFIG_CODES: Readonly<Record<ConfigFacts['code'], ExitCode>> = {
+  invalid_argument: EXIT_CODES.usage,
   key_invalid: EXIT_CODES.usage,
   key_unknown: EXIT_CODES.notFound,
   key_conflict: EXIT_CODES.refused,

@@ -1,5 +1,13 @@
 import type { SecureContext } from 'node:tls';
-import { type Clock, type Logger, messageOf, type Random, silent } from '@reeve/base';
+import {
+  buildOptionsCheck,
+  type Clock,
+  type Logger,
+  messageOf,
+  type OptionNames,
+  type Random,
+  silent,
+} from '@reeve/base';
 import { type Acl, FRAME_BYTES_MAX, type SessionId } from '@reeve/wire';
 import { clientError } from './client-error.ts';
 import { type ConnectString, parseConnectString } from './hosts.ts';
@@ -95,8 +103,30 @@ export function defaultConnectTimeoutMs({
   return Math.min(connectTimeouts.max, Math.max(connectTimeouts.min, shareMs));
 }
 
+const OPTION_NAMES: OptionNames<ClientOptions> = {
+  servers: true,
+  session: true,
+  sessionTimeoutMs: true,
+  requestTimeoutMs: true,
+  connectTimeoutMs: true,
+  inFlightMax: true,
+  waitingMax: true,
+  requestBytesMax: true,
+  replyBytesMax: true,
+  auth: true,
+  aclOf: true,
+  tls: true,
+  logger: true,
+  clock: true,
+  random: true,
+};
+
+const requireKnownOptions = buildOptionsCheck(invalidArgument);
+
 /** Applies defaults and validates the options. @throws ClientError `invalid_argument` */
-export function completeOptions({ servers, tls, auth = [], ...options }: ClientOptions): ClientSettings {
+export function completeOptions(given: ClientOptions): ClientSettings {
+  requireKnownOptions(given, 'the client', OPTION_NAMES);
+  const { servers, tls, auth = [], ...options } = given;
   const settings = {
     sessionTimeoutMs: 10_000,
     requestTimeoutMs: 15_000,
@@ -133,6 +163,7 @@ function saslCredentials(auth: readonly AuthInfo[]): SaslCredentials | undefined
 }
 
 function tlsSettings(tls: ClientTls): TlsSettings {
+  requireKnownOptions(tls, '"tls"', { ca: true, cert: true, key: true, passphrase: true, servername: true });
   try {
     getSecureContext(tls);
   } catch (error) {

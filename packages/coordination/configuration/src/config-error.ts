@@ -1,4 +1,4 @@
-import { CodedError } from '@reeve/base';
+import { buildOptionsCheck, CodedError } from '@reeve/base';
 
 /** A schema violation. `path` is a JSON Pointer into the value, such as `/limits/max`. */
 export interface ValueIssue {
@@ -8,6 +8,8 @@ export interface ValueIssue {
 
 /** Why a configuration read or change failed. A failed change has no effect. */
 export type ConfigFacts =
+  /** A constructor got an unknown option. */
+  | { readonly code: 'invalid_argument'; readonly reason: string }
   | { readonly code: 'key_invalid'; readonly key: string }
   /** No key matches the given key or prefix. */
   | { readonly code: 'key_unknown'; readonly key: string }
@@ -42,8 +44,13 @@ export function configError(facts: ConfigFacts): ConfigError {
   return new ConfigError(facts, formatMessage(facts));
 }
 
+/** @throws ConfigError `invalid_argument` */
+export const requireKnownOptions = buildOptionsCheck((reason) => configError({ code: 'invalid_argument', reason }));
+
 function formatMessage(facts: ConfigFacts): string {
   switch (facts.code) {
+    case 'invalid_argument':
+      return facts.reason;
     case 'key_invalid':
       return `Invalid config key "${facts.key.slice(0, 200)}". Use up to 512 letters, digits, ".", "_" and "-", with "/" between segments, such as billing/limits/max.`;
     case 'key_unknown':

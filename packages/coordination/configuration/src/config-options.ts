@@ -1,5 +1,5 @@
 import { hostname, userInfo } from 'node:os';
-import { invariant } from '@reeve/base';
+import { invariant, type OptionNames } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import type { DraftOptions } from './store/change-draft.ts';
@@ -21,6 +21,8 @@ export interface ConfigOptions {
   /** Schemas to enforce in addition to the published ones, by key or prefix. */
   readonly schemas?: Readonly<Record<string, JsonSchema>>;
 }
+
+export const CONFIG_OPTIONS: OptionNames<ConfigOptions> = { path: true, author: true, historyMax: true, schemas: true };
 
 /** Options of a configuration change. */
 export interface ChangeOptions extends WaitOptions {

@@ -1,7 +1,14 @@
 import type { Coordination } from '@reeve/client';
 import { type Changes, toEntries } from './changes.ts';
+import { requireKnownOptions } from './config-error.ts';
 import { ConfigHistory } from './config-history.ts';
-import { type ChangeOptions, type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
+import {
+  type ChangeOptions,
+  CONFIG_OPTIONS,
+  type ConfigContext,
+  type ConfigOptions,
+  createContext,
+} from './config-options.ts';
 import { checkKey } from './model/key.ts';
 import type { Entry } from './model/records.ts';
 import { ChangeDraft } from './store/change-draft.ts';
@@ -43,6 +50,7 @@ export class ConfigPublisher {
   readonly #history: ConfigHistory;
 
   constructor(client: Coordination, options: ConfigOptions) {
+    requireKnownOptions(options, 'ConfigPublisher', CONFIG_OPTIONS);
     this.#context = createContext(client, options);
     this.#history = new ConfigHistory(client, options);
   }

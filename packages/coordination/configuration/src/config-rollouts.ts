@@ -3,8 +3,14 @@ import { copyArgument } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { type Changes, toEntries } from './changes.ts';
-import { configError } from './config-error.ts';
-import { type ChangeOptions, type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
+import { configError, requireKnownOptions } from './config-error.ts';
+import {
+  type ChangeOptions,
+  CONFIG_OPTIONS,
+  type ConfigContext,
+  type ConfigOptions,
+  createContext,
+} from './config-options.ts';
 import type { PublishOptions } from './config-publisher.ts';
 import { checkKey, isWithin, scopeOf } from './model/key.ts';
 import { decode, type Entry, type FollowerRecord, type RolloutRecord } from './model/records.ts';
@@ -41,6 +47,7 @@ export class ConfigRollouts {
   readonly #context: ConfigContext;
 
   constructor(client: Coordination, options: ConfigOptions) {
+    requireKnownOptions(options, 'ConfigRollouts', CONFIG_OPTIONS);
     this.#context = createContext(client, options);
   }
 

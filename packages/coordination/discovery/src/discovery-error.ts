@@ -1,12 +1,12 @@
-import { CodedError } from '@reeve/base';
+import { buildOptionsCheck, CodedError } from '@reeve/base';
 
 /** Structured details of a `DiscoveryError`. */
 export interface DiscoveryFacts {
   /**
    * `invalid_instance`: the instance to register has an invalid field. `no_instance`: no instance is available.
-   * `probe_failed`: a health check failed.
+   * `probe_failed`: a health check failed. `invalid_argument`: a constructor got an unknown option.
    */
-  readonly code: 'invalid_instance' | 'no_instance' | 'probe_failed';
+  readonly code: 'invalid_argument' | 'invalid_instance' | 'no_instance' | 'probe_failed';
   readonly service?: string;
 }
 
@@ -20,3 +20,8 @@ export function invalidInstance(detail: string): DiscoveryError {
 export function probeFailed(reason: string, options?: ErrorOptions): DiscoveryError {
   return new DiscoveryError({ code: 'probe_failed' }, reason, options);
 }
+
+/** @throws DiscoveryError `invalid_argument` */
+export const requireKnownOptions = buildOptionsCheck(
+  (message) => new DiscoveryError({ code: 'invalid_argument' }, message),
+);

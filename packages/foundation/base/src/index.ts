@@ -12,6 +12,7 @@ export * from './group-commit.ts';
 export * from './hash.ts';
 export * from './heap.ts';
 export * from './json-text.ts';
+export * from './known-options.ts';
 export * from './merge-metrics.ts';
 export * from './nearest.ts';
 export * from './ports.ts';

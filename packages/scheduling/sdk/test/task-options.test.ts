@@ -52,6 +52,7 @@ describe('buildSpec()', () => {
     [{ timeout: '1s', timeoutMs: 5 }, 'both "timeout" and "timeoutMs"'],
     [{ repeat: 'once', once: false }, 'both "once" and "repeat"'],
     [{ backoff: { type: 'exponential', delay: 5 } }, '"backoff" must be a duration'],
+    [{ retry: 3 }, 'Did you mean "retries"?'],
     [{ unique: { key: 'k', forms: 5 } }, 'Did you mean "forMs"?'],
     [{ shard: { index: 0, count: 2, of: 3 } }, 'Unknown option "of"'],
     [{ env: { A: 'b' } }, 'cannot have "env"'],

@@ -11,7 +11,7 @@ import {
   type WaitOptions,
   waitForCleanup,
 } from '@reeve/recipes';
-import { configError } from '../config-error.ts';
+import { configError, requireKnownOptions } from '../config-error.ts';
 import { ConfigState, type KeyChange } from '../model/config-state.ts';
 import { documentAt } from '../model/document.ts';
 import type { JsonValue } from '../model/json.ts';
@@ -107,6 +107,15 @@ export class ConfigFollower {
   #failures = 0;
 
   constructor(source: SessionSource, options: FollowerOptions) {
+    requireKnownOptions(options, 'ConfigFollower', {
+      path: true,
+      follow: true,
+      id: true,
+      labels: true,
+      report: true,
+      file: true,
+      patienceMs: true,
+    });
     this.#source = source;
     this.#options = options;
     this.#follows = [...new Set(options.follow ?? [])].map(checkKey);

@@ -9,7 +9,7 @@ import {
   toAbortSignal,
   type WaitOptions,
 } from '@reeve/recipes';
-import { DiscoveryError } from '../discovery-error.ts';
+import { DiscoveryError, requireKnownOptions } from '../discovery-error.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
 import type { Candidate, Policy, Query } from '../policy/policy.ts';
 import { TwoChoices } from '../policy/two-choices.ts';
@@ -71,9 +71,18 @@ export class Picker {
   readonly #ended = new AbortController();
 
   constructor(source: ClientSource, options: PickerOptions) {
-    const { policy, ejection, clock = monotonicClock, random = Math.random } = options;
-    this.#service = options.service;
-    this.#view = new ServiceView(source, options);
+    requireKnownOptions(options, 'Picker', {
+      service: true,
+      root: true,
+      policy: true,
+      ejection: true,
+      clock: true,
+      random: true,
+    });
+    const { service, root, policy, ejection = {}, clock = monotonicClock, random = Math.random } = options;
+    requireKnownOptions(ejection, '"ejection"', { failures: true, backoff: true });
+    this.#service = service;
+    this.#view = new ServiceView(source, { service, root });
     this.#policy = policy ?? new TwoChoices(random);
     this.#tracker = new CallTracker(ejection, random);
     this.#clock = clock;

@@ -1,4 +1,5 @@
 import { invariant, type Random } from '@reeve/base';
+import { requireKnownOptions } from '../discovery-error.ts';
 import type { Candidate, Policy, Query } from './policy.ts';
 import { WeightedRandom } from './weighted-random.ts';
 
@@ -21,7 +22,9 @@ export class ConsistentHash implements Policy {
   readonly #loadFactor: number;
   readonly #keyless: Policy;
 
-  constructor({ loadFactor = Number.POSITIVE_INFINITY, random = Math.random }: ConsistentHashOptions = {}) {
+  constructor(options: ConsistentHashOptions = {}) {
+    requireKnownOptions(options, 'ConsistentHash', { loadFactor: true, random: true });
+    const { loadFactor = Number.POSITIVE_INFINITY, random = Math.random } = options;
     invariant(loadFactor > 1, 'loadFactor must be greater than 1');
     this.#loadFactor = loadFactor;
     this.#keyless = new WeightedRandom(random);

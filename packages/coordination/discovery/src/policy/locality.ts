@@ -1,3 +1,4 @@
+import { requireKnownOptions } from '../discovery-error.ts';
 import type { Candidate, Policy, Query } from './policy.ts';
 
 /** Options of `Locality`. */
@@ -16,6 +17,7 @@ export class Locality implements Policy {
   readonly #options: LocalityOptions;
 
   constructor(options: LocalityOptions) {
+    requireKnownOptions(options, 'Locality', { label: true, value: true, near: true, elsewhere: true });
     this.#options = options;
   }
 

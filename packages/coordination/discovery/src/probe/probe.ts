@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
 import { anySignal, EventHub, type RecipeEvents } from '@reeve/recipes';
-import { probeFailed } from '../discovery-error.ts';
+import { probeFailed, requireKnownOptions } from '../discovery-error.ts';
 import { type Health, nextHealth, unprobed } from './health.ts';
 
 /** A health check. It rejects if the instance is unhealthy. `signal` is aborted on timeout. */
@@ -41,6 +41,13 @@ export class Probe {
   #running: Promise<void> | undefined;
 
   constructor(options: ProbeOptions) {
+    requireKnownOptions(options, '"probe"', {
+      check: true,
+      intervalMs: true,
+      timeoutMs: true,
+      failuresToDown: true,
+      successesToUp: true,
+    });
     this.#options = { intervalMs: 5_000, timeoutMs: 2_000, failuresToDown: 2, successesToUp: 1, ...options };
     this.events = this.#hub;
   }

@@ -1,4 +1,4 @@
-import { type Clock, codeOf, ignoreCodes, invariant } from '@reeve/base';
+import { type Clock, codeOf, ignoreCodes, invariant, type OptionNames } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import {
@@ -14,7 +14,7 @@ import {
   toAbortSignal,
   type WaitOptions,
 } from '@reeve/recipes';
-import { invalidInstance } from '../discovery-error.ts';
+import { invalidInstance, requireKnownOptions } from '../discovery-error.ts';
 import { encodeInstance } from '../instance/instance-record.ts';
 import { type ChangeableFields, changedInstance, type NewInstance, newInstance } from '../instance/new-instance.ts';
 import type { InstanceState, ServiceInstance } from '../instance/service-instance.ts';
@@ -50,6 +50,22 @@ export interface RegistrationOptions extends NewInstance {
   /** The source of the registration time. Default: `monotonicClock`. */
   readonly clock?: Clock;
 }
+
+const OPTION_NAMES: OptionNames<RegistrationOptions> = {
+  service: true,
+  id: true,
+  address: true,
+  port: true,
+  sslPort: true,
+  uriSpec: true,
+  metadata: true,
+  labels: true,
+  weight: true,
+  root: true,
+  probe: true,
+  loadEveryMs: true,
+  clock: true,
+};
 
 /** Options of `drain`. */
 export interface DrainOptions {
@@ -89,6 +105,7 @@ export class Registration {
 
   /** @throws DiscoveryError `invalid_instance` */
   constructor(source: ClientSource, options: RegistrationOptions) {
+    requireKnownOptions(options, 'Registration', OPTION_NAMES);
     const { root = DEFAULT_SERVICES_ROOT, probe, loadEveryMs = LOAD_EVERY_MS, clock = monotonicClock } = options;
     const instance = newInstance(options, Math.round(clock.now()));
     this.#source = source;

@@ -1,5 +1,6 @@
 import type { Znode } from '@reeve/client';
 import { EventHub, type RecipeEvents, type WaitOptions } from '@reeve/recipes';
+import { requireKnownOptions } from '../discovery-error.ts';
 import { decodeInstance } from '../instance/instance-record.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
@@ -53,7 +54,9 @@ export class ServiceView {
   readonly #broken = new Map<string, string>();
   readonly #departed = new DepartedInstances();
 
-  constructor(source: ClientSource, { service, root = DEFAULT_SERVICES_ROOT }: ViewOptions) {
+  constructor(source: ClientSource, options: ViewOptions) {
+    requireKnownOptions(options, 'ServiceView', { service: true, root: true });
+    const { service, root = DEFAULT_SERVICES_ROOT } = options;
     this.#service = service;
     this.path = servicePath(root, service);
     this.#hub = new EventHub(this.path, { waitingMax: VIEW_EVENTS_WAITING_MAX });

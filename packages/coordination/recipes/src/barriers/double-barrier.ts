@@ -3,7 +3,7 @@ import { codeOf, invariant } from '@reeve/base';
 import { type Coordination, type ReadResult, readMany } from '@reeve/client';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { RecipeError } from '../recipe/recipe-error.ts';
+import { RecipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
@@ -46,6 +46,7 @@ export class DoubleBarrier {
   #round: number | undefined;
 
   constructor(client: Coordination, options: DoubleBarrierOptions) {
+    requireKnownOptions(options, 'DoubleBarrier', { path: true, members: true, data: true });
     invariant(Number.isInteger(options.members) && options.members > 0, 'members must be a positive integer');
     this.#client = client;
     this.#options = options;

@@ -2,7 +2,7 @@ import { type Clock, codeOf, invariant } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Coordination, monotonicClock, type SessionChange, type WatchedEvent } from '@reeve/client';
 import { disarm, retryCleanup } from '../recipe/cleanup.ts';
-import { RecipeError, type RecipeFacts, recipeError } from '../recipe/recipe-error.ts';
+import { RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
@@ -370,7 +370,7 @@ export class Contender {
     this.#withdraw().catch(() => undefined);
   }
 
-  #end(state: 'lost' | 'left', why: RecipeFacts['code']): void {
+  #end(state: 'lost' | 'left', why: Parameters<typeof recipeError>[0]): void {
     this.#state = state;
     this.#ended.abort(recipeError(why, this.#options.path));
     clearTimeout(this.#safetyTimer);

@@ -2,6 +2,7 @@ import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { Contender, type ContenderEvent, type LossReason, type SafetyOptions } from '../contenders/contender.ts';
 import { listParticipants, type Participant } from '../contenders/participants.ts';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { toAbortSignal } from '../recipe/waiting.ts';
@@ -50,12 +51,14 @@ export class LeaderElection {
   readonly #path: string;
   readonly #contender: Contender;
 
-  constructor(client: Coordination, { name = 'candidate-', ...options }: ElectionOptions) {
+  constructor(client: Coordination, options: ElectionOptions) {
+    requireKnownOptions(options, 'LeaderElection', { path: true, data: true, name: true, safetyMs: true, clock: true });
+    const { name = 'candidate-', ...rest } = options;
     this.#client = client;
     this.#path = options.path;
     this.#hub = new EventHub(options.path);
     this.events = this.#hub;
-    this.#contender = new Contender(client, { ...options, name, ahead: (contenders, own) => contenders[own - 1] });
+    this.#contender = new Contender(client, { ...rest, name, ahead: (contenders, own) => contenders[own - 1] });
     this.#contender.events.subscribe((event) => this.#changed(event));
   }
 

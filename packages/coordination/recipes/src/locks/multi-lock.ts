@@ -2,7 +2,7 @@ import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { Lease, LeaseEvent, LeaseState } from '../contenders/lease.ts';
 import type { Participant } from '../contenders/participants.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { toAbortSignal } from '../recipe/waiting.ts';
 import type { AcquireOptions, Lock, LockOptions } from './lock.ts';
@@ -39,7 +39,7 @@ export class MultiLock implements Lock {
   readonly #locks: readonly Lock[];
 
   constructor(client: Coordination, options: MultiLockOptions) {
-    const locks = 'locks' in options ? options.locks : mutexes(client, options);
+    const locks = toLocks(client, options);
     this.#locks = [...locks].sort((a, b) => (a.path < b.path ? -1 : 1));
     const paths = this.#locks.map(({ path }) => path);
     invariant(paths.length > 0, 'a MultiLock needs at least one lock');
@@ -78,11 +78,14 @@ export class MultiLock implements Lock {
   }
 }
 
-function mutexes(
-  client: Coordination,
-  { paths, ...options }: Extract<MultiLockOptions, { paths: unknown }>,
-): readonly Lock[] {
-  return [...new Set(paths)].map((path) => new Mutex(client, { ...options, path }));
+function toLocks(client: Coordination, options: MultiLockOptions): readonly Lock[] {
+  if ('locks' in options) {
+    requireKnownOptions(options, 'a MultiLock with "locks"', { locks: true });
+    return options.locks;
+  }
+  requireKnownOptions(options, 'MultiLock', { paths: true, data: true, safetyMs: true, clock: true });
+  const { paths, ...shared } = options;
+  return [...new Set(paths)].map((path) => new Mutex(client, { ...shared, path }));
 }
 
 async function releaseAll(leases: readonly Lease[]): Promise<void> {

@@ -1,4 +1,5 @@
 import type { Coordination } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { FairLock } from './fair-lock.ts';
 import type { LockOptions } from './lock.ts';
 
@@ -20,7 +21,9 @@ export interface MutexOptions extends LockOptions {
  * await mutex.run(async ({ fence, signal }) => backUp(fence, signal), { timeoutMs: 5_000 });
  */
 export class Mutex extends FairLock {
-  constructor(client: Coordination, { name = 'lock-', ...options }: MutexOptions) {
-    super(client, { ...options, name, ahead: (contenders, own) => contenders[own - 1] });
+  constructor(client: Coordination, options: MutexOptions) {
+    requireKnownOptions(options, 'Mutex', { path: true, name: true, data: true, safetyMs: true, clock: true });
+    const { name = 'lock-', ...rest } = options;
+    super(client, { ...rest, name, ahead: (contenders, own) => contenders[own - 1] });
   }
 }

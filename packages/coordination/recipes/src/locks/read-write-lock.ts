@@ -1,5 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import { listParticipants, type Participant } from '../contenders/participants.ts';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { type Access, holdsLock, lastWriterBefore, parseAccess } from './access.ts';
 import { FairLock } from './fair-lock.ts';
 import type { Lock, LockOptions } from './lock.ts';
@@ -34,6 +35,7 @@ export class ReadWriteLock {
   readonly #client: Coordination;
 
   constructor(client: Coordination, options: LockOptions) {
+    requireKnownOptions(options, 'ReadWriteLock', { path: true, data: true, safetyMs: true, clock: true });
     this.path = options.path;
     this.#client = client;
     const write = new FairLock(client, {

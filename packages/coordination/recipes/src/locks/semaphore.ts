@@ -6,7 +6,7 @@ import type { Lease } from '../contenders/lease.ts';
 import { listParticipants, type Participant } from '../contenders/participants.ts';
 import { askToRevoke } from '../contenders/revocation.ts';
 import { waitForCleanup } from '../recipe/cleanup.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import type { LockOptions } from './lock.ts';
@@ -41,6 +41,14 @@ export class Semaphore {
   readonly #count: SemaphoreCount;
 
   constructor(client: Coordination, options: SemaphoreOptions) {
+    requireKnownOptions(options, 'Semaphore', {
+      path: true,
+      leases: true,
+      countPath: true,
+      data: true,
+      safetyMs: true,
+      clock: true,
+    });
     const { path, leases, countPath = `${path}/count`, data = selfDescription() } = options;
     invariant(Number.isInteger(leases) && leases > 0, 'leases must be a positive integer');
     this.path = path;

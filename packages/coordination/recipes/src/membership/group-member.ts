@@ -1,4 +1,5 @@
 import type { Coordination } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { PersistentEphemeral, type PersistentEphemeralEvent } from './persistent-ephemeral.ts';
@@ -41,7 +42,9 @@ export class GroupMember {
   readonly #hub: EventHub<MemberEvent>;
   readonly #znode: PersistentEphemeral;
 
-  constructor(client: Coordination, { group, name, data }: MemberOptions) {
+  constructor(client: Coordination, options: MemberOptions) {
+    requireKnownOptions(options, 'GroupMember', { group: true, name: true, data: true });
+    const { group, name, data } = options;
     this.path = `${group}/${name}`;
     this.#znode = new PersistentEphemeral(client, { path: this.path, data });
     this.#hub = new EventHub(this.path);

@@ -1,6 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import { type ChildrenEvent, ChildrenMirror } from '../mirrors/children-mirror.ts';
 import { MIRROR_EVENTS_WAITING_MAX, type MirrorState, type MirrorStateEvent } from '../mirrors/mirror-events.ts';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 
@@ -32,7 +33,9 @@ export class GroupView {
   readonly #mirror: ChildrenMirror<'kept'>;
   readonly #members = new Map<string, Buffer>();
 
-  constructor(client: Coordination, { group }: GroupViewOptions) {
+  constructor(client: Coordination, options: GroupViewOptions) {
+    requireKnownOptions(options, 'GroupView', { group: true });
+    const { group } = options;
     this.#mirror = new ChildrenMirror(client, { path: group, data: 'kept' });
     this.#hub = new EventHub(group, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
     this.events = this.#hub;

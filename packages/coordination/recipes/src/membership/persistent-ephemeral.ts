@@ -3,7 +3,7 @@ import { timeoutSignal } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
 import { disarm, retryCleanup } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { anySignal, raceWithAbort, toAbortError, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
@@ -53,7 +53,9 @@ export class PersistentEphemeral {
   #unsubscribe: () => void = () => undefined;
   #creating: Promise<void> = Promise.resolve();
 
-  constructor(client: Coordination, { path, data }: PersistentEphemeralOptions) {
+  constructor(client: Coordination, options: PersistentEphemeralOptions) {
+    requireKnownOptions(options, 'PersistentEphemeral', { path: true, data: true });
+    const { path, data } = options;
     this.#client = client;
     this.path = path;
     this.#data = copyArgument(data);

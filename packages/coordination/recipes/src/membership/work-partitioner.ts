@@ -3,7 +3,7 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import type { SafetyOptions } from '../contenders/contender.ts';
 import { Mutex } from '../locks/mutex.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { evenSplit } from './even-split.ts';
@@ -84,6 +84,16 @@ export class WorkPartitioner {
   #rebalanceDeadline = 0;
 
   constructor(client: Coordination, options: PartitionerOptions) {
+    requireKnownOptions(options, 'WorkPartitioner', {
+      path: true,
+      member: true,
+      names: true,
+      data: true,
+      settleMs: true,
+      handOverMs: true,
+      safetyMs: true,
+      clock: true,
+    });
     const { path, member, data = Buffer.alloc(0) } = options;
     this.#client = client;
     this.#options = options;

@@ -1,5 +1,6 @@
 import { unreachable } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { MirrorCore } from './mirror-core.ts';
@@ -50,7 +51,9 @@ export class ChildrenMirror<D extends DataChoice = 'ignored'> {
   readonly #hub: EventHub<ChildrenEvent>;
   readonly #core: MirrorCore;
 
-  constructor(client: Coordination, { path, data }: ChildrenMirrorOptions<D>) {
+  constructor(client: Coordination, options: ChildrenMirrorOptions<D>) {
+    requireKnownOptions(options, 'ChildrenMirror', { path: true, data: true });
+    const { path, data } = options;
     this.path = path;
     this.#hub = new EventHub(path, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
     this.events = this.#hub as RecipeEvents<ChildrenEvent<D>>;

@@ -1,4 +1,5 @@
 import type { Coordination, Znode } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { MirrorCore } from './mirror-core.ts';
@@ -24,7 +25,9 @@ export class NodeMirror {
   readonly events: RecipeEvents<MirrorEvent<'kept'>>;
   readonly #core: MirrorCore;
 
-  constructor(client: Coordination, { path }: NodeMirrorOptions) {
+  constructor(client: Coordination, options: NodeMirrorOptions) {
+    requireKnownOptions(options, 'NodeMirror', { path: true });
+    const { path } = options;
     this.path = path;
     this.#core = new MirrorCore(client, { root: path, depth: 0, data: 'kept' });
     this.events = this.#core.hub as RecipeEvents<MirrorEvent<'kept'>>;

@@ -1,4 +1,5 @@
 import type { Coordination } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { MirrorCore } from './mirror-core.ts';
@@ -36,6 +37,7 @@ export class TreeMirror<D extends DataChoice = 'ignored'> {
   readonly #core: MirrorCore;
 
   constructor(client: Coordination, options: TreeMirrorOptions<D>) {
+    requireKnownOptions(options, 'TreeMirror', { root: true, depth: true, data: true, waitingMax: true });
     const { root, depth = Number.POSITIVE_INFINITY, data = 'ignored', waitingMax } = options;
     this.#core = new MirrorCore(client, { root, depth, data, waitingMax });
     this.events = this.#core.hub as RecipeEvents<MirrorEvent<D>>;

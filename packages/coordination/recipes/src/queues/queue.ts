@@ -3,7 +3,7 @@ import { type Coordination, monotonicClock } from '@reeve/client';
 import type { SafetyOptions } from '../contenders/contender.ts';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { ensurePath } from '../recipe/ensure-path.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { Acknowledger } from './acknowledger.ts';
@@ -68,6 +68,14 @@ export class Queue {
   #ready: Promise<void> | undefined;
 
   constructor(client: Coordination, options: QueueOptions) {
+    requireKnownOptions(options, 'Queue', {
+      path: true,
+      limit: true,
+      whenFull: true,
+      consumer: true,
+      safetyMs: true,
+      clock: true,
+    });
     const { path, limit, whenFull = 'wait', consumer = defaultConsumerName(), clock = monotonicClock } = options;
     invariant(limit === undefined || (Number.isInteger(limit) && limit > 0), 'limit must be a positive integer');
     invariant(!/\s/.test(consumer), 'consumer must not contain whitespace');

@@ -1,4 +1,4 @@
-import { CodedError } from '@reeve/base';
+import { buildOptionsCheck, CodedError } from '@reeve/base';
 
 const MESSAGES = {
   session_over: 'the session has ended; create a new client and start again',
@@ -30,8 +30,9 @@ export interface RecipeFacts {
    * - `full`: the queue is at its limit.
    * - `too_large`: the data does not fit in a znode.
    * - `events_overflow`: an event iterator fell too far behind.
+   * - `invalid_argument`: a constructor got an unknown option.
    */
-  readonly code: keyof typeof MESSAGES;
+  readonly code: keyof typeof MESSAGES | 'invalid_argument';
   readonly path: string;
 }
 
@@ -39,6 +40,12 @@ export interface RecipeFacts {
 export class RecipeError extends CodedError<RecipeFacts> {}
 
 /** Creates a `RecipeError` for the recipe at `path`. */
-export function recipeError(code: RecipeFacts['code'], path: string): RecipeError {
+export function recipeError(code: keyof typeof MESSAGES, path: string): RecipeError {
   return new RecipeError({ code, path }, `${path}: ${MESSAGES[code]}`);
 }
+
+/** @throws RecipeError `invalid_argument`, whose `path` is empty if the options have none */
+export const requireKnownOptions = buildOptionsCheck((message, options) => {
+  const { path, root, group } = Object(options);
+  return new RecipeError({ code: 'invalid_argument', path: String(path ?? root ?? group ?? '') }, message);
+});

@@ -1,5 +1,6 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { Counter } from './counter.ts';
 
@@ -33,7 +34,9 @@ export class SequenceRange {
   #reserved: { readonly first: number; readonly last: number } | undefined;
   #reserving: Promise<void> | undefined;
 
-  constructor(client: Coordination, { path, block = BLOCK_DEFAULT }: SequenceRangeOptions) {
+  constructor(client: Coordination, options: SequenceRangeOptions) {
+    requireKnownOptions(options, 'SequenceRange', { path: true, block: true });
+    const { path, block = BLOCK_DEFAULT } = options;
     invariant(
       Number.isInteger(block) && block > 0 && block <= BLOCK_MAX,
       `block must be an integer from 1 to ${BLOCK_MAX}`,

@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import type { Coordination, SessionChange } from '@reeve/client';
 import { isFinal } from '@reeve/client';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { recipeError } from '../recipe/recipe-error.ts';
+import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
@@ -73,7 +73,9 @@ export class SharedValue {
   #refreshing: 'idle' | 'running' | 'rerun' = 'idle';
   #unsubscribe: () => void = () => undefined;
 
-  constructor(client: Coordination, { path, initial = Buffer.alloc(0) }: SharedValueOptions) {
+  constructor(client: Coordination, options: SharedValueOptions) {
+    requireKnownOptions(options, 'SharedValue', { path: true, initial: true });
+    const { path, initial = Buffer.alloc(0) } = options;
     this.#client = client;
     this.#path = path;
     this.#initial = copyArgument(initial);

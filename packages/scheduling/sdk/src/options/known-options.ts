@@ -1,6 +1,5 @@
-import { copyArgument, nearest } from '@reeve/base';
+import { copyArgument, findOptionsProblem, type OptionRules } from '@reeve/base';
 import { ReeveError } from '../reeve-error.ts';
-import { quoteValue } from '../submit/argument-checks.ts';
 
 /** What to use instead of BullMQ's names, by the function that received them. */
 const BULLMQ_NAMES: Readonly<Record<string, ReadonlyMap<string, string>>> = {
@@ -28,10 +27,7 @@ const BULLMQ_NAMES: Readonly<Record<string, ReadonlyMap<string, string>>> = {
 
 const CALL_OPTIONS: readonly string[] = ['signal', 'timeoutMs'];
 
-export interface KnownOptions {
-  /** The function or the option that takes the options, such as `connect()`. */
-  readonly of: string;
-  readonly known: readonly string[];
+export interface KnownOptions extends Pick<OptionRules, 'of' | 'known'> {
   /** The option under which task options belong, with their names. */
   readonly nested?: { readonly under: string; readonly names: readonly string[] };
   /** Default: `invalid_argument`. */
@@ -40,20 +36,13 @@ export interface KnownOptions {
 
 /** Refuses an unknown option, unless its value is undefined. @throws ReeveError */
 export function requireKnownOptions(options: unknown, { of, known, nested, code }: KnownOptions): void {
-  const refuse = (message: string, advice: string) =>
-    new ReeveError({ code: code ?? 'invalid_argument', advice }, message);
-  const listKnown = () => `The options are ${known.join(', ')}.`;
-  if (typeof options !== 'object' || options === null || Array.isArray(options))
-    throw refuse(`The options of ${of} must be an object; got ${quoteValue(options)}.`, listKnown());
-  if ('addEventListener' in options)
-    throw refuse(`The options of ${of} must be an object; got an AbortSignal.`, listKnown());
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name)) continue;
-    const meant = BULLMQ_NAMES[of]?.get(name) ?? nearest(name.slice(0, 200), known);
-    const suggestion = meant === undefined ? '' : ` Did you mean "${meant}"?`;
-    const hint = nested?.names.includes(name) ? ` Move it under "${nested.under}".` : suggestion;
-    throw refuse(`Unknown option ${quoteValue(name)} of ${of}.${hint}`, listKnown());
-  }
+  const findHint = (name: string) => {
+    if (nested?.names.includes(name)) return `Move it under "${nested.under}".`;
+    const meant = BULLMQ_NAMES[of]?.get(name);
+    return meant && `Did you mean "${meant}"?`;
+  };
+  const problem = findOptionsProblem(options, { of, known, findHint });
+  if (problem) throw new ReeveError({ code: code ?? 'invalid_argument', advice: problem.advice }, problem.message);
 }
 
 /**

@@ -19,6 +19,7 @@ const CANONICAL: ReadonlySet<string> = new Set([...CANONICAL_OPTIONS, ...WORK_FI
 /** What to use instead of the options of BullMQ and other systems. */
 const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['attempts', 'Use "retries", which does not count the first attempt.'],
+  ['retry', 'Did you mean "retries"?'],
   ['jobId', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
   ['idempotencyKey', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
   ['deduplication', 'Use "unique", or "debounce".'],

@@ -1,5 +1,5 @@
 /** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
-import { copyArgument } from '@reeve/base';
+import { copyArgument, quoteValue } from '@reeve/base';
 import { CANCEL_REASON_MAX, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
@@ -71,14 +71,7 @@ export function invalidArgument(
   return new ReeveError({ code: 'invalid_argument', ...(advice !== undefined && { advice }) }, message);
 }
 
-const SHOWN_MAX = 200;
-
-/** Formats a value for an error message, truncated to 200 characters. */
-export function quoteValue(value: unknown): string {
-  const text = String(value);
-  const excerpt = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
-  return typeof value === 'string' ? JSON.stringify(excerpt) : excerpt;
-}
+export { quoteValue };
 
 /** Returns the trimmed author or reason as a field, or no field if it is empty. */
 export function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { readonly [N in Name]?: string } {

@@ -34,7 +34,7 @@ async function open() {
   let now = Date.now();
   const clock = { now: () => now };
   const master = await stage.master('first', { clock });
-  const worker = await stage.worker('w', { slots: 10_000, takes: 'batches' });
+  const worker = await stage.worker('w', { slots: 10_000 });
   const pass = (ms: number) => {
     now += ms;
   };
@@ -70,9 +70,9 @@ test("applies a worker's latest record, although it changed while its batch fold
     isCreating.resolve();
     return mayCreate.promise;
   });
-  const worker = await stage.worker('w', { takes: 'batches', phase: 'draining' });
+  const worker = await stage.worker('w', { phase: 'draining' });
   await isCreating.promise;
-  await worker.store.update({ ...record, takes: 'batches', phase: 'accepting' });
+  await worker.store.update({ ...record, phase: 'accepting' });
   await stage.submit({ queue: 'unserved' });
   await eventually(() => master.report().term?.queues[0]?.ready === 1, { what: 'the primary has seen the change' });
   mayCreate.resolve();
@@ -182,7 +182,7 @@ describe('unique tasks', () => {
     const start = async () => {
       const now = Date.now();
       await stage.master('first', { clock: { now: () => now } });
-      await stage.worker('w', { slots: 10_000, takes: 'batches' });
+      await stage.worker('w', { slots: 10_000 });
       for (const { taskId } of tasks) await stage.stands(taskId, 'running');
     };
     return { stage, markers, start };

@@ -146,7 +146,7 @@ describe('a worker that has outlived its agent', () => {
   test('stays in the plan after a failover', async () => {
     const { stage, isListedAs, failOver } = await outlive();
     // Its folder takes a synced write, so the new primary knows the fleets before it knows any worker.
-    await stage.worker('slow-0123456789', { takes: 'batches' });
+    await stage.worker('slow-0123456789');
     await failOver();
     await isListedAs('healthy');
   });

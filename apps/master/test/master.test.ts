@@ -120,6 +120,7 @@ describe('primary', () => {
     const worker = await fleet.worker('w', { host: 'h7', labels: { release: '4f2a' } });
     const taskId = await fleet.submit({ repeat: 'once' });
     await worker.has(taskId);
+    await worker.announceStart(taskId);
     await worker.leave();
     expect(await fleet.stands(taskId, 'lost')).toMatchObject({
       status: { error: { code: 'worker_lost' }, attempts: 1, host: 'h7', release: '4f2a' },
@@ -132,7 +133,7 @@ describe('primary', () => {
   ] as const)('does not report a worker as lost that was stopped while %s', async (stop, assignment, code) => {
     const fleet = await stage();
     const master = await fleet.master('m');
-    const first = await fleet.worker('first', { announces: 'starts' });
+    const first = await fleet.worker('first');
     const once = { repeat: 'once' } as const;
     const [plain, begun, unbegun] = [await fleet.submit(), await fleet.submit(once), await fleet.submit(once)];
     await first.has(plain, begun, unbegun);
@@ -151,21 +152,26 @@ describe('primary', () => {
   test('reassigns an at-most-once task that had not started', async () => {
     const fleet = await stage();
     await fleet.master('m');
-    const first = await fleet.worker('first', { announces: 'starts', slots: 2 });
+    const first = await fleet.worker('first', { slots: 2 });
     const [begun, unbegun] = [await fleet.submit({ repeat: 'once' }), await fleet.submit({ repeat: 'once' })];
     await first.has(begun, unbegun);
     expect(await first.announceStart(begun)).toBe('announced');
     const second = await fleet.worker('second');
     await first.leave();
     await second.has(unbegun);
-    expect(await second.assignment(unbegun)).toEqual({ attempt: 1, workersLost: 0, repeat: 'once' });
+    expect(await second.assignment(unbegun)).toEqual({
+      attempt: 1,
+      workersLost: 0,
+      repeat: 'once',
+      started: 'not_yet',
+    });
     await fleet.stands(begun, 'lost');
   });
 
   test('withholds the start of a cancelled task', async () => {
     const fleet = await stage();
     await fleet.master('m');
-    const worker = await fleet.worker('w', { announces: 'starts' });
+    const worker = await fleet.worker('w');
     const taskId = await fleet.submit({ repeat: 'once' });
     await worker.has(taskId);
     await fleet.changes.cancel([taskId]);
@@ -299,6 +305,7 @@ describe('primary', () => {
     const leaving = await fleet.worker('leaving', { queues: ['leaving'] });
     const lost = await Promise.all([1, 2].map(() => fleet.submit({ parent, queue: 'leaving', repeat: 'once' })));
     await leaving.has(...lost);
+    for (const taskId of lost) await leaving.announceStart(taskId);
     await leaving.leave();
     for (const taskId of lost) await fleet.stands(taskId, 'lost');
     await fleet.stands(cancelled, 'cancelled');

@@ -22,12 +22,12 @@ export interface Lease {
   /** The stop requests in that response. */
   readonly stops: readonly string[];
   /** The slots that the worker has registered with. Its record also counts those that it lends. */
-  readonly slots?: number;
+  readonly slots: number;
   /** The options of its handlers, which its record lacks. */
-  readonly runOptions?: RunOptionsByHandler;
+  readonly runOptions: RunOptionsByHandler;
   /** When a response last had `unstored` tasks, in epoch milliseconds. */
   readonly unstoredAt?: number | undefined;
-  /** When the worker considers this lease expired, in epoch milliseconds. */
+  /** When the worker considers this lease expired, in epoch milliseconds. The lease of a registration has none. */
   readonly endsAt?: number;
 }
 

@@ -91,7 +91,7 @@ export class RemoteWorker {
     this.#logs = new LiveLogs(options.taskLogs?.logs);
     this.#pool = new RemotePool({
       taken: lease.tasks.map((task) => ({ ...task, stoppedFor: findStop(lease, task.taskId) })),
-      handlers: { names: record.handlers, runOptions: lease.runOptions ?? {} },
+      handlers: { names: record.handlers, runOptions: lease.runOptions },
       graceMs: GRACE_MS,
       durable: { hasRoom: () => budget.hasRoom, begin: (task) => this.#calls.begin(task) },
       onEnd: (spec, end) => {
@@ -102,7 +102,7 @@ export class RemoteWorker {
       onNotStopped: (spec) => logNotStopped(logger, spec),
       onChange: () => this.#notify(),
     });
-    this.#slots = lease.slots ?? record.slots;
+    this.#slots = lease.slots;
     const { blobWaits } = this;
     const findSensitive = () => this.#pool.handlers.sensitive;
     const children = new ChildService({ client, root: layout.root, connect, tls, blobWaits, findSensitive });

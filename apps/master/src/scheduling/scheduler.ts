@@ -386,7 +386,7 @@ export class Scheduler {
     this.#isLoadingWorkers = true;
     this.#run(async () => {
       const found = await this.#store.readWorkers(newcomers.map((worker) => worker.workerId));
-      await this.#assigner.prepare(newcomers.filter((_, i) => takesBatches(found[i])));
+      await this.#assigner.prepare(newcomers.filter((_, i) => found[i]?.kind === 'found'));
       for (const [i, worker] of newcomers.entries()) this.#learnWorker(worker, found[i]);
       this.#isLoadingWorkers = false;
     });
@@ -474,8 +474,4 @@ export function applyLimits(state: SchedulerState, { queues, keys, pausedHandler
   state.pauseHandlers(pausedHandlers);
   state.shares.setWeights(weights);
   state.rates.setLimits(rates);
-}
-
-function takesBatches(found: RecordResult<WorkerRecord> | undefined): boolean {
-  return found?.kind === 'found' && found.value.takes === 'batches';
 }

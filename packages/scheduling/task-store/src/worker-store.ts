@@ -32,7 +32,7 @@ import {
 import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeHolds } from './hold-store.ts';
-import { failedMultiPart, writeMulti, writeOne } from './multi-write.ts';
+import { writeMulti, writeOne } from './multi-write.ts';
 import { OnceStore } from './once-store.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from './read-records.ts';
@@ -401,14 +401,8 @@ export class WorkerStore {
       await writeHolds(this.#client, { layout: this.#layout, completions }, options);
     const owned = completions.map((completion) => ({ completion, workerId: this.workerId }));
     const write = { layout: this.#layout, completions: owned, successMark: this.#successMark };
-    try {
-      const refusals = await writeCompletions(this.#client, write, options);
-      return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
-    } catch (error) {
-      // A wrong ACL may forbid the mark. The repeated write must succeed.
-      if (failedMultiPart(error)?.failedPart === 0) this.#successMark = undefined;
-      throw error;
-    }
+    const refusals = await writeCompletions(this.#client, write, options);
+    return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
   }
 
   /** Whether each attempt still awaits its completion. Only this worker completes it, so the answer stays true. */

@@ -167,11 +167,4 @@ describe('the success mark', () => {
     await worker.finish([completion, ...others.map(final)]);
     expect(names.written.includes(mark)).toBe(isMarked);
   });
-
-  test('is left out after it was refused', async () => {
-    const { names, worker } = busyWorker(others);
-    names.forbidden.add(mark);
-    await expect(worker.finish(others.map(final))).rejects.toMatchObject({ code: 'no_auth' });
-    expect(await worker.finish(others.map(final))).toEqual(others.map(() => 'written'));
-  });
 });

@@ -17,17 +17,12 @@ export function workerRecord(settings: WorkerSettings, state: WorkerState): Work
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
     ...(commands === 'allowed' ? (['commands'] as const) : []),
   ];
-  const own = {
-    host: hostname(),
-    pid: process.pid,
-    announces: 'starts',
-    takes: 'batches',
-    ...(hasDurableFallback && { hasDurableFallback }),
-  } as const;
   const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
   const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };
   return {
-    ...own,
+    host: hostname(),
+    pid: process.pid,
+    ...(hasDurableFallback && { hasDurableFallback }),
     slots,
     queues,
     handlers,

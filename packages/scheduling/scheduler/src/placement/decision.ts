@@ -25,7 +25,7 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
   const own = task.assignment;
   const becomesOnce =
     own.repeat === 'repeatable' && runsOnce(load.record, task.requirements as TaskRequirements) && !task.isOnceOff;
-  const assignment = withAnnouncement(becomesOnce ? { ...own, repeat: 'once' } : own, load);
+  const assignment = withAnnouncement(becomesOnce ? { ...own, repeat: 'once' } : own);
   const decision: { -readonly [K in keyof Decision]: Decision[K] } = {
     taskId,
     workerId: load.worker.workerId,
@@ -35,15 +35,13 @@ export function toDecision(task: PendingTask, load: WorkerLoad, charges: readonl
   const pin = findNewPin(load.record, task.requirements as TaskRequirements);
   if (pin !== undefined) decision.pin = pin;
   if (unstarted !== undefined) decision.unstarted = unstarted;
-  if (task.isUntried && assignment.repeat === 'repeatable' && load.record.takes === 'batches')
-    decision.batch = 'possible';
+  if (task.isUntried && assignment.repeat === 'repeatable') decision.batch = 'possible';
   return withCharges(decision, charges);
 }
 
 /** An at-most-once task that never started may still be reassigned, so its worker must announce the start. */
-function withAnnouncement(assignment: Assignment, { record }: WorkerLoad): Assignment {
-  const isAnnounced = assignment.repeat === 'once' && record.announces === 'starts';
-  return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
+function withAnnouncement(assignment: Assignment): Assignment {
+  return assignment.repeat === 'once' ? { ...assignment, started: 'not_yet' } : assignment;
 }
 
 /** The worker has to know that the end of the attempt frees a limit, which a batch cannot record. */

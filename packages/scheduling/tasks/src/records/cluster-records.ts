@@ -47,12 +47,8 @@ export interface WorkerRecord {
   readonly stalledHandlers?: readonly string[];
   readonly fleet: string;
   readonly startedAt: number;
-  /** `starts`: it removes `started` from an assignment before it starts the attempt. */
-  readonly announces?: 'starts';
   /** The address that serves its tasks' output: `http://host:port`. */
   readonly logs?: string;
-  /** `batches`: it also accepts batch assignments. */
-  readonly takes?: 'batches';
   /** `run`: it runs workflows, which need no loaded handler. */
   readonly workflows?: 'run';
   /** Its fallback handler is durable, so it can continue a task that has a journal. */

@@ -348,9 +348,7 @@ const worker = z.object({
   devices: z.record(z.string(), z.array(z.string())).exactOptional(),
   fleet: z.string(),
   startedAt: z.number(),
-  announces: z.literal('starts').exactOptional(),
   logs: z.string().exactOptional(),
-  takes: z.literal('batches').exactOptional(),
   workflows: z.literal('run').exactOptional(),
   hasDurableFallback: z.literal(true).exactOptional(),
 });

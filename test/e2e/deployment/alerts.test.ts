@@ -163,7 +163,7 @@ async function expectEventually(expectation: Expectation): Promise<void> {
 
   test('a blob store that has lost data fires an alert', async () => {
     const directory = temporaryDirectory();
-    const history = await startHistory('--data-dir', directory, '--min-free', '0');
+    const history = await startHistory('--data-dir', directory, '--min-free', '0', '--blobs', 'disk');
     const task = await reeve.submit('large', 'x'.repeat(300_000), { delay: '1d' });
     rmSync(join(directory, 'blobs/default'), { recursive: true });
     await expectEventually({ alerts: ['ReeveBlobsLost'] });

@@ -143,7 +143,7 @@ describe('the audit log records', () => {
     };
     const api = await startConsole(`127.0.0.1:${proxy.port}`, { logger });
     await proxy.refuse();
-    await api.send('/api/v1/tokens');
+    await api.send('/api/v1/tokens', { headers: { authorization: 'Bearer wrong' } });
     await eventually(() => warnings.includes('console_audit_unwritten'), { what: 'a write fails', deadlineMs: 60_000 });
     await proxy.accept();
     const isStored = async () => (await stage.log.read()).entries.some(({ call }) => call === 'GET /tokens');

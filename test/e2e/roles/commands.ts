@@ -177,6 +177,9 @@ const TASKS: readonly CommandRow[] = [
   ['keys release', ALL, 'api:unheld'],
 ];
 
+/** One for each role to readmit. */
+const LEAVERS = 'leaver-operator leaver-master leaver-worker leaver-submitter leaver-viewer';
+
 const OPERATING: readonly CommandRow[] = [
   ['status', ALL],
   ['workers', ALL],
@@ -212,8 +215,8 @@ const OPERATING: readonly CommandRow[] = [
   ['token audit', ALL],
   ['audit', ALL],
   ['token hand-over', 'o', 'known grace'],
-  ['access remove', 'o', 'leaver --namespace default', { exitCode: 3 }],
-  ['access readmit', 'o', 'leaver --namespace default'],
+  ['access remove', 'o', `${LEAVERS} --namespace default`, { exitCode: 3 }],
+  ['access readmit', 'o', 'leaver-{role} --namespace default'],
   ['token revoke', 'o', 'known'],
 ];
 

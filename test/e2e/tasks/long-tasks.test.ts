@@ -150,7 +150,7 @@ test(
     expect(await logsOf(task.taskId)).toBe(`attempt 2\n${numbers}`);
     expect(await logsOf(task.taskId, '--attempt', '1')).toBe(`attempt 1\n${numbers}`);
     await worker.stop();
-    expect(await logsOf(task.taskId)).toMatch(/^…[\d\n]{8000,}\n20000\n$/);
+    expect(await logsOf(task.taskId)).toBe(`attempt 2\n${numbers}`);
     expect(await logsOf(task.taskId, '--attempt', '1')).toBe('');
   },
   TEST_MS,

@@ -177,9 +177,6 @@ const TASKS: readonly CommandRow[] = [
   ['keys release', ALL, 'api:unheld'],
 ];
 
-/** One for each role to readmit. */
-const LEAVERS = 'leaver-operator leaver-master leaver-worker leaver-submitter leaver-viewer';
-
 const OPERATING: readonly CommandRow[] = [
   ['status', ALL],
   ['workers', ALL],
@@ -215,8 +212,8 @@ const OPERATING: readonly CommandRow[] = [
   ['token audit', ALL],
   ['audit', ALL],
   ['token hand-over', 'o', 'known grace'],
-  ['access remove', 'o', `${LEAVERS} --namespace default`, { exitCode: 3 }],
-  ['access readmit', 'o', 'leaver-{role} --namespace default'],
+  ['access remove', 'o', 'leaver --namespace default', { exitCode: 3 }],
+  ['access readmit', 'o', 'leaver --namespace default'],
   ['token revoke', 'o', 'known'],
 ];
 

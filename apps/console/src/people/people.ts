@@ -86,9 +86,9 @@ export class People {
 
   /** Lets a removed person sign in again. Returns whether they were removed. */
   async readmit(name: string): Promise<boolean> {
-    if (!isRemoved((await this.#users.readSignOuts()).signOuts, [name])) return false;
+    const wasRemoved = isRemoved((await this.#users.readSignOuts()).signOuts, [name]);
     await this.#users.readmit(name);
-    return true;
+    return wasRemoved;
   }
 
   async #endKeys(names: Person, handOverTo: string | undefined): Promise<readonly Token[]> {

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { parseGrant } from '@reeve/console/grants';
 import { startReeve } from '@reeve/library/testing';
 import { accepts, atTestEnd, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../e2e/console-stage.ts';
@@ -22,7 +23,11 @@ async function logIn(): Promise<{
   const port = await freePort();
   const origin = `http://127.0.0.1:${port}`;
   const proxy = { addresses: ['127.0.0.1'], header: 'X-Forwarded-User' };
-  const behind = await startConsole(started.connect, { proxy, publicUrl: new URL(origin) });
+  const behind = await startConsole(started.connect, {
+    proxy,
+    grants: [parseGrant('user:ada=read,payloads')],
+    publicUrl: new URL(origin),
+  });
   const passwords = join(temporaryDirectory(), 'passwords');
   writeFileSync(passwords, `ada:{SHA}${createHash('sha1').update(PASSWORD).digest('base64')}\n`);
   const where = [`--http-address=127.0.0.1:${port}`, `--upstream=http://127.0.0.1:${behind.port}/`];
@@ -42,7 +47,7 @@ async function logIn(): Promise<{
 }
 
 describeWith('oauth2-proxy', PROGRAM)('behind oauth2-proxy', () => {
-  test('a login grants read access, a link grants write access, and events stream through', async () => {
+  test('a login with a grant gives read access, a link grants write access, and events stream through', async () => {
     const { behind, ask } = await logIn();
     const pretended = { headers: { 'x-forwarded-user': 'eve' } };
     expect(await (await ask('/session', pretended)).json()).toMatchObject({ name: 'ada', may: ['read', 'payloads'] });

@@ -9,7 +9,7 @@ import { INSTALL_MS_MAX, Installation, ROOT } from './installation.ts';
 jest.setTimeout(INSTALL_MS_MAX);
 
 const npm = ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'];
-const pnpm = ['npx', '-y', 'pnpm@12.31.0', 'add', '--prefer-offline'];
+const pnpm = ['npx', '-y', 'pnpm@12.32.0', 'add', '--prefer-offline'];
 
 async function sayHello(user: Installation): Promise<string> {
   await user.up();

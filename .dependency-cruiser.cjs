@@ -51,8 +51,8 @@ module.exports = {
     ),
     forbid(
       'pure-packages-import-only-the-model',
-      { path: `${SCHEDULING}/(scheduler|schedules|workflows|fleets|task-index)/src/` },
-      { path: SCHEDULING, pathNot: `${SCHEDULING}/(tasks|$1)/` },
+      { path: `${SCHEDULING}/(scheduler|schedules|run-log|workflows|fleets|task-index)/src/` },
+      { path: SCHEDULING, pathNot: `${SCHEDULING}/(tasks|run-log|$1)/` },
     ),
     // The parser does not mark type imports, so tools/style-rules.ts checks that the store imports only the scheduler's types.
     forbid(

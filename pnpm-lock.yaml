@@ -1049,6 +1049,9 @@ importers:
       '@reeve/configuration':
         specifier: workspace:*
         version: link:../../coordination/configuration
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../sdk
@@ -1079,6 +1082,15 @@ importers:
       zod:
         specifier: 4.7.4
         version: 4.7.4
+
+  packages/scheduling/run-log:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
 
   packages/scheduling/scheduler:
     dependencies:
@@ -1133,6 +1145,9 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
@@ -1185,6 +1200,9 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
@@ -1212,6 +1230,9 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../foundation/base
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks

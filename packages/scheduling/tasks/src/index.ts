@@ -23,6 +23,7 @@ export * from './lifecycle/handler-failures.ts';
 export * from './lifecycle/resumptions.ts';
 export * from './lifecycle/retain.ts';
 export {
+  type Cut,
   decodeEarlierOutcomes,
   decodeRetried,
   decodeRetryCall,

@@ -2,6 +2,21 @@ import { isRecord, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { Stop } from '../families/family-request.ts';
 
+/** Where a manual retry cuts the journal of a durable task. The numbers are those of its outcomes. */
+export interface Cut {
+  /** The first outcome that is reopened. */
+  readonly at?: number;
+  /** Failures from here on are reopened, as are those that the error names. 0 reopens all failed steps and children. */
+  readonly failuresFrom: number;
+  /** These calls are repeated with new keys, and so are those that follow the outcome `repeatFrom`. */
+  readonly repeat?: readonly string[];
+  readonly repeatFrom?: number;
+  /** The other calls that follow `at` retain their outcomes. */
+  readonly keep?: true;
+  /** The undos that have begun are given up. */
+  readonly force?: true;
+}
+
 /** The time and author of a manual retry. */
 export interface Retried {
   readonly at: number;
@@ -10,6 +25,8 @@ export interface Retried {
   readonly freshRun?: number;
   /** The last retry of a durable task from a step. The first attempt of that run, or of a later one, rewinds the journal. */
   readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
+  /** The cuts that a worker may not have applied yet, oldest first, each with the run that its retry began. */
+  readonly cuts?: readonly (Cut & { readonly run: number })[];
   /** The run that the last retry with `repeatCaught` began. */
   readonly repeatCaughtRun?: number;
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
@@ -24,6 +41,16 @@ export interface Retried {
   readonly resumedBy?: { readonly taskId: string; readonly redriven: number };
 }
 
+const cut = z.object({
+  run: z.int(),
+  at: z.int().exactOptional(),
+  failuresFrom: z.number(),
+  repeat: z.array(z.string()).exactOptional(),
+  repeatFrom: z.int().exactOptional(),
+  keep: z.literal(true).exactOptional(),
+  force: z.literal(true).exactOptional(),
+});
+
 /** Stored in the same record as the spec, which itself is unchanged. */
 const record = z.object({
   retried: z.object({
@@ -31,6 +58,7 @@ const record = z.object({
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
     from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
+    cuts: z.array(cut).exactOptional(),
     repeatCaughtRun: z.int().exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     discarded: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),

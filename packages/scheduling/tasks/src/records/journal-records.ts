@@ -70,6 +70,15 @@ export interface JournalEntry extends CodeStamp {
    * while it is pending, and in some stored journals.
    */
   readonly order?: number;
+  /**
+   * The number of the last outcome that the handler had received when it made the call. Absent in a workflow, and after a
+   * manual retry until the handler makes the call again.
+   */
+  readonly after?: number;
+  /** Marks an outcome that a manual retry has retained by name, and that the handler has not received since. */
+  readonly kept?: true;
+  /** Marks a step that a manual retry may discard and run again. */
+  readonly repeatable?: true;
   /** When a sleep ends, a signal wait times out, or a step is tried again. */
   readonly wakeAt?: number;
   /** Number of failed tries of a step. */

@@ -1,0 +1,158 @@
+/** Turns the journal of a finished run into the one with which its retry begins. */
+import { unreachable } from '@reeve/base';
+import type { Cut, JournalEntry } from '@reeve/tasks';
+import { RUN_END_ENTRY, toChildLabel } from '@reeve/tasks/journal';
+import { type Call, isFailure, isInPlace, isUndone } from './call.ts';
+import { ChildMarks, parseRunKey, toChildRef } from './child-marks.ts';
+import { listChildren, readCalls } from './journal-calls.ts';
+import { classifyRecord, listCommits, type Table } from './records.ts';
+
+const PAST_TRIES_MAX = 10;
+
+/** `keep`: it retains its outcome, but takes a new place. `reset`: it runs again. `renew`: it does so with a new key. */
+type Fate = 'stay' | 'keep' | 'reset' | 'renew';
+
+interface Fates {
+  readonly cut: Cut;
+  /** The first outcome that does not keep its place. */
+  readonly at: number;
+  /** The first outcome after which the answers of `changed()` are void. */
+  readonly changesFrom: number;
+  readonly ofEntry: (name: string) => Fate;
+  readonly ofChild: (ref: string) => Fate;
+  readonly toGeneration: (ref: string) => number;
+}
+
+/** An entry that does not change keeps its identity. */
+export function applyCut(entries: readonly JournalEntry[], cut: Cut): readonly JournalEntry[] {
+  const { at = Number.POSITIVE_INFINITY, repeat = [] } = cut;
+  const children = listChildren(entries);
+  const calls = readCalls(entries);
+  const repeated = new Set(repeat.flatMap((name) => [name, name.replace(/(?<=^child ).*/s, toChildRef)]));
+  const byName = new Map(calls.map((call) => [call.name, decideFate(call, cut, repeated)]));
+  const ofChild = (ref: string) => byName.get(toChildLabel(children.get(ref)?.key ?? ref)) ?? 'stay';
+  const fates: Fates = {
+    cut,
+    at,
+    changesFrom: calls.reduce(
+      (first, { name, after = first }) => (repeated.has(name) ? Math.min(first, after) : first),
+      at,
+    ),
+    ofChild,
+    ofEntry: (name) => {
+      const record = classifyRecord({ name });
+      return record.type === 'child' ? ofChild(toChildRef(record.key)) : (byName.get(name) ?? 'stay');
+    },
+    toGeneration: (ref) => (children.get(ref)?.generation ?? 0) + (ofChild(ref) === 'renew' ? 1 : 0),
+  };
+  const remaining = entries.flatMap((entry) => cutEntry(entry, fates) ?? []);
+  const startedAt = entries.at(-1)?.startedAt ?? 0;
+  return [...remaining, { name: RUN_END_ENTRY, kind: 'step', state: 'failed', value: {}, startedAt }];
+}
+
+function decideFate(call: Call, cut: Cut, repeated: ReadonlySet<string>): Fate {
+  const { at = Number.POSITIVE_INFINITY, repeatFrom = Number.POSITIVE_INFINITY, failuresFrom, keep = false } = cut;
+  const { name, kind, state, after = -1, order } = call;
+  const isWait = kind === 'sleep' || kind === 'signal';
+  if (repeated.has(name)) return 'renew';
+  if (after >= repeatFrom) return kind === 'signal' && isInPlace(call) ? 'keep' : 'renew';
+  const follows = after >= at;
+  // A wait that follows the cut asks a new question, which the links to its earlier request must not answer.
+  const again = isUndone(call) || (follows && (isWait || (call.repeatable === true && !keep))) ? 'renew' : 'reset';
+  if (follows && !keep) return again;
+  const repeatsCaught = failuresFrom === 0;
+  const isUnfollowed = call.settled !== true && (order ?? failuresFrom) >= failuresFrom;
+  const isReopened = call.thrown === true || (repeatsCaught ? kind !== 'signal' : isUnfollowed);
+  if (state === 'failed' ? isReopened : isFailure(call) || isUndone(call)) return again;
+  if (follows) return state === 'open' && kind !== 'child' ? again : 'keep';
+  const wasOpen = isWait && (state === 'open' ? Number.isFinite(at) : (order ?? 0) > at);
+  return wasOpen && (kind === 'sleep' || state !== 'succeeded') ? 'reset' : 'stay';
+}
+
+function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
+  const record = classifyRecord(entry);
+  const stays = (fate: Fate) => fate === 'stay' || fate === 'keep';
+  const unless = (isCut: boolean) => (isCut ? undefined : entry);
+  switch (record.type) {
+    case 'call':
+      return cutCall(entry, { fate: fates.ofEntry(entry.name), renewed: (entry.generation ?? 0) + 1 });
+    case 'child': {
+      const ref = toChildRef(record.key);
+      const fate = fates.ofChild(ref);
+      // The entry stands for the submit, which a child that resumes under its id does not repeat.
+      if (fate !== 'renew' && (entry.order ?? 0) < fates.at) return entry;
+      return cutCall(entry, { fate: fate === 'renew' ? fate : 'reset', renewed: fates.toGeneration(ref) });
+    }
+    case 'undo':
+      return unless(entry.undoes === undefined || !stays(fates.ofEntry(record.of)));
+    case 'failure':
+      return unless((entry.order ?? fates.at) >= fates.at);
+    case 'join':
+    case 'joined-status': {
+      const fate = fates.ofChild(toChildRef(parseRunKey(record.key).key));
+      return unless(record.type === 'join' ? fate === 'renew' : !stays(fate));
+    }
+    case 'change':
+      return cutChange(entry, fates);
+    case 'page':
+      return cutPage(entry, record.table, fates);
+    case 'commits':
+      return { ...entry, value: listCommits([entry]).filter((after) => after < fates.at) };
+    case 'cancellation':
+    case 'end':
+    case 'undoing':
+      return undefined;
+    case 'note':
+      return unless(entry.state === 'failed');
+    default:
+      return unreachable(record);
+  }
+}
+
+/** A call that runs again leaves an entry without `after`, which has its key and its earlier tries. */
+function cutCall(entry: JournalEntry, { fate, renewed }: { fate: Fate; renewed: number }): JournalEntry | undefined {
+  if (fate === 'stay') return entry;
+  if (fate === 'keep') {
+    const { after: _, order: __, ...outcome } = entry;
+    return { ...outcome, kept: true };
+  }
+  const { name, kind, startedAt, undoable, failedTries } = entry;
+  const generation = fate === 'renew' ? renewed : entry.generation;
+  if (kind === 'sleep' || (kind === 'signal' && generation === undefined)) return undefined;
+  return {
+    name,
+    kind,
+    state: 'pending',
+    ...(kind === 'signal' && { closed: true }),
+    ...(generation !== undefined && { generation }),
+    ...(fate === 'reset' && undoable && { undoable }),
+    ...(failedTries && { failedTries: failedTries.slice(-PAST_TRIES_MAX) }),
+    startedAt,
+  };
+}
+
+/** A task stays on its branch, so that its calls keep their keys, unless the operator repeats that part. */
+function cutChange(entry: JournalEntry, { cut, at, changesFrom }: Fates): JournalEntry | undefined {
+  const { after, ...answer } = entry;
+  if (after === undefined || after < changesFrom) return entry;
+  const isRepeated = after >= (cut.repeatFrom ?? Number.POSITIVE_INFINITY) || changesFrom < at;
+  return isRepeated ? undefined : { ...answer, kept: true };
+}
+
+function cutPage(entry: JournalEntry, table: Table, fates: Fates): JournalEntry | undefined {
+  if (table === 'summaries') return undefined;
+  const { at } = fates;
+  const cutValue = (key: string, value: unknown): unknown => {
+    if (table === 'outcomes') return (value as number) < at ? value : undefined;
+    if (table === 'clock') return (value as readonly [number])[0] < at ? value : undefined;
+    const { after = at, failedAt = at, repeatable } = ChildMarks.decode(value);
+    const isRenewed = fates.ofChild(key) === 'renew';
+    if (!isRenewed && after < at && failedAt <= at && fates.ofChild(key) === 'stay') return value;
+    const generation = fates.toGeneration(key);
+    return ChildMarks.encode({ after: isRenewed || after >= at ? undefined : after, generation, repeatable });
+  };
+  const before = Object.entries(entry.value as Readonly<Record<string, unknown>>);
+  const after = before.map(([key, value]) => [key, cutValue(key, value)] as const);
+  if (after.every(([, value], index) => value === before[index]?.[1])) return entry;
+  return { ...entry, value: Object.fromEntries(after.filter(([, value]) => value !== undefined)) };
+}

@@ -8,14 +8,20 @@ import type { ChildOptions, NamedHandler, TaskContext } from './handler.ts';
 export interface StepContext {
   /**
    * The same for every execution of this step, and different for every other step and task. A crash can repeat a step
-   * whose result was not recorded yet, so pass this key to the service that the step calls. A step that was undone, or that
-   * cleaned up after an earlier run, gets a new key when a manual retry runs it again.
+   * whose result was not recorded yet, so pass this key to the service that the step calls. A manual retry gives it a new
+   * key only if it was undone, or is repeated on purpose.
    */
   readonly idempotencyKey: string;
   /** The attempt number of this step, starting at 1. */
   readonly attempt: number;
-  /** Aborted when the step should stop. Unlike `context.signal`, it is not aborted in a clean-up step. */
+  /** Aborted when the step should stop. A cancellation does not abort it in an undo, or with `cancellable: false`. */
   readonly signal: AbortSignal;
+}
+
+/** The second argument of an `undo`. Its `idempotencyKey` is the undo's own. */
+export interface UndoContext extends StepContext {
+  /** The idempotency key of the step, or the id of the child. Use it to look up an effect that has left no result. */
+  readonly stepKey: string;
 }
 
 /** Options of `context.step()`. */
@@ -40,14 +46,16 @@ export interface StepOptions<Result = unknown> {
   readonly cost?: number | Readonly<Record<string, number>> | undefined;
   /** With `false`, a cancellation neither aborts nor skips this step, and takes effect after it. Default: true. */
   readonly cancellable?: boolean | undefined;
+  /** Lets a manual retry discard the step and run it again, as suits a read or an alert. Default: false. */
+  readonly repeatable?: boolean | undefined;
   /**
-   * Reverses the step's effect when the task fails for good or is cancelled. Steps are undone in reverse order, each with its
-   * own retries and timeout. `result` is `undefined` if the step was interrupted, so that its effect is uncertain.
+   * Reverses the step's effect when the step fails, or when the task fails for good or is cancelled. Steps are undone newest
+   * first, each with its own retries and timeout. `result` is `undefined` if there is none, so that the effect is uncertain.
    *
    * @example
    * const seat = await step('reserve', () => reserve(id), { undo: (seat) => release(seat) });
    */
-  readonly undo?: ((result: Result | undefined, step: StepContext) => unknown) | undefined;
+  readonly undo?: ((result: Result | undefined, step: UndoContext) => unknown) | undefined;
 }
 
 /** Options of `context.waitForSignal()`. */
@@ -56,6 +64,8 @@ export interface SignalWaitOptions<Name extends string = string> {
   readonly signals?: readonly Name[] | undefined;
   /** How long to wait, up to one year. Default: no limit. */
   readonly timeout?: Duration | undefined;
+  /** When to stop waiting, instead of a `timeout`. It takes the times that `sleepUntil()` does. */
+  readonly until?: Date | number | string | TemporalTime | undefined;
   /** Keeps the wait open after it has lost a race, as a stop button in a loop needs. Default: false. */
   readonly keepOpen?: boolean | undefined;
 }
@@ -67,11 +77,11 @@ export interface ReceivedSignal<Payload = unknown, Name extends string = string>
   readonly payload: Payload;
 }
 
-/** Waits for a signal. Only a wait with a timeout can resolve to `undefined`. */
+/** Waits for a signal. Only a wait with a `timeout` or `until` can resolve to `undefined`. */
 export interface WaitForSignal {
   <Payload = unknown, const Name extends string = string>(
     name: string,
-    options?: SignalWaitOptions<Name> & { readonly timeout?: undefined },
+    options?: SignalWaitOptions<Name> & { readonly timeout?: undefined; readonly until?: undefined },
   ): Promise<ReceivedSignal<Payload, Name>>;
   <Payload = unknown, const Name extends string = string>(
     name: string,
@@ -85,14 +95,16 @@ export interface DurableChildOptions<Result = unknown> extends ChildOptions {
   readonly childKey: string;
   /** Lets the child keep running when its parent is cancelled. Default: false. */
   readonly detach?: boolean | undefined;
+  /** Lets a manual retry discard the child and submit a new one. Default: false. */
+  readonly repeatable?: boolean | undefined;
   /**
-   * Reverses the child's effect if it has succeeded, and the parent fails for good or is cancelled. The parent waits for an
-   * unfinished child first. A manual retry then submits a new child. Not with `id`, `unique`, `debounce`, `shards` or `eachHost`.
+   * Reverses the child's effect, like the `undo` of a step. The parent waits for an unfinished child first. `result` is
+   * `undefined` if the child has not succeeded. Not with `id`, `unique`, `debounce`, `shards` or `eachHost`.
    *
    * @example
-   * const hotel = await submit(bookHotel, trip, { childKey: 'hotel', undo: (booking) => cancelHotel(booking.id) });
+   * const hotel = await submit(bookHotel, trip, { childKey: 'hotel', undo: (booking) => cancelHotel(booking?.id) });
    */
-  readonly undo?: ((result: Result, step: StepContext) => unknown) | undefined;
+  readonly undo?: ((result: Result | undefined, step: UndoContext) => unknown) | undefined;
 }
 
 /** Submits a child task of a durable handler, by handler reference or name. */
@@ -179,6 +191,23 @@ export interface DurableHandlerContext<Input = unknown> extends TaskContext {
   readonly all: <const Items extends readonly (TaskHandle | PromiseLike<unknown>)[]>(
     items: Items,
   ) => Promise<AllResults<Items>>;
+  /**
+   * Settles like the first of these promises. The signal waits that lose are closed, until the handler awaits them again.
+   *
+   * @example
+   * const event = await race([waitForSignal('cancel'), sleep('month', '30d')]);
+   */
+  readonly race: <const Items extends readonly PromiseLike<unknown>[]>(items: Items) => Promise<Awaited<Items[number]>>;
+  /**
+   * Makes the work so far final: no later failure or cancellation runs its undos.
+   *
+   * @example
+   * await step(`charge ${month}`, charge, { undo: refund });
+   * await commit();
+   */
+  commit(this: void): Promise<void>;
+  /** Resolves to the current time, and to the same time on every replay. It follows the clock of `runHandler()`. */
+  now(this: void): Promise<Date>;
   /**
    * Ends this run when the handler returns its value, and runs the handler again with a new payload and no recorded steps. The
    * task keeps its id, keys, pending signals and published state, so it can loop for ever.

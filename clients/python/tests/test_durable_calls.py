@@ -10,18 +10,17 @@ import queue
 import subprocess
 import sys
 import threading
-from collections.abc import AsyncGenerator, Awaitable, Callable
+from collections.abc import Awaitable, Callable
 from decimal import Decimal
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from reeve_tasks import DurableContext, RetryAfter, durable_handler
+from reeve_tasks import RetryAfter
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
 from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
-from reeve_tasks._durable.source import declare, find_site
 from reeve_tasks._durable.tries import Try, Work
 from reeve_tasks._worker.attempt import Attempt
 from reeve_tasks._worker.event_loop import HandlerLoop
@@ -94,56 +93,6 @@ def test_exchange_times_out_only_a_try_that_is_still_running() -> None:
         assert [one.get("timedOut") for one in (exchange.report(room) or {})["tries"]] == [None, True]
 
 
-def test_find_site_tells_blocks_apart() -> None:
-    sites: list[dict[str, Any]] = []
-
-    def call() -> None:
-        sites.append(find_site(root.__code__))
-
-    @contextlib.asynccontextmanager
-    async def locked() -> AsyncGenerator[None]:
-        yield
-        call()
-
-    async def body() -> None:
-        call()
-        try:
-            raise KeyError
-        except KeyError:
-            call()
-        async with locked():
-            pass
-        try:
-            for _ in range(1):
-                if sites:
-                    call()
-                    raise KeyError
-        except KeyError:
-            call()
-            raise
-        finally:
-            call()
-
-    async def root() -> None:
-        with contextlib.suppress(KeyError):
-            await body()
-
-    asyncio.run(root())
-    assert [site["place"] for site in sites] == ["plain", "catch", "clean-up", "plain", "clean-up", "clean-up"]
-    assert (sites[3]["isInFailureBranch"], len(sites[3]["loops"])) == (True, 1)
-
-
-def test_declare_identifies_only_code_with_changes() -> None:
-    @durable_handler(pinned=True)
-    async def old(_: None, context: DurableContext) -> None: ...
-
-    @durable_handler
-    async def new(_: None, context: DurableContext) -> None:
-        await context.changed("tax")
-
-    assert (declare(old), declare(new)["source"]["changes"]) == ({"pinned": True}, ["tax"])
-
-
 class Shop:
     async def total(self, count: int) -> Decimal:
         return Decimal(count)
@@ -155,6 +104,14 @@ def test_find_result_type_follows_a_lambda_only_to_its_outermost_call() -> None:
     assert find_result_type(functools.partial(shop.total, 1)) is Decimal
     assert find_result_type(lambda: Shop().total(1)) is Any
     assert find_result_type(lambda: [shop.total(1)]) is Any
+    assert find_result_type(lambda: shop.total(len(str(shop)) if shop else 2)) is Decimal
+    assert find_result_type(lambda: shop.total(count=sum([one for one in (1, 2) if shop]))) is Decimal
+    assert find_result_type(lambda: Decimal(*[1])) is Decimal
+    assert find_result_type(lambda: Decimal(1) or str(1)) is Any
+    assert find_result_type(lambda: Decimal(1) + Decimal(2)) is Any
+    assert find_result_type(lambda: Decimal(1).sqrt()) is Any
+    assert find_result_type(lambda: Decimal(1) if shop else str(1)) is Any
+    assert find_result_type(lambda: Decimal) is Any
 
 
 @pytest.mark.parametrize("can_kill", [True, False])

@@ -9,37 +9,7 @@ const name = z.unknown().describe('Identifies the call on every replay.');
 const options = z.record(z.string(), z.unknown()).optional().describe('The options of the call, as in the SDK.');
 const child = z.string().describe('From the answer to the submit.');
 
-const route = z
-  .strictObject({
-    branches: z
-      .array(z.string())
-      .describe('Identifies each piece of code on the stack that the handler can skip, outer ones first.'),
-    isUnwinding: z.boolean().exactOptional().describe('In a finally block, or in a branch that must end with a throw.'),
-    search: z
-      .string()
-      .exactOptional()
-      .describe("The innermost loop's branch, if the call's outcome may end that loop."),
-    batch: z
-      .strictObject({ loop: z.string(), call: z.string() })
-      .exactOptional()
-      .describe("Otherwise that loop's branch, and what identifies the call in each turn."),
-  })
-  .describe('Without it, the call counts as an alternative to any earlier failure.');
-
-const site = z
-  .strictObject({
-    place: z
-      .enum(['plain', 'clean-up', 'catch', 'unknown'])
-      .describe('"clean-up": in a finally block, or in a catch block that throws. "catch": in another catch block.'),
-    isInFailureBranch: z.boolean().exactOptional().describe('In conditional code that leads to a throw.'),
-    loops: z.array(z.string()).exactOptional().describe('Identifies each loop on the stack.'),
-    route: route.exactOptional(),
-  })
-  .optional()
-  .describe('Where the code makes the call. Default: unknown.');
-
 const work = {
-  site,
   undo: z.literal(true).optional().describe('The worker has a function that reverses it.'),
   inAll: z.literal(true).optional().describe('It begins with the next `all`, and gets no answer of its own.'),
 };
@@ -76,8 +46,7 @@ const call = z
       duration: z.unknown().optional(),
       until: z.unknown().optional(),
     }),
-    z.strictObject({ id, do: z.literal('signal'), name, options }),
-    z.strictObject({ id, do: z.literal('changed'), name, options, site }),
+    z.strictObject({ id, do: z.enum(['signal', 'changed']), name, options }),
     z.strictObject({
       id,
       do: z.literal('submit'),
@@ -88,7 +57,7 @@ const call = z
       trace: z.strictObject({ traceparent: z.string(), tracestate: z.string().exactOptional() }).optional(),
       ...work,
     }),
-    z.strictObject({ id, do: z.enum(['result', 'finished']), child, site }),
+    z.strictObject({ id, do: z.enum(['result', 'finished']), child }),
     z.strictObject({
       id,
       do: z.literal('cancel'),
@@ -101,7 +70,7 @@ const call = z
         })
         .optional(),
     }),
-    z.strictObject({ id, do: z.literal('all'), site, items: z.array(z.union([z.int(), child])) }),
+    z.strictObject({ id, do: z.literal('all'), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
     z.strictObject({ id, do: z.literal('payload'), changes: z.unknown().optional() }),
     z.strictObject({

@@ -15,14 +15,14 @@ import type { Registration } from './turn-schemas.ts';
 export function toRunOptions(registration: Registration): RunOptionsByHandler {
   const { handlers, durable = {}, labels } = registration;
   const options = new Map(Object.entries(toDefaults(registration)));
-  for (const [name, { pinned, source }] of Object.entries(durable)) {
+  for (const [name, { pinned }] of Object.entries(durable)) {
     const refuse = (reason: string) =>
       new ApiError({ code: 'invalid_argument' }, `The durable handler "${name.slice(0, 200)}" ${reason}.`);
     if (!handlers.includes(name) || name === FALLBACK_HANDLER) throw refuse('must be listed by its name in "handlers"');
     if (options.get(name)?.defaults?.repeat === 'once') throw refuse('cannot run at most once');
     if (pinned && !labels?.[RELEASE_LABEL])
       throw refuse(`is pinned, but the worker has no release. Name it with --release, or the label "${RELEASE_LABEL}"`);
-    options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }), ...(source && { source }) });
+    options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }) });
   }
   for (const [name, sensitive] of Object.entries(toDeclarations(registration)))
     options.set(name, { ...options.get(name), sensitive });

@@ -44,10 +44,6 @@ export const registration = z
         z.string(),
         z.strictObject({
           pinned: z.boolean().optional().describe('Pins its tasks to the label `release`.'),
-          source: z
-            .strictObject({ hash: z.string().max(64), changes: z.array(z.string().max(200)).max(100) })
-            .optional()
-            .describe('A hash of its text, and the names that stand literally in its `changed` calls.'),
         }),
       )
       .optional()

@@ -12,7 +12,6 @@ import { HostedAttempt } from '../src/hosting/hosted-attempt.ts';
 
 const NEVER = new Promise<never>(() => {});
 const RETRY = { attemptsMax: 3, backoffMs: 0, backoffMaxMs: 0 };
-const PLAIN = { place: 'plain' } as const;
 const SPEC = { taskId: 'task', fence: 1, attempt: 1, timeoutMs: 0, repeat: 'repeatable', retriesLeft: 2, redriven: 0 };
 const POLLS_MAX = 1_000;
 /** Waits that are due end at once, and the others never. */
@@ -54,7 +53,6 @@ class Cluster {
       } as unknown as AttemptSpec,
       requests: { journal, output: () => {} } as unknown as AttemptRequests,
       startedAt: this.startedAt,
-      source: undefined,
       graceMs: 60_000,
       logger: {} as Logger,
       onChange: () => {},
@@ -149,7 +147,7 @@ class ScriptedWorker {
   }
 }
 
-const step = (name: string, more = {}) => ({ do: 'step', name, site: PLAIN, ...more }) as const;
+const step = (name: string, more = {}) => ({ do: 'step', name, ...more }) as const;
 
 function* order(): Script {
   const reserved = yield [step('reserve', { undo: true, options: { keys: ['stock:main'] } })];
@@ -232,7 +230,7 @@ test('HostedAttempt fails for good if the handler passes on the failure of a ste
 
 function* cleansUp(): Script {
   yield [step('lock')];
-  yield [step('unlock', { site: { place: 'clean-up' } })];
+  yield [step('unlock')];
   yield [{ do: 'end', end: { error: { message: 'A passing fault' } } }];
 }
 
@@ -248,24 +246,6 @@ test("HostedAttempt keeps the handler's error if recording its end takes longer 
   } finally {
     jest.useRealTimers();
   }
-});
-
-test('HostedAttempt holds back a retry that no longer reaches the step of a reported finally block', async () => {
-  function* continues(): Script {
-    yield [step('lock')];
-    yield [step('work')];
-  }
-  const cluster = new Cluster();
-  await run(cleansUp(), cluster);
-  expect(cluster.result).toMatchObject({ retry: 'policy' });
-  const unlock = cluster.entries.get('unlock')?.order;
-  expect([...cluster.entries.values()].at(-1)?.value).toMatchObject({ guarded: [unlock] });
-  cluster.result = undefined;
-  cluster.handOver();
-  const worker = new ScriptedWorker(continues());
-  for (let polls = 0; polls < 10; polls += 1) await worker.poll(cluster);
-  expect(worker.ran).toEqual([]);
-  cluster.host.close();
 });
 
 test.each(['step', 'task'])('HostedAttempt continues the timeout of a %s after a hand-over', async (limited) => {

@@ -46,7 +46,7 @@ async def run_durable(run: Run, handler: Handler[Any, Any]) -> Json | None:
 
 
 async def _call_handler(run: Run, session: Session, handler: Handler[Any, Any]) -> None:
-    calls = Calls(session, _call_handler.__code__)
+    calls = Calls(session)
     context = DurableContext(run, calls, handler)
     try:
         payload = _read_payload(session, await session.start(), run.task.get("payload"), handler.payload_type)

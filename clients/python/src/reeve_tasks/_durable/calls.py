@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import types
 from collections.abc import Callable, Generator, Sequence
 from typing import Any, Generic, TypeVar
 
@@ -13,7 +12,6 @@ from .._errors import quote
 from .._json import InvalidValueError
 from .._worker.link import Json
 from .session import UNKNOWN, Session
-from .source import find_site
 from .tries import Work
 
 T = TypeVar("T", covariant=True)
@@ -54,19 +52,16 @@ class DurableChild(ChildHandle, Generic[T]):
         await self._calls.ask("child.cancel()", to_cancel(self._child, reason, force))
 
     async def _wait(self, method: str) -> Any:
-        request = {"do": method, "child": self._child, "site": self._calls.find_site()}
+        request = {"do": method, "child": self._child}
         return await self._calls.ask(f"child.{method}()", request, blocks=True)
 
 
 class Calls:
     """Makes one call at a time. A recorded outcome that the console has sent ahead needs no request."""
 
-    def __init__(self, session: Session, root: types.CodeType) -> None:
-        self.session, self._root = session, root
+    def __init__(self, session: Session) -> None:
+        self.session = session
         self.unstarted: dict[Call[Any], None] = {}
-
-    def find_site(self) -> Json:
-        return find_site(self._root)
 
     def create(self, subject: str, request: Json, work: Work) -> Call[Any]:
         self.session.require_outside_step(subject)
@@ -99,7 +94,7 @@ class Calls:
                 else:
                     references.append(item._child)  # pyright: ignore[reportPrivateUsage]
                     values.append(UNKNOWN)
-            numbers.append(self.session.add({"do": "all", "items": references, "site": self.find_site()}))
+            numbers.append(self.session.add({"do": "all", "items": references}))
             return numbers, UNKNOWN if any(value is UNKNOWN for value in values) else values
 
         has_children = any(not isinstance(item, Call) or item.request["do"] == "submit" for item in items)

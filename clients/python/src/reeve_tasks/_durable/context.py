@@ -280,12 +280,7 @@ class DurableContext(TaskContext):
         """Returns False for a task that had passed this point before the call was deployed, and True for all others."""
         subject = f"changed({quote(name)})"
         with self._checking(subject, name):
-            request = {
-                "do": "changed",
-                "name": name,
-                "options": {"retired": bool(retired)},
-                "site": self._calls.find_site(),
-            }
+            request = {"do": "changed", "name": name, "options": {"retired": bool(retired)}}
         return await self._calls.ask(subject, request)
 
     def restart(self, payload: object = None) -> Any:
@@ -319,7 +314,7 @@ class DurableContext(TaskContext):
         if work.undo is not None:
             _require_function(work.undo, "Write undo=lambda seat: release(seat).")
             request = {**request, "undo": True}
-        return self._calls.create(subject, {**request, "site": self._calls.find_site()}, work)
+        return self._calls.create(subject, request, work)
 
     @contextlib.contextmanager
     def _checking(self, subject: str, name: object) -> Generator[None, None, None]:

@@ -13,7 +13,7 @@ from typing import Any
 from .._codec import encode, find_decoder
 from .._json import InvalidValueError, dumps
 from .._worker.outcome import VALUE_BYTES_MAX
-from .source import find_called
+from .lambdas import find_called
 
 _PLAIN = (str, int, float, bool, types.NoneType)
 

@@ -15,7 +15,6 @@ from concurrent.futures import Future
 from typing import Any
 
 from .._definitions import Handler
-from .._durable.source import declare
 from .._durations import Duration, to_ms, to_seconds
 from .._errors import quote
 from .._http.target import parse_target
@@ -74,7 +73,7 @@ class Worker:
         self._registration = without_none(
             handlers=list(self._handlers),
             defaults=_collect_defaults(self._handlers.values()) or None,
-            durable={one.name: declare(one) for one in self._handlers.values() if one.is_durable} or None,
+            durable={one.name: {"pinned": one.is_pinned} for one in self._handlers.values() if one.is_durable} or None,
             queues=_choose_queues(queues, self._handlers.values()),
             slots=slots,
             leaseMs=lease_ms,

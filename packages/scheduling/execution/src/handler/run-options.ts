@@ -7,7 +7,6 @@ import {
   toAttemptOptions,
 } from '@reeve/sdk/in-handler';
 import type { AttemptOptions } from '@reeve/tasks';
-import type { HandlerSource } from '../durable/code-identity.ts';
 import type { HostedHandler } from './run-handler.ts';
 
 /** The options of a handler that affect scheduling within a worker. */
@@ -20,8 +19,6 @@ export interface HandlerRunOptions extends StartOptions {
   readonly durable?: true;
   /** Whether it pins its tasks to the worker's release. */
   readonly pinned?: true;
-  /** The text of a durable handler on an HTTP worker. */
-  readonly source?: HandlerSource;
   /** The options of tasks whose submitter did not set them. */
   readonly defaults?: AttemptOptions;
   /** The paths that the console masks. */

@@ -81,7 +81,6 @@ export class CallHosts {
       spec,
       startedAt: task.at,
       requests: this.#requests,
-      source: pool.handlers.findSource(spec),
       graceMs,
       logger,
       onChange,

@@ -3,7 +3,6 @@
  * counts messages, so a request may be lost, repeated or sent to another console.
  */
 import type { TraceContext } from '@reeve/tasks';
-import type { CallSite } from '../durable/code-lookup/reported-site.ts';
 
 /** The call whose answer lets a durable handler begin. A worker only waits for it. */
 export const START_CALL = 0;
@@ -42,7 +41,6 @@ export interface FunctionEnd {
 }
 
 interface Work {
-  readonly site?: CallSite | undefined;
   readonly undo?: true | undefined;
   /** It begins with the `all` that follows, and gets no answer of its own. */
   readonly inAll?: true | undefined;
@@ -61,19 +59,13 @@ export interface SubmitCall extends Work {
 export type Call = { readonly id: number } & (
   | (Work & { readonly do: 'step'; readonly name: unknown; readonly options?: object | undefined })
   | { readonly do: 'sleep'; readonly name: unknown; readonly duration?: unknown; readonly until?: unknown }
-  | { readonly do: 'signal'; readonly name: unknown; readonly options?: object | undefined }
-  | {
-      readonly do: 'changed';
-      readonly name: unknown;
-      readonly options?: object | undefined;
-      readonly site?: Work['site'];
-    }
+  | { readonly do: 'signal' | 'changed'; readonly name: unknown; readonly options?: object | undefined }
   | SubmitCall
   /** `child` is from the answer to its submit. */
-  | { readonly do: 'result' | 'finished'; readonly child: string; readonly site?: CallSite | undefined }
+  | { readonly do: 'result' | 'finished'; readonly child: string }
   | { readonly do: 'cancel'; readonly child: string; readonly options?: CancelDetails | undefined }
   /** Each item is the id of a call with `inAll`, or a child. */
-  | { readonly do: 'all'; readonly items: readonly (number | string)[]; readonly site?: CallSite | undefined }
+  | { readonly do: 'all'; readonly items: readonly (number | string)[] }
   | { readonly do: 'write'; readonly write: Write }
   /** The worker has accepted the payload. Later attempts get `changes` back, which only the worker interprets. */
   | { readonly do: 'payload'; readonly changes?: unknown }

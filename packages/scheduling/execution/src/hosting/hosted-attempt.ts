@@ -6,7 +6,6 @@ import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/
 import { findFinalFailure, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
-import type { HandlerSource } from '../durable/code-identity.ts';
 import { handBack } from '../durable/hand-back.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Replay } from '../durable/replay.ts';
@@ -43,7 +42,6 @@ export interface HostedAttemptOptions {
   /** When a console delivered the attempt to its worker, in epoch milliseconds. */
   readonly startedAt: number;
   readonly requests: AttemptRequests;
-  readonly source: HandlerSource | undefined;
   readonly graceMs: number;
   readonly logger: Logger;
   /** Called when `answer` may have something new. */
@@ -70,7 +68,7 @@ export class HostedAttempt implements ExchangeHost {
   #isClosed = false;
 
   constructor(options: HostedAttemptOptions) {
-    const { spec, source, graceMs, logger, onChange } = options;
+    const { spec, graceMs, logger, onChange } = options;
     this.#options = options;
     const requests: AttemptRequests = {
       ...options.requests,
@@ -107,7 +105,7 @@ export class HostedAttempt implements ExchangeHost {
     };
     const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
     const timeoutLeftMs = Math.min(spec.timeoutMs, Math.max(CATCH_UP_MS, this.#timeoutLeftMs));
-    const replayHooks = { source, timeoutLeftMs, onPass: (replay: Replay) => this.#onPass(replay) };
+    const replayHooks = { timeoutLeftMs, onPass: (replay: Replay) => this.#onPass(replay) };
     runHandler(
       attempt,
       new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),
@@ -257,12 +255,8 @@ export class HostedAttempt implements ExchangeHost {
   }
 }
 
-/**
- * The outcomes that any replay receives unchanged, so that the worker need not wait for them. A manual retry may repeat the
- * clean-up of an earlier run.
- */
-function listRecorded({ entries, earlierRuns }: Replay) {
-  const cleanUp = new Set<number | undefined>([...(earlierRuns?.cleanUp ?? []), ...(earlierRuns?.suspected ?? [])]);
+/** The outcomes that any replay receives unchanged, so that the worker need not wait for them. */
+function listRecorded({ entries }: Replay) {
   let room = RECORDED_BYTES_MAX;
   const omitted: string[] = [];
   const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {
@@ -280,7 +274,7 @@ function listRecorded({ entries, earlierRuns }: Replay) {
     return [recorded];
   };
   const recorded = entries.all
-    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:') && !cleanUp.has(entry.order))
+    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:'))
     .flatMap(toRecorded);
   return { recorded, omitted };
 }

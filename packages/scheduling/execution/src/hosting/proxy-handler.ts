@@ -1,7 +1,6 @@
 import { type Deferred, deferred, unreachable } from '@reeve/base';
 import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
 import type { TaskHandle } from '@reeve/sdk/in-handler';
-import { atSite } from '../durable/code-lookup/reported-site.ts';
 import { type MisuseError, misuse } from '../durable/misuse-error.ts';
 import type { StepTimeout } from '../durable/step-execution.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
@@ -107,29 +106,26 @@ export class ProxyHandler {
         const { id } = call;
         const options = { ...call.options, ...(call.undo && this.#toUndo(id)) };
         const run = this.#toFunction(id);
-        return atSite(call.site, () => context.step(name, run, options));
+        return context.step(name, run, options);
       }
-      // A worker reports no site for a wait, and the stack of this process says nothing about its handler.
       case 'sleep':
-        return atSite(undefined, () =>
-          'until' in call
-            ? context.sleepUntil(name, call.until as number)
-            : context.sleep(name, call.duration as number),
-        );
+        return 'until' in call
+          ? context.sleepUntil(name, call.until as number)
+          : context.sleep(name, call.duration as number);
       case 'signal':
-        return atSite(undefined, () => context.waitForSignal(name, { ...call.options }));
+        return context.waitForSignal(name, { ...call.options });
       case 'changed':
-        return atSite(call.site, () => context.changed(name, { ...call.options }));
+        return context.changed(name, { ...call.options });
       case 'submit':
         return this.#submit(context, call);
       case 'result':
       case 'finished':
-        return atSite(call.site, () => this.#children.get(call.child)?.[call.do]()) ?? this.#failUnknown(call.child);
+        return this.#children.get(call.child)?.[call.do]() ?? this.#failUnknown(call.child);
       case 'cancel':
         return this.#children.get(call.child)?.cancel(call.options) ?? this.#failUnknown(call.child);
       case 'all': {
         const items = call.items.map((item) => this.#beginItem(context, item));
-        return atSite(call.site, () => context.all(items));
+        return context.all(items);
       }
       default:
         return unreachable(call);
@@ -144,11 +140,11 @@ export class ProxyHandler {
   }
 
   #submit(context: DurableHandlerContext, call: SubmitCall & { readonly id: number }): Promise<unknown> {
-    const { id, task, childKey, detach, undo, site } = call;
+    const { id, task, childKey, detach, undo } = call;
     const { handler, payload, ...given } = task;
     this.trace = call.trace;
     const options = { ...given, childKey: childKey as string, detach: detach ?? false, ...(undo && this.#toUndo(id)) };
-    return atSite(site, () => context.submit(handler as string, payload, options));
+    return context.submit(handler as string, payload, options);
   }
 
   #keepChild(id: number, handle: TaskHandle<unknown>) {

@@ -104,10 +104,6 @@ export class HandlerCatalog {
     return this.#options.get(this.#resolve(work))?.pinned === true;
   }
 
-  findSource({ work }: AttemptSpec): HandlerRunOptions['source'] {
-    return work.kind === 'handler' ? this.#options.get(this.#resolve(work))?.source : undefined;
-  }
-
   isIsolated({ work }: AttemptSpec): boolean {
     return work.kind === 'handler' && this.#options.get(this.#resolve(work))?.isolate === true;
   }

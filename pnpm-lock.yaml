@@ -197,9 +197,6 @@ importers:
       '@types/node':
         specifier: 26.6.13
         version: 26.6.13
-      acorn:
-        specifier: ^8.19.2
-        version: 8.19.2
       ajv:
         specifier: ^8.21.0
         version: 8.21.0
@@ -730,6 +727,9 @@ importers:
       '@ai-sdk/react':
         specifier: 4.0.217
         version: 4.0.217(react@19.3.1)(zod@4.7.4)
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/run-log
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../packages/testing/testkit
@@ -1064,9 +1064,6 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
-      acorn:
-        specifier: 8.19.2
-        version: 8.19.2
       prom-client:
         specifier: 15.1.3
         version: 15.1.3

@@ -6,6 +6,7 @@ import { toResumedJournal } from '@reeve/tasks/journal';
 import * as fc from 'fast-check';
 import { VirtualTask } from '../src/testing/virtual-task.ts';
 import { runHandler } from '../src/testing.ts';
+import { toRetried } from './manual-retry.ts';
 
 interface Calls {
   step(name: string): Promise<unknown>;

@@ -5,6 +5,7 @@ import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { VirtualTask } from '../src/testing/virtual-task.ts';
 import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
+import { toRetried } from './manual-retry.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
@@ -474,7 +475,7 @@ describe('a task that has taken the new branch', () => {
     const held = await run(before, { steps: await begin(after), signal });
     const { steps } = await run(after, { steps: held.steps, signal });
     expect(steps.map(({ name }) => name)).not.toContain('old');
-    expect(await run(before, { steps: toResumedJournal(listAllEntries(steps)) })).toMatchObject(handedBack);
+    expect(await run(before, { steps: toRetried(steps) })).toMatchObject(handedBack);
     expect(effects).toEqual(['undo new', 'undo reserve', 'reserve']);
   });
 

@@ -154,7 +154,7 @@ export async function runProgram(seed: number, onWrite?: OnWrite) {
     .map((after) => ({ name: 'go', payload: after, after }));
   const cancelAfter = pick(random, [undefined, undefined, 30_000]);
   const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
-  const options = { taskId, childAnswers, retry, signals, cancelAfter, startedAt: Date.now(), codeId: 'test' };
+  const options = { taskId, childAnswers, retry, signals, cancelAfter, startedAt: Date.now() };
   const task = new UnreliableTask(options, random);
   task.onWrite = () => onWrite?.(task, childAnswers);
   const run = () => new TestRun(defineWorker({ handlers: { subject } }), {}, { taskId, childAnswers, task }).run(null);

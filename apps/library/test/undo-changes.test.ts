@@ -11,6 +11,7 @@ import { isStepEntry, listKeptOutcomes, toResumedJournal } from '@reeve/tasks/jo
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
+import { toRetried } from './manual-retry.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 

@@ -6,6 +6,7 @@ import { atTestEnd } from '@reeve/testkit';
 import { listAllEntries } from '../src/testing/run-durable.ts';
 import { VirtualTime } from '../src/testing/virtual-time.ts';
 import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
+import { toRetried } from './manual-retry.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 
@@ -19,7 +20,7 @@ function run(flow: Flow, options?: RunDurableOptions): Promise<DurableRun> {
 
 /** Continues the task as a manual retry does. */
 function retry(flow: Flow, { steps }: DurableRun, options?: RunDurableOptions): Promise<DurableRun> {
-  return run(flow, { ...options, steps: toResumedJournal(listAllEntries(steps)) });
+  return run(flow, { ...options, steps: toRetried(steps) });
 }
 
 const cleanUpOf = ({ steps }: DurableRun) => findCleanUpSteps(listAllEntries(steps));

@@ -29,11 +29,7 @@ export function failAsChanged(context: AiContext, problem: string): never {
   throw new CodedError({ code: 'step_changed' }, message);
 }
 
-/**
- * Returns a check that throws once the task is cancelled. Without it, the AI SDK would report the interrupted tool to
- * the model and continue its loop, and Reeve would run those calls as clean-up steps. A model or tool that is wrapped
- * after the cancellation is meant as a clean-up, so its check never throws.
- */
+/** Returns a check that throws once the task is cancelled. The AI SDK would otherwise report the interrupted tool to the model. */
 export function createCancellationCheck({ signal }: AiContext): () => void {
   return signal.aborted ? () => {} : () => signal.throwIfAborted();
 }

@@ -185,10 +185,7 @@ export class ToolCall {
     }
   }
 
-  /**
-   * Reports a failed step to the chat. Call it in a `catch` block: its step then counts as a fallback, so a manual
-   * retry keeps the failure that the model has already seen.
-   */
+  /** Reports a failed step to the chat. Its step follows the failure, so a manual retry keeps what the model has seen. */
   async #reportFailure(error: unknown): Promise<Error> {
     if (!(error instanceof StepFailedError)) throw error;
     await this.#report('error', [this.#toChunk({ type: 'error-text', value: error.cause.message })]);
@@ -228,8 +225,7 @@ export class ToolCall {
     const signal = await context.waitForSignal(approvalId, {
       signals: ['approve', 'reject'],
       timeout: wrapper?.options.approvalTimeout,
-      // The AI SDK may race the call against its own abort signal, and the wait must not close as the loser of that
-      // race.
+      // Other tools of the same turn continue meanwhile.
       keepOpen: true,
     });
     const approved = signal?.name === 'approve';

@@ -31,10 +31,6 @@ function willCallBack(resource: Resource): boolean {
   return resource.hasRef?.() !== false;
 }
 
-export function isTracked(): boolean {
-  return scope.getStore() !== undefined;
-}
-
 /** Runs code that is not the handler's own, such as a step or a mock. */
 export function runUntracked<T>(run: () => T): T {
   return scope.run(undefined, run);

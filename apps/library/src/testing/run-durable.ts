@@ -23,7 +23,6 @@ export async function runDurable(
   const retry = { attemptsMax: (options.retries ?? defaults.retries ?? 0) + 1, backoffMs, backoffMaxMs };
   // All runs of a crash test are the same task, with the same idempotency keys and child ids.
   const taskId = options.context?.taskId ?? (newTaskId() as TaskId);
-  const codeId = newTaskId();
   const steps = options.steps && listAllEntries(options.steps);
   const recorded = (options.steps ?? []).map(({ startedAt, finishedAt = startedAt }) => finishedAt);
   const startedAt = recorded.length === 0 ? Date.now() : Math.max(...recorded);
@@ -35,7 +34,6 @@ export async function runDurable(
       context,
       steps,
       taskId,
-      codeId,
       startedAt,
       retry,
       childAnswers,
@@ -80,7 +78,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
 
 function toVisibleSteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   // A test that continues these steps may run other code.
-  const visible = entries.filter(isStepEntry).map(({ sourceHash: _, takenOver: __, ...entry }) => entry);
+  const visible = entries.filter(isStepEntry).map(({ takenOver: _, ...entry }) => entry);
   orderEntries.set(
     visible,
     entries.filter((entry) => !isStepEntry(entry)),

@@ -4,7 +4,7 @@ import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeCon
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
-import { isTracked, OutsideWork, runUntracked } from './outside-work.ts';
+import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
 
@@ -25,8 +25,6 @@ export interface Crash extends JournalWrite {
 export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'> {
   readonly taskId: TaskId;
   readonly startedAt: number;
-  /** The same for all runs of one crash test. */
-  readonly codeId: string;
   readonly retry: LoadedJournal['retry'];
   readonly childAnswers: ChildAnswers;
   /** The payloads of the restarts that precede `steps`. */
@@ -74,10 +72,6 @@ export class VirtualTask implements ReplayHooks {
     childAnswers.onIdle = () => this.#time.tick();
   }
 
-  get codeId(): string {
-    return this.#options.codeId;
-  }
-
   get now(): number {
     return this.waitingFor === undefined ? this.#time.now : this.#time.endedAt;
   }
@@ -99,7 +93,6 @@ export class VirtualTask implements ReplayHooks {
   readonly pace: Pace = {
     afterMicrotasks: (callback) => this.#time.afterTurn(callback),
     pause: (ms, signal) => this.#time.pause(ms, signal),
-    isHandlerCode: isTracked,
     runHandler: (run) => {
       this.#outside?.close();
       this.#running = 0;
@@ -128,8 +121,8 @@ export class VirtualTask implements ReplayHooks {
 
   openJournal(attempt: RunningAttempt): Journal {
     this.calls.push([]);
-    const isOwn = this.#options.steps === undefined || this.earlierCalls.length > 0;
-    const origin = isOwn ? { author: { sourceHash: this.codeId }, isNew: this.calls.length === 1 } : {};
+    // Given steps may stem from other code.
+    const isNew = this.#options.steps === undefined || this.earlierCalls.length > 0;
     const whileOwned = async <T>(call: () => T): Promise<T> => {
       const value = attempt.ended ? undefined : call();
       return attempt.ended ? new Promise<never>(() => {}) : (value as T);
@@ -138,7 +131,7 @@ export class VirtualTask implements ReplayHooks {
       cancellation: this.#cancellation.signal,
       now: () => this.now,
       load: async () => ({
-        ...origin,
+        isNew,
         entries: this.steps,
         run: this.restarts.length,
         restarts: this.restarts.length,

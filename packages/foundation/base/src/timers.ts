@@ -8,14 +8,6 @@ import { onAbort } from './signals.ts';
 /** The longest delay that a Node.js timer supports. */
 const LAP_MS_MAX = 2 ** 31 - 1;
 
-/** Global, because an application may load its own copy of the SDK. */
-const REEVE_TIMER = Symbol.for('reeve.timer');
-
-/** Whether `setTimeout` of this module has set the timer. The durable engine tells its own timers from a handler's by that. */
-export function isReeveTimer(timer: NodeJS.Timeout): boolean {
-  return REEVE_TIMER in timer;
-}
-
 /** Like the global function, for any delay. An infinite delay never fires, and a negative one is 0. Cancel it with `clearTimeout`. */
 export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
   const { laps, lapMs } = splitDelay(ms);
@@ -25,8 +17,6 @@ export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
     if (left > 0) timer.refresh();
     else callback();
   }, lapMs);
-  // A browser's timer is a number.
-  Object(timer)[REEVE_TIMER] = true;
   return timer;
 }
 

@@ -1,11 +1,11 @@
 /** Turns the journal of a finished run into the one with which its retry begins. */
 import { unreachable } from '@reeve/base';
 import type { Cut, JournalEntry } from '@reeve/tasks';
-import { RUN_END_ENTRY, toChildLabel } from '@reeve/tasks/journal';
+import { PAYLOAD_ENTRY, RUN_END_ENTRY, toChildLabel } from '@reeve/tasks/journal';
 import { type Call, isFailure, isInPlace, isUndone } from './call.ts';
 import { ChildMarks, parseRunKey, toChildRef } from './child-marks.ts';
 import { listChildren, readCalls } from './journal-calls.ts';
-import { classifyRecord, listCommits, type Table } from './records.ts';
+import { classifyRecord, findRunEnd, listCommits, type RunEnd, type Table } from './records.ts';
 
 const PAST_TRIES_MAX = 10;
 
@@ -47,7 +47,10 @@ export function applyCut(entries: readonly JournalEntry[], cut: Cut): readonly J
   };
   const remaining = entries.flatMap((entry) => cutEntry(entry, fates) ?? []);
   const startedAt = entries.at(-1)?.startedAt ?? 0;
-  return [...remaining, { name: RUN_END_ENTRY, kind: 'step', state: 'failed', value: {}, startedAt }];
+  const end = findRunEnd(entries);
+  const isKnown = (end !== undefined && end.wasCutOff !== true) || repeat.length > 0;
+  const value: RunEnd = isKnown ? {} : { wasCutOff: true };
+  return [...remaining, { name: RUN_END_ENTRY, kind: 'step', state: 'failed', value, startedAt }];
 }
 
 function decideFate(call: Call, cut: Cut, repeated: ReadonlySet<string>): Fate {
@@ -103,7 +106,8 @@ function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
     case 'undoing':
       return undefined;
     case 'note':
-      return unless(entry.state === 'failed');
+      // A child that is discarded as a whole may get another payload.
+      return unless(entry.state === 'failed' || (fates.at === 0 && entry.name === PAYLOAD_ENTRY));
     default:
       return unreachable(record);
   }

@@ -35,7 +35,7 @@ export interface Call {
 /** A task and its descendants. */
 export interface Family {
   readonly taskId: TaskId;
-  /** The handler of a `plain` task has effects of its own. Its calls are its children, and follow nothing. */
+  /** The handler of a `plain` task has effects of its own. Its calls are its children. */
   readonly kind: 'plain' | 'durable' | 'workflow';
   readonly calls: readonly Call[];
 }

@@ -116,13 +116,18 @@ function listReopened(
 
 /**
  * The discarded work that refuses a retry. A call that has not succeeded is tried again with its key, and so is harmless,
- * unless it follows a failure: the next run may not come to it, although it may have had its effect.
+ * unless it follows a failure or a signal wait: the next run may not come to it, although it may have had its effect.
  */
 function listBlocking(
   calls: readonly Call[],
   { reopen, discard }: Readonly<Record<'reopen' | 'discard', readonly Call[]>>,
 ): readonly Call[] {
-  const reactions = listFollowers(calls, [...reopen, ...discard].filter(isFailure));
+  // A wait that has lost a race has no outcome, but may win the next time.
+  const waits = discard.filter(({ kind }) => kind === 'signal');
+  const forks = waits.map((wait) =>
+    wait.after === undefined ? wait : { ...wait, order: wait.order ?? wait.after + 1 },
+  );
+  const reactions = listFollowers(calls, [...[...reopen, ...discard].filter(isFailure), ...forks]);
   return discard.filter((call) => hasResult(call) || (isInPlace(call) && reactions.has(call)));
 }
 

@@ -38,6 +38,8 @@ export type Table = keyof typeof TABLES;
 export interface RunEnd {
   /** The numbers of the failures that the error names. */
   readonly thrown?: readonly number[];
+  /** Set by a retry if the last run has not recorded its end, so that a step may have been running without a record. */
+  readonly wasCutOff?: true;
 }
 
 export type LogRecord =

@@ -13,7 +13,7 @@ export type {
 } from './children/child-request.ts';
 export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
-export { HANDLER_SOURCE, isDurable } from './handlers/durable-mark.ts';
+export { isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
 export { checkStored } from './handlers/stored-value.ts';
 export { checkHandler, listSensitive, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';

@@ -1,32 +1,24 @@
 import type { Coordination, TransactionPart } from '@reeve/client';
+import { resumeJournal } from '@reeve/run-log';
 import {
   decideWait,
   decodeStep,
   encodeJournal,
-  encodeSignal,
   encodeStep,
   findValue,
   isOpenWait,
   type JournalEntry,
   type JournalRecord,
   type Layout,
-  listDiscardedWaits,
   type Refusal,
-  type RewindPoint,
-  rewindJournal,
   type TaskId,
   toClosed,
-  toLeftoverEntries,
-  toResumedJournal,
-  toReturnedName,
   type WaitTerms,
 } from '@reeve/tasks';
-import { applyRepeatCaught } from '@reeve/tasks/journal';
 import { hashEntryName } from './entry-hash.ts';
 import { readFamilyOutlines } from './families/family-task.ts';
 import { addBucket } from './journal-folders.ts';
 import { writeOne } from './multi-write.ts';
-import { PastTries } from './past-tries.ts';
 import { readJournal, type StoredJournal } from './read-journal.ts';
 import { readAll, toRecordResult } from './read-records.ts';
 import { type Inbox, SignalStore } from './signal-store.ts';
@@ -49,11 +41,10 @@ export interface JournalOwner extends Pick<JournalRecord, 'submittedAt' | 'run'>
 /** Each conflict means that a signal has arrived since the read, or that a nested workflow has begun or ended a wait. */
 const CONFLICTS_MAX = 1_000;
 
-/** A replay looks a rewound step up by this much of the hash of its name. */
-const SHORT_HASH_LENGTH = 10;
-
 /** What a new journal records about its handler. */
-type Author = Pick<JournalRecord, 'hasSchema' | 'isHosted' | 'release' | 'sourceHash'>;
+type Author = Pick<JournalRecord, 'hasSchema' | 'isHosted' | 'release'>;
+
+type Resumed = ReturnType<typeof resumeJournal>;
 
 /** The attempt no longer owns the task, and nothing was written. */
 type Taken = 'taken';
@@ -69,7 +60,6 @@ export class JournalStore {
   #hasTriedCreate = false;
   /** The names whose znodes are known to exist. */
   readonly #recorded = new Set<string>();
-  readonly #pastTries = new PastTries();
   /** Signal waits whose decision was sent, and may have been written. */
   readonly #inDoubt = new Set<string>();
   /** The signal waits that a sender may find open. */
@@ -93,9 +83,7 @@ export class JournalStore {
     const stored = await readJournal(this.#client, { layout: this.#layout, taskId });
     // The refusal of that create may have been lost.
     if (mayBeNew && stored !== undefined && stored.entries.length > 0) this.isCreator = false;
-    const inherited = await (stored === undefined ? this.#readLeftovers() : this.#applyRetryOptions(stored));
-    if (inherited === 'taken') return inherited;
-    const { journal, parts } = this.#planOpen(stored, handler, inherited);
+    const { journal, parts } = this.#planOpen(stored, handler, stored && (await this.#resume(stored)));
     let refusal = parts.length === 0 ? undefined : await this.#write(parts);
     if (refusal !== 'taken' && refusal?.code === 'no_node' && stored === undefined) {
       await addBucket(this.#client, this.#layout.steps, taskId);
@@ -112,58 +100,28 @@ export class JournalStore {
   /** Returns undefined if the journal exists, or its bucket does not. */
   async #tryCreate(handler: Author): Promise<StoredJournal | Taken | undefined> {
     this.#hasTriedCreate = true;
-    const { journal, parts } = this.#planOpen(undefined, handler, []);
+    const { journal, parts } = this.#planOpen(undefined, handler, undefined);
     const refusal = await this.#write(parts);
     if (refusal === undefined) return journal;
     this.isCreator = false;
     return refusal === 'taken' ? refusal : undefined;
   }
 
-  /** Returns the entries with which a new journal begins. */
-  async #readLeftovers(): Promise<readonly JournalEntry[]> {
-    const { taskId, run } = this.#owner;
-    const [task] = run === 0 ? [] : await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
-    return toLeftoverEntries(task?.leftovers ?? [], task?.retried?.at ?? 0);
-  }
-
-  /** Returns the entries that remain after the `from` and `repeatCaught` of the retries since the last load. */
-  async #applyRetryOptions(stored: StoredJournal): Promise<readonly JournalEntry[] | Taken> {
-    const { taskId, run } = this.#owner;
-    if (stored.record.run === run) return stored.entries;
+  /** Returns the journal as the manual retries since its last load leave it, or undefined if there were none. */
+  async #resume({ record, entries }: StoredJournal): Promise<Resumed | undefined> {
+    const { taskId, run, submittedAt } = this.#owner;
+    if (record.run === run || record.submittedAt !== submittedAt) return undefined;
     const [task] = await readFamilyOutlines({ client: this.#client, layout: this.#layout }, [taskId]);
-    const from = task?.retried?.from;
-    const entries = applyRepeatCaught(stored.entries, { loadedRun: stored.record.run, retried: task?.retried });
-    if (from === undefined || from.run <= stored.record.run) return entries;
-    if ((await this.#returnSignals(stored, from)) === 'taken') return 'taken';
-    return rewindJournal(entries, {
-      ...from,
-      toHash: (name) => hashEntryName(name).slice(0, SHORT_HASH_LENGTH),
-    });
-  }
-
-  /**
-   * Makes the signals of the discarded waits pending again. Together they may exceed a transaction, so each has its own write.
-   * No wait can take one before the rewind is stored.
-   */
-  async #returnSignals({ record, entries }: StoredJournal, from: RewindPoint): Promise<Taken | undefined> {
-    const { taskId } = this.#owner;
-    const { run, submittedAt } = record;
-    for (const [at, wait] of listDiscardedWaits(entries, from).returned.entries()) {
-      const { signal, order = at, startedAt, finishedAt: receivedAt = startedAt } = wait;
-      const path = `${this.#layout.signalsOf(taskId)}/${toReturnedName(signal.name, { run, order, receivedAt })}`;
-      const refusal = await this.#write([{ op: 'create', path, data: encodeSignal({ ...signal, submittedAt }) }]);
-      if (refusal === 'taken') return refusal;
-      if (refusal !== undefined && refusal.code !== 'node_exists')
-        throw new TaskStoreError({ code: 'task_contended', taskId });
-    }
-    return undefined;
+    // The journal of a workflow has only waits, and its family record says which of them stand.
+    if (task?.kind === 'workflow') return { run, entries: entries.filter(({ state }) => state !== 'failed') };
+    return resumeJournal(entries, { taskId, storedRun: record.run, run, cuts: task?.retried?.cuts });
   }
 
   /** A journal may belong to an earlier run, or to a deleted task with the same id, so the worker reconciles it. */
   #planOpen(
     stored: StoredJournal | undefined,
     handler: Author,
-    inherited: readonly JournalEntry[],
+    resumed: Resumed | undefined,
   ): { journal: StoredJournal; parts: readonly TransactionPart[] } {
     const { taskId, submittedAt, run, restarts = 0 } = this.#owner;
     const isOwn = stored?.record.submittedAt === submittedAt;
@@ -173,13 +131,14 @@ export class JournalStore {
       const write = { op: 'setData', path: this.#layout.stepsOf(taskId), data: encodeJournal(own) } as const;
       return { journal: { ...stored, record: own }, parts: [write] };
     }
-    const record = own ? { ...own, run } : { submittedAt, firstRun: run + restarts, run, ...handler };
+    const record = own
+      ? { ...own, run: resumed?.run ?? run }
+      : { submittedAt, firstRun: run + restarts, run, ...handler };
     this.isCreator ||= !isOwn;
     const before = new Map(stored?.entries.map((entry) => [entry.name, entry]));
     // The new run may never reach a wait of the last one, so each is closed until it does.
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
-    const entries = isOwn ? toResumedJournal(inherited).map(close) : stored === undefined ? inherited : [];
-    if (isOwn) this.#pastTries.remember(stored.entries, entries);
+    const entries = resumed?.entries.map(close) ?? [];
     const kept = new Set(entries.map(({ name }) => name));
     const parts: TransactionPart[] = [
       {
@@ -271,7 +230,7 @@ export class JournalStore {
   /** `conflict`: one of the `more` operations was refused. */
   async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | 'conflict' | Taken> {
     const { name } = entry;
-    const write = { path: this.#path(name), data: encodeStep(this.#pastTries.addTo(entry)) };
+    const write = { path: this.#path(name), data: encodeStep(entry) };
     if (isOpenWait(entry)) this.#open.add(name);
     if (isPendingWait(entry)) this.#pending.add(name);
     // A create whose reply was lost may have succeeded.
@@ -314,9 +273,8 @@ export class JournalStore {
 
 /** Returns `record` itself if it has no stamp, or that of `handler`. */
 function withoutOtherStamp(record: JournalRecord, handler: Author): JournalRecord {
-  const { release, sourceHash, ...rest } = record;
-  const isSame = release === handler.release && sourceHash === handler.sourceHash;
-  return isSame || (release ?? sourceHash) === undefined ? record : rest;
+  const { release, ...rest } = record;
+  return release === undefined || release === handler.release ? record : rest;
 }
 
 function isPendingWait({ kind, state }: JournalEntry): boolean {

@@ -69,7 +69,6 @@ const step = z
       .optional()
       .describe('How often a manual retry has given the step a new idempotency key.'),
     release: z.string().optional().describe('The release of the worker that recorded it.'),
-    sourceHash: z.string().optional().describe('Identifies the text of a handler that calls changed().'),
     takenOver: z.literal(true).optional().describe('It began on other code than the one that recorded it last.'),
     beganOn: z.string().optional().describe('The release that began it, if it was taken over or interrupted.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),

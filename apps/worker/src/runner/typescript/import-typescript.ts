@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import { rememberScript } from '@reeve/execution/script-texts';
 import type { createJiti as CreateJiti, JitiOptions, TransformOptions } from 'jiti';
 import { findTsconfig, type Tsconfig } from '../../tsconfig.ts';
 import { COMPILER_VERSION, CompileError, compile, toTransformOptions } from './compile.ts';
@@ -19,11 +18,7 @@ export async function importTypeScript(module: string): Promise<Record<string, u
     interopDefault: false,
     fsCache: false,
     jsx: true,
-    transform: (file) => {
-      const code = transformer.transform(file);
-      rememberScript(file.filename ?? '', toScriptText(code, file));
-      return { code };
-    },
+    transform: (file) => ({ code: transformer.transform(file) }),
     ...(hasAliases && { tsconfigPaths: tsconfig.directory }),
   };
   try {
@@ -34,12 +29,6 @@ export async function importTypeScript(module: string): Promise<Record<string, u
     }
     throw error;
   }
-}
-
-/** The text that jiti evaluates for this code. */
-function toScriptText(code: string, { async }: TransformOptions): string {
-  const parameters = 'exports, require, module, __filename, __dirname, jitiImport, jitiESMResolve';
-  return `(${async ? 'async ' : ''}function (${parameters}) { ${code}\n});`;
 }
 
 /** Turns source files into the code that jiti evaluates, and caches it on disk. */

@@ -33,9 +33,19 @@ import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { WaitRequest } from './durable-waits.ts';
 import { parseMeasured } from './entry-size.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
-import type { Interest } from './wait-promise.ts';
 
 const NAME_CHARACTERS_MAX = 200;
+const STEP_OPTIONS = [
+  'retries',
+  'backoff',
+  'backoffMax',
+  'timeout',
+  'cancellable',
+  'repeatable',
+  'undo',
+  'keys',
+  'cost',
+];
 
 /** Starts the names of the entries that Reeve records for itself. */
 export const RESERVED_PREFIX = 'reeve:';
@@ -62,18 +72,17 @@ export function checkName(name: unknown, example: string): void {
 export function isRetired(name: string, options: unknown = {}): boolean {
   checkOptions(name, options, ['retired']);
   const { retired = false } = options as { readonly retired?: unknown };
-  if (typeof retired !== 'boolean') throw invalid(name, `retired ${describe(retired)}`, 'Use true or false.');
-  return retired;
+  checkFlags(name, { retired });
+  return retired === true;
 }
 
 export function toStepPolicy(name: string, options: StepOptions, task: RetryPolicy): StepPolicy {
-  checkOptions(name, options, ['retries', 'backoff', 'backoffMax', 'timeout', 'cancellable', 'undo', 'keys', 'cost']);
+  checkOptions(name, options, STEP_OPTIONS);
   const { retries = task.attemptsMax - 1, backoff, backoffMax, timeout = 0, cancellable = true } = options;
   if (!Number.isInteger(retries) || retries < 0 || retries > RETRIES_MAX) {
     throw invalid(name, `retries ${describe(retries)}`, `Use a whole number from 0 to ${RETRIES_MAX}.`);
   }
-  if (typeof cancellable !== 'boolean')
-    throw invalid(name, `cancellable ${describe(cancellable)}`, 'Use true or false.');
+  checkFlags(name, { cancellable, repeatable: options.repeatable });
   if (options.undo !== undefined && typeof options.undo !== 'function')
     throw invalid(name, `undo ${describe(options.undo)}`, 'Pass a function, as in { undo: (seat) => release(seat) }.');
   const backoffMs = backoff === undefined ? task.backoffMs : toMs(name, 'backoff', backoff);
@@ -149,10 +158,12 @@ function roundTime(time: Date | number): Date | number {
   return typeof time === 'number' ? Math.ceil(time) : new Date(time.getTime());
 }
 
-export function toSignalRequest(name: string, options: SignalWaitOptions, interest: Interest): WaitRequest {
-  checkOptions(name, options, ['signals', 'timeout', 'keepOpen']);
-  const { signals = [name], timeout, keepOpen = false } = options;
-  if (typeof keepOpen !== 'boolean') throw invalid(name, `keepOpen ${describe(keepOpen)}`, 'Use true or false.');
+export function toSignalRequest(name: string, options: SignalWaitOptions, now: number): WaitRequest {
+  checkOptions(name, options, ['signals', 'timeout', 'until', 'keepOpen']);
+  const { signals = [name], timeout, until, keepOpen = false } = options;
+  checkFlags(name, { keepOpen });
+  if (timeout !== undefined && until !== undefined)
+    throw invalid(name, 'option "until"', 'Pass it or "timeout", not both.');
   if (!Array.isArray(signals) || signals.length === 0 || signals.length > SIGNALS_PENDING_MAX) {
     const advice = `List 1 to ${SIGNALS_PENDING_MAX} names, as in { signals: ['approve', 'reject'] }.`;
     throw invalid(name, `signals ${describe(signals)}`, advice);
@@ -163,8 +174,9 @@ export function toSignalRequest(name: string, options: SignalWaitOptions, intere
   return {
     name,
     signals: [...signals],
-    interest: keepOpen ? undefined : interest,
+    keepOpen,
     durationMs: timeout === undefined ? undefined : toWaitMs(name, 'timeout', timeout),
+    ...(until !== undefined && toSleepUntilRequest(name, until, now)),
   };
 }
 
@@ -228,6 +240,12 @@ function toMs(name: string, option: string, value: unknown): number {
     'step_limit',
     `The ${option} ${describe(value)} of step ${quoteValue(name)} exceeds the limit of one year. Use several shorter waits.`,
   );
+}
+
+/** @throws MisuseError */
+export function checkFlags(name: string, flags: Readonly<Record<string, unknown>>): void {
+  for (const [flag, value = false] of Object.entries(flags))
+    if (typeof value !== 'boolean') throw invalid(name, `${flag} ${describe(value)}`, 'Use true or false.');
 }
 
 function checkOptions(name: string, options: unknown, known: readonly string[]): void {

@@ -2,6 +2,8 @@
 export interface Call {
   /** Its position among the calls of the pass. */
   readonly index: number;
-  /** False for a call of the clean-up. */
-  readonly isCancellable: boolean;
+  /** The number of the last outcome that the handler had received. */
+  readonly after: number;
+  /** Whether the handler had received its cancellation. */
+  readonly isLate: boolean;
 }

@@ -1,73 +1,45 @@
+import { type FinalFailure, findFinalFailure, type RunEnd } from '@reeve/run-log';
 import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk/handlers';
-import type { ChildActivity } from '@reeve/sdk/in-handler';
 import { findReturnError } from '@reeve/sdk/return-check';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
-import {
-  describeKeptOutcomes,
-  type FinalFailure,
-  findEarlierRuns,
-  findFinalFailure,
-  findRewoundSteps,
-  type KeptOutcome,
-  OPEN_BLOCK_ENTRY,
-} from '@reeve/tasks/journal';
-import { abortError, failed, toFailure } from '../attempt/attempt-result.ts';
+import { type CodeStamp, describeStep, formatNames, REWIND_ENTRY, RUN_END_ENTRY, toClause } from '@reeve/tasks/journal';
+import { abortError, failed, toFailure, toHandlerFailure } from '../attempt/attempt-result.ts';
 import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
-import type { SubmittedHandler } from '../handler/child-submitter.ts';
-import { findCurrentAttempt } from '../handler/current-attempt.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
-import { ABANDONED_NOTE, describeAbandonedBranches, describeCleanUpCause } from './abandonment.ts';
 import type { Call } from './call.ts';
-import { ChangeGate } from './change-gate.ts';
+import { race } from './call-promise.ts';
 import { CodeChanges } from './code-changes.ts';
-import { CodeIdentity, type HandlerSource } from './code-identity.ts';
-import { enterHandler } from './code-lookup/index.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
-import type { HandlerTimers } from './handler-timers.ts';
 import { beatOnceCancelled } from './heartbeat.ts';
 import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
-import { type RaceListener, watchRaces } from './races.ts';
 import { resolvePayload } from './recorded-payload.ts';
-import { type Pace, Replay, type ReplayEnd } from './replay.ts';
+import { ABANDONED_NOTE, type Pace, Replay, type ReplayEnd } from './replay.ts';
 import { Restart } from './restart.ts';
-import { RetryGuard } from './retry-guard.ts';
-import {
-  describeReplacedFailures,
-  findStepRoles,
-  hasCallsToRepeat,
-  recordRunEnd,
-  reopenDoubtfulFailures,
-} from './run-end.ts';
+import { RunMarks } from './run-marks.ts';
 import { StepExecution } from './step-execution.ts';
 import { type OpenedPass, type PassOptions, runUndos } from './undo-run.ts';
-import { describeUnreachedWork } from './unreached-work.ts';
+import type { ParentPass } from './undoable-child.ts';
 import { createWaitMembers } from './wait-members.ts';
 
 const RESOLVED = Promise.resolve();
 
-/** The latest pass through the handler of each attempt. */
-const passes = new WeakMap<RunningAttempt, Replay>();
-
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<
   DurableHandlerContext,
-  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed'
+  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed' | 'race' | 'commit' | 'now'
 >;
 
 /** Lets `reeve/testing` replace the journal, and lets it and the console observe the handler. */
 export interface ReplayHooks {
   openJournal?(attempt: RunningAttempt): Journal;
   readonly pace?: Pace;
-  /** See `CodeIdentityOptions`. */
-  readonly codeId?: string | undefined;
-  readonly source?: HandlerSource | undefined;
   /** What is left of the timeout of an attempt that another console has begun. */
   readonly timeoutLeftMs?: number | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
@@ -77,7 +49,6 @@ export interface ReplayHooks {
 }
 
 interface DurableParts {
-  readonly run?: object | undefined;
   readonly payload?: Schema | undefined;
   readonly replayHooks?: ReplayHooks | undefined;
 }
@@ -86,7 +57,7 @@ interface OpenedJournal {
   readonly journal: Journal;
   readonly loaded: LoadedJournal;
   readonly hooks: ReplayHooks | undefined;
-  readonly identity: CodeIdentity;
+  readonly stamp: CodeStamp;
 }
 
 /** One attempt of a durable handler. */
@@ -96,13 +67,11 @@ export class DurableAttempt {
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
   readonly #loadedAt: number;
-  readonly #identity: CodeIdentity;
   readonly #entries: JournalEntries;
   #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
   #replay: Replay | undefined;
-  #children: DurableChildren | undefined;
   /**
    * The final error of a task that was interrupted or is being undone. Kept here so that middleware cannot turn it into
    * a success.
@@ -110,38 +79,29 @@ export class DurableAttempt {
   #verdict: AttemptError | undefined;
 
   /** @throws AttemptError */
-  static async load(
-    attempt: RunningAttempt,
-    { run, payload, replayHooks: hooks }: DurableParts,
-  ): Promise<DurableAttempt> {
+  static async load(attempt: RunningAttempt, { payload, replayHooks: hooks }: DurableParts): Promise<DurableAttempt> {
     if (attempt.message.retriesLeft === undefined) {
       const message = 'A durable handler cannot run at most once. Remove "once", and submit that work as a child task.';
       throw new AttemptError(failed('spec_invalid', message, 'never'));
     }
     const journal = hooks?.openJournal?.(attempt) ?? attempt.journal;
-    const identity = new CodeIdentity({
-      release: attempt.message.release,
-      run,
-      source: hooks?.source,
-      codeId: hooks?.codeId,
-    });
-    const load = () => journal.load({ hasSchema: payload !== undefined, ...identity.stamp });
+    const { release } = attempt.message;
+    const stamp = release === undefined ? {} : { release };
+    const load = () => journal.load({ hasSchema: payload !== undefined, ...stamp });
     const loaded = await withCallLimits(load, { signal: attempt.signal }).catch((error: unknown) => {
       throw error instanceof MisuseError ? new AttemptError(failed(error.code, error.message, 'never')) : error;
     });
-    return new DurableAttempt(attempt, { journal, loaded, hooks, identity });
+    return new DurableAttempt(attempt, { journal, loaded, hooks, stamp });
   }
 
-  private constructor(attempt: RunningAttempt, { journal, loaded, hooks, identity }: OpenedJournal) {
-    watchRaces(findRaceListener);
+  private constructor(attempt: RunningAttempt, { journal, loaded, hooks, stamp }: OpenedJournal) {
     this.#hooks = hooks;
     const timeoutMs = hooks?.timeoutLeftMs ?? attempt.message.timeoutMs;
     this.#attempt = attempt;
     this.#journal = journal;
     this.#loaded = loaded;
     this.#loadedAt = journal.now();
-    this.#identity = identity;
-    this.#entries = new JournalEntries(journal, loaded.entries, identity.stamp);
+    this.#entries = new JournalEntries(journal, loaded.entries, stamp);
     // The timeout limits the handler. Loading the journal may have taken as long as a coordinator failover.
     attempt.startTimeout(timeoutMs);
     this.#timeoutAt = timeoutMs > 0 ? journal.now() + timeoutMs : undefined;
@@ -151,7 +111,7 @@ export class DurableAttempt {
       findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
       findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
       isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
-      hasFailure: () => this.#entries.all.some(({ name, state }) => state === 'failed' && name !== OPEN_BLOCK_ENTRY),
+      hasFailure: () => this.#entries.all.some(({ name, state }) => state === 'failed' && name !== RUN_END_ENTRY),
       fail: (failure) =>
         failure.error.code === 'stream_limit'
           ? this.#replay?.reachLimit(failure.error)
@@ -219,46 +179,24 @@ export class DurableAttempt {
     const journal = this.#journal;
     const finalFailure = findFinalFailure(this.#loaded.entries);
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
-    const { attempt, retriesLeft = 0 } = this.#attempt.message;
-    const kept = attempt === 1 ? findEarlierRuns(this.#loaded.entries)?.kept : undefined;
-    if (kept !== undefined) await this.#warnOfKept(kept);
-    const mayLackRecord = this.#lacksRunEnds && retriesLeft < this.#loaded.retry.attemptsMax - 1;
-    const createGate = (pass: Replay) => RetryGuard.create(pass, { mayLackRecord });
-    const { replay, run } = this.#openPass({ journal, entries: this.#entries, createGate });
-    const passed = await run(handler);
+    const { replay, start } = this.#openPass({ journal, entries: this.#entries });
+    const passed = await start(handler);
     const end = (await this.#handBack(passed)) ?? (await this.#recordEnd(replay, passed));
     this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
     if (end.kind === 'suspended') return undefined;
     if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
     const { limit, isNoticeable } = replay.interruption;
     if (end.kind === 'returned' && limit === undefined && !isNoticeable) return end.value;
-    if (journal.cancellation.aborted) this.#verdict = toCancelledError(end, replay);
-    else if (limit !== undefined) this.#verdict = toLimitError(end, limit, replay);
+    if (journal.cancellation.aborted) this.#verdict = withRefused(toCancelledError(end, replay), replay);
+    else if (limit !== undefined) this.#verdict = withRefused(toLimitError(end, limit, replay), replay);
     if (this.#verdict !== undefined) throw this.#verdict;
     if (end.kind === 'returned') return end.value;
     if (end.kind === 'threw') {
-      this.#attempt.failureNote = describeAbandonedBranches(replay.history);
+      this.#attempt.failureNote = describeRefused(replay);
       throw end.error;
     }
     const { errorCode: _, ...error } = toTaskError(end.error);
     throw new AttemptError(toFailure({ ...error, code: (end.error as MisuseError).code }, 'never'));
-  }
-
-  /**
-   * Warns of the outcomes that a retry keeps although they followed an undone step. Failed children are left out: the
-   * journal lists them too, but the retry runs them again.
-   */
-  async #warnOfKept(listed: readonly KeptOutcome[]): Promise<void> {
-    const { children, logger, taskId } = this.#attempt;
-    const hasChild = listed.some(({ kind }) => kind === 'child');
-    const due = hasChild ? ((await children.callUntilAborted({ do: 'list_due_children' })) as readonly string[]) : [];
-    const kept = listed.filter(({ kind, name }) => kind !== 'child' || !due.includes(name));
-    if (kept.length > 0) logger.warn(describeKeptOutcomes(taskId, kept));
-  }
-
-  /** Whether the journal is of the stored kind without `hasSchema`, which records no end of a run. */
-  get #lacksRunEnds(): boolean {
-    return this.#loaded.hasSchema === undefined;
   }
 
   /** Returns a suspension instead of `end` if the last pass has shown that this code cannot continue the task. */
@@ -271,26 +209,20 @@ export class DurableAttempt {
     return { kind: 'suspended', conditions: await this.#writeOutsideTimeout(record) };
   }
 
-  /** Records what a retry has to know. Returns a suspension instead of `end` if another pass can get further. */
+  /** Records that the handler has ended with an error, and which failures that names. */
   async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
-    const { isAborted } = this.#attempt;
-    if (isAborted || end.kind === 'suspended' || (end.kind === 'failed' && !(end.error instanceof MisuseError)))
-      return end;
-    const mayBeRetried = end.kind === 'threw' && !replay.isCancelled && !this.#journal.cancellation.aborted;
-    const isGuarded = mayBeRetried && !(end.error instanceof StepFailedError);
-    const roles = findStepRoles(replay, end, { mayBeRetried: isGuarded });
-    const record = async (): Promise<ReplayEnd> => {
-      if (mayBeRetried && (await reopenDoubtfulFailures(replay, roles)))
-        return { kind: 'suspended', conditions: { until: this.#journal.now() } };
-      const replaced = describeReplacedFailures(replay, roles);
-      if (replaced !== undefined) replay.warn(replaced);
-      if (mayBeRetried) await this.#children?.outcomes.forgetFinalFailure();
-      // Without the record, a retry assumes that the run was cut off, or that its journal records no ends.
-      const isRequired = (end.kind !== 'returned' && hasCallsToRepeat(replay)) || (isGuarded && this.#lacksRunEnds);
-      await recordRunEnd(replay, { roles, isRequired });
-      return end;
-    };
-    return this.#writeOutsideTimeout(record);
+    const isOwn = end.kind === 'threw' || (end.kind === 'failed' && end.error instanceof MisuseError);
+    if (!isOwn || this.#attempt.isAborted) return end;
+    const value: RunEnd = { thrown: replay.failures.find(end.error) };
+    const entry = {
+      name: RUN_END_ENTRY,
+      kind: 'step',
+      state: 'failed',
+      value,
+      startedAt: this.#journal.now(),
+    } as const;
+    await this.#writeOutsideTimeout(() => this.#entries.record(entry));
+    return end;
   }
 
   /**
@@ -316,10 +248,12 @@ export class DurableAttempt {
     const { taskId, host } = attempt;
     const replay = new Replay({
       ...options,
-      createGate: (pass) => ChangeGate.wrap(pass, this.#identity, options.createGate?.(pass)),
-      identity: this.#identity,
       host,
-      pace: this.#hooks?.pace ?? createPace(this.#journal, this.#hooks),
+      pace: this.#hooks?.pace ?? createPace(this.#journal),
+      isFinal: (error) => {
+        const { retry } = toHandlerFailure(error);
+        return retry === 'never' || (retry === 'policy' && attempt.message.retriesLeft === 0);
+      },
       attemptSignal: attempt.signal,
       timeoutAt: this.#timeoutAt,
       onCall: this.#hooks?.onCall,
@@ -327,111 +261,63 @@ export class DurableAttempt {
       onIdle: host.isIsolated ? undefined : () => attempt.beginWait(),
     });
     const { run: firstRun, retry } = this.#loaded;
-    const rewound = findRewoundSteps(this.#loaded.entries);
+    const rewound = this.#entries.find(REWIND_ENTRY)?.value as Readonly<Record<string, number>> | undefined;
     const steps = new DurableSteps(replay, { taskId, run: firstRun, rewound, retry, attempt });
-    this.#children = undefined;
-    const parent = { replay, submitter: attempt.children, taskId, run: firstRun };
-    const openChildren = () => {
-      this.#children ??= new DurableChildren({ ...parent, steps });
-      return this.#children;
-    };
+    const parent = { replay, steps, submitter: attempt.children, taskId, run: firstRun };
     const restart = (payload: unknown) => {
       replay.refuseInsideStep('context.restart()');
       return this.restart.createToken(payload);
     };
-    const run = async (handler: () => unknown) => {
+    const start = async (handler: () => unknown) => {
       // The pass that runs the undos leaves the context bound to the replay before it. That handler may still be
       // awaiting something outside steps, and its next call must not run among the undos.
-      const members =
-        options.undoesFor === undefined
-          ? createMembers(replay, { steps, openChildren, changes: this.#openChanges(replay) })
-          : undefined;
+      const members = options.undoesFor === undefined ? this.#createMembers(parent) : undefined;
       if (members !== undefined) Object.assign(attempt.context, members, { restart });
       this.#replay = replay;
-      passes.set(attempt, replay);
       attempt.setPass(replay);
       this.#hooks?.onPass?.(replay, steps);
-      const end = await replay.run(() => {
-        if (members !== undefined && replay.pace.isHandlerCode && !replay.over.aborted) replay.timers.watch(findTimers);
-        return enterHandler(handler);
-      });
+      const end = await replay.run(handler);
       attempt.setPass(undefined);
       const error = end.kind === 'returned' ? members && findReturnError(members) : undefined;
       return error === undefined ? end : ({ kind: 'threw', error } as const);
     };
-    return { replay, steps, parent, run };
+    return { ...parent, start };
   }
 
-  #openChanges(replay: Replay): CodeChanges {
-    return new CodeChanges({
+  #createMembers(parent: ParentPass): DurableMembers {
+    const { replay, steps } = parent;
+    // Most handlers have no children.
+    let children: DurableChildren | undefined;
+    const openChildren = () => {
+      children ??= new DurableChildren(parent);
+      return children;
+    };
+    const marks = new RunMarks(replay);
+    const changes = new CodeChanges({
       replay,
       loaded: this.#loaded,
-      loadedAt: this.#loadedAt,
-      identity: this.#identity,
-      findChildren: () => this.#children && { keys: this.#children.keys, progress: this.#children.outcomes.progress },
-      readActivity: (knownKeys) =>
-        this.#attempt.children.call({ do: 'read_activity', knownKeys }) as Promise<ChildActivity>,
+      release: this.#attempt.message.release,
+      isNewChildOutcome: async () => (await children?.isNewOutcome(this.#loadedAt)) === true,
     });
+    const work = <T>(run: (call: Call) => Promise<T>) => replay.expose(replay.track('work', run));
+    const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
+      step: (name, run, options) => work((call) => steps.run(call, { name, run, options })),
+      submit: (handler, payload, options) => work((call) => openChildren().submit(call, { handler, payload, options })),
+      all: (items) => replay.expose(openChildren().all(items)),
+      race: (items: readonly unknown[]) => {
+        if (Array.isArray(items) && items.length > 0) return race(items);
+        const message =
+          "race() requires a list of promises, as in race([waitForSignal('stop'), sleep('pause', '1d')]).";
+        return replay.expose(Promise.reject(misuse('step_invalid', message)));
+      },
+      changed: (name, options) => work((call) => changes.answer(call, name, options)),
+      commit: () => work((call) => marks.commit(call)),
+      now: () => work((call) => marks.now(call)),
+      ...createWaitMembers(replay),
+    };
+    addFailAsChanged(members.step, replay);
+    return members as DurableMembers;
   }
-}
-
-/** The pass whose handler is calling, outside its steps. */
-function findCallingPass(): Replay | undefined {
-  const attempt = findCurrentAttempt();
-  const replay = attempt && passes.get(attempt);
-  return replay === undefined || StepExecution.findCaller(replay) !== undefined ? undefined : replay;
-}
-
-function findRaceListener(): RaceListener | undefined {
-  return findCallingPass()?.waits.losers;
-}
-
-function findTimers(): HandlerTimers | undefined {
-  const replay = findCallingPass();
-  return replay?.pace.isHandlerCode?.() === true ? replay.timers : undefined;
-}
-
-interface Services {
-  readonly steps: DurableSteps;
-  readonly changes: CodeChanges;
-  /** Most handlers have no children. */
-  readonly openChildren: () => DurableChildren;
-}
-
-function createMembers(replay: Replay, { steps, changes, openChildren }: Services): DurableMembers {
-  const { history, interruption } = replay;
-  const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
-    step: (name, run, options) => {
-      const past = history.begin({ step: name, work: run });
-      const step = (call: Call) => steps.run(call, { name, run, options, past });
-      return replay.expose(replay.track('work', interruption.sparingCleanUp(past, step)), past);
-    },
-    submit: (handler: SubmittedHandler, payload, options: { readonly childKey: string } | undefined) => {
-      const work = typeof handler === 'string' ? handler : handler?.name;
-      const past = history.begin({ child: String(options?.childKey), work });
-      const submit = (call: Call) => {
-        if (!call.isCancellable && history.continuesBatch(past)) return interruption.hold(call);
-        const send = (given: typeof options) => openChildren().submit(call, { handler, payload, options: given, past });
-        const retry = (key: string) => openChildren().retryCleanUp(key);
-        return (options && replay.repeatedCleanUps?.submit(past, options, { send, retry })) ?? send(options);
-      };
-      return replay.expose(replay.track('work', interruption.sparingCleanUp(past, submit)), past);
-    },
-    all: (items) => {
-      const past = history.begin();
-      return replay.expose(openChildren().all(items, past, history.traceChildWait()), past);
-    },
-    changed: (name, options) => {
-      const past = history.begin({ isChange: true });
-      return replay.expose(
-        replay.track('work', (call) => changes.answer(call, { name, options, past })),
-        past,
-      );
-    },
-    ...createWaitMembers(replay),
-  };
-  addFailAsChanged(members.step, replay);
-  return members as DurableMembers;
 }
 
 /**
@@ -446,10 +332,8 @@ function addFailAsChanged(step: object, replay: Replay): void {
   });
 }
 
-function createPace(journal: Journal, hooks: ReplayHooks | undefined): Pace {
+function createPace(journal: Journal): Pace {
   return {
-    // A handler with a `source` runs in another process, and so do its timers.
-    isHandlerCode: hooks?.source === undefined ? () => true : undefined,
     // Node.js runs a tick that a microtask has queued only after all other microtasks.
     afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
     pause: (ms, signal) => journal.wait({ until: journal.now() + ms }, signal),
@@ -459,9 +343,8 @@ function createPace(journal: Journal, hooks: ReplayHooks | undefined): Pace {
 /** Builds the error of a cancelled task, and includes any error that its clean-up ended with. */
 function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   const { interruption } = replay;
-  const { code, message: cancelled } = abortError('cancelled');
+  const { code, message } = abortError('cancelled');
   const endError = 'error' in end ? end.error : undefined;
-  const message = cancelled + describeCleanUpCause(replay.history, endError) + describeUnreachedWork(replay);
   const error = interruption.delivered.aborted ? endError : undefined;
   if (!(error instanceof StepFailedError || error instanceof MisuseError)) {
     const thrown =
@@ -475,6 +358,20 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   return new AttemptError(
     toFailure({ code, message: `${message}, and its clean-up did not complete. ${toTaskError(error).message}`, cause }),
   );
+}
+
+/** A refused call may have been a clean-up, so it is reported like a failed undo. */
+function withRefused(verdict: AttemptError, replay: Replay): AttemptError {
+  const { failure } = verdict;
+  const note = describeRefused(replay);
+  if (note === '') return verdict;
+  const message = toClause(failure.error.message) + note;
+  return new AttemptError({ ...failure, error: { ...failure.error, message, undoFailed: true } });
+}
+
+function describeRefused({ interruption: { refused } }: Replay): string {
+  if (refused.length === 0) return '';
+  return `; ${formatNames(refused.map(describeStep))} did not run afterwards. A clean-up needs cancellable: false, or detach`;
 }
 
 function toLimitError(end: ReplayEnd, limit: TaskError, { isAbandoned }: Replay): AttemptError {

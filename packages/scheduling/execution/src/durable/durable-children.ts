@@ -1,8 +1,10 @@
 import { copyArgument, deferred, ignoreCodes } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import { JOIN_PREFIX, JOINED_STATUS_PREFIX, listCommits, toRunKey } from '@reeve/run-log';
 import type { DurableChildOptions } from '@reeve/sdk/handlers';
 import {
   type CancelOptions,
+  type ChildActivity,
   type ChildPlacement,
   quoteValue,
   ReeveError,
@@ -13,34 +15,29 @@ import {
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
 import { AWAITED_TASKS_MAX, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
+import { toFailure } from '../attempt/attempt-result.ts';
+import { toTaskError } from '../attempt/task-error.ts';
 import type { CallLimits } from '../handler/call-limits.ts';
 import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
 import type { Submission, SubmittedHandler } from '../handler/child-submitter.ts';
 import { ChildTask } from '../handler/child-task.ts';
-import type { TracedCall } from './alternatives.ts';
-import { RESERVED_PREFIX } from './arguments.ts';
+import { AttemptError } from '../handler/failed-attempt.ts';
+import { checkFlags } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
+import { ChildLog } from './child-log.ts';
 import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
-import { retryCleanUpChild } from './clean-up-child.ts';
-import type { DurableSteps } from './durable-steps.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
-import type { PastCall } from './past-call.ts';
-import { recordContinuation } from './record-continuation.ts';
-import { RedoneSteps } from './redone-steps.ts';
 import type { Replay } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
-import { findChildId, type ParentPass, SubmitEntry, toUndoOptions } from './undoable-child.ts';
+import { findChildId, type ParentPass, toUndoOptions, undoChild } from './undoable-child.ts';
 
-export interface DurableChildrenOptions extends ParentPass {
-  readonly steps: DurableSteps;
-}
-
-interface Parent extends DurableChildrenOptions {
+interface Parent extends ParentPass {
+  readonly log: ChildLog;
   readonly outcomes: ChildOutcomes;
   readonly waits: ChildWaits;
   readonly failedUndos: FailedUndos;
@@ -53,7 +50,6 @@ interface SubmitRequest {
   readonly handler: SubmittedHandler;
   readonly payload: unknown;
   readonly options: DurableChildOptions | undefined;
-  readonly past: PastCall;
 }
 
 type Statuses = Readonly<Partial<Record<TaskId, TaskStatus>>>;
@@ -64,15 +60,14 @@ interface StatusRequest extends KnownOutcome {
 }
 
 /**
- * Implements `context.submit()` and `context.all()`. A child without an `undo` needs no journal entry: its id derives from its key, and it is
+ * Implements `context.submit()` and `context.all()`. The id of a child derives from its key, and it is
  * kept as long as its parent. A task that a submit has joined is not a child, so its id and its status are recorded.
  */
 export class DurableChildren {
   readonly #parent: Parent;
   readonly #keys = new Set<string>();
-  readonly #redoneSteps: RedoneSteps;
 
-  constructor(options: DurableChildrenOptions) {
+  constructor(options: ParentPass) {
     const { replay } = options;
     const now = replay.journal.now();
     const hasOverdueWait = replay.entries.all.some(
@@ -81,17 +76,19 @@ export class DurableChildren {
     );
     const waits = new ChildWaits(replay, options.submitter);
     const failedUndos = new FailedUndos(replay);
-    this.#parent = { ...options, outcomes: new ChildOutcomes(replay), waits, failedUndos, hasOverdueWait };
-    this.#redoneSteps = new RedoneSteps(options);
+    const [log, outcomes] = [new ChildLog(replay), new ChildOutcomes(replay)];
+    this.#parent = { ...options, log, outcomes, waits, failedUndos, hasOverdueWait };
   }
 
-  /** The keys of the children that the handler has submitted. */
-  get keys(): Iterable<string> {
-    return this.#keys;
-  }
-
-  get outcomes(): ChildOutcomes {
-    return this.#parent.outcomes;
+  /** Whether the last outcome is one without a record that no earlier attempt can have received. */
+  async isNewOutcome(loadedAt: number): Promise<boolean> {
+    const { outcomes, replay, submitter } = this.#parent;
+    const { order, value, at } = outcomes.lastInferred ?? {};
+    if (order !== replay.order.lastDelivered) return false;
+    const placement = value as ChildPlacement | undefined;
+    if (at === undefined) return placement?.how === 'submitted' && placement.isReplayed !== true;
+    const activity = (await submitter.call({ do: 'read_activity', knownKeys: [...this.#keys] })) as ChildActivity;
+    return activity.lastSubmitAt === undefined && at >= (activity.lastAttemptEndedAt ?? loadedAt);
   }
 
   /**
@@ -100,50 +97,48 @@ export class DurableChildren {
    *
    * @throws MisuseError
    */
-  submit(call: Call, { handler, payload, options: passed, past }: SubmitRequest): Promise<DurableChild> {
+  submit(call: Call, { handler, payload, options: passed }: SubmitRequest): Promise<DurableChild> {
     const options = passed ?? ({} as DurableChildOptions);
-    const { replay, outcomes, steps } = this.#parent;
-    const { detach = false, undo, ...given } = options;
+    const { replay, outcomes, steps, log } = this.#parent;
+    const { detach = false, repeatable = false, undo, ...given } = options;
     const handlerName = typeof handler === 'string' ? handler : handler?.name;
     const childKey = this.#claim(given.childKey, handlerName);
-    if (typeof detach !== 'boolean') {
-      throw misuse(
-        'step_invalid',
-        `Invalid detach ${quoteValue(detach)} of child ${quoteValue(childKey)}. Use true or false.`,
-      );
-    }
+    checkFlags(toChildLabel(childKey), { detach, repeatable });
     if (undo !== undefined) steps.addUndo(toChildEntryName(childKey), toUndoOptions(handler, options));
     if (replay.over.aborted) return replay.interruption.hold(call);
-    const entry = SubmitEntry.open(replay, call, options);
-    const key = entry?.key ?? childKey;
-    if (key !== childKey) given.childKey = this.#claim(key, handlerName);
+    const record = log.open(call, childKey, { repeatable, hasUndo: undo !== undefined });
+    const key = toRunKey(childKey, record.generation);
+    if (key !== childKey) this.#keys.add(key);
     if (undo !== undefined) this.#parent.failedUndos.leaveToUndo(key);
     // The submit may wait for its turn, while the handler changes its objects.
-    const taken = { payload: copyArgument(payload), options: copyArgument(given) };
-    const submission = { handler, ...taken, attached: !detach && call.isCancellable };
-    const send = () => {
-      const work = { entryName: toChildEntryName(childKey), past, hasUndo: undo !== undefined };
-      // Send the record first, but do not wait for it: that would let later submits overtake this one.
-      recordContinuation(replay, work)?.catch((error: unknown) => replay.fail(error));
-      return request(replay, () => this.#place(key, submission, entry));
+    const taken = { payload: copyArgument(payload), options: copyArgument({ ...given, childKey: key }) };
+    const submission = { handler, ...taken, attached: !detach };
+    const place = () => request(replay, () => this.#place(key, submission, record.begin()));
+    const stop = detach ? replay.over : replay.overOrHalted;
+    const admit = async () => {
+      // A crash may have lost the mark of a submit that has happened.
+      if (record.state === 'unknown' && (await request(replay, () => hasChild(this.#parent, key)))) return place();
+      await replay.gate.enter(stop);
+      if (!stop.aborted) return place();
+      if (call.isLate) replay.interruption.refused.push(toChildEntryName(childKey));
+      return undefined;
     };
-    const admit = replay.pendingChanges?.findAdmission(toChildEntryName(childKey), call, past);
-    // A child without an `undo` has no entry, so only its task shows that an earlier run has submitted it.
-    const isSubmitted = () => request(replay, () => hasChild(this.#parent, key));
-    const place = admit ? async () => ((await isSubmitted()) || (await admit(call)) ? send() : undefined) : send;
     const fetch = ({ isRecorded }: KnownOutcome) =>
-      isRecorded || replay.gate?.isOpen !== false
-        ? place()
-        : admitSubmit(this.#parent, { call, entry, key }).then((isAdmitted) => (isAdmitted ? place() : undefined));
+      isRecorded || record.state === 'begun' || (replay.gate.isOpen && !stop.aborted) ? place() : admit();
+    const onPlaced = (order: number, hasFailed: boolean) => (hasFailed ? log.receive([childKey], order) : undefined);
     return outcomes
-      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry, origin: past })
-      .then((placement) => new DurableChild(this.#parent, { key, submit: past }, placement));
+      .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry: record.entry, onPlaced })
+      .then((placement) => new DurableChild(this.#parent, { key, childKey }, placement));
   }
 
-  async #place(key: string, submission: Submission, entry: SubmitEntry | undefined): Promise<Fetched<ChildPlacement>> {
+  async #place(
+    key: string,
+    submission: Submission,
+    begun: Promise<void> | undefined,
+  ): Promise<Fetched<ChildPlacement>> {
     const { replay, submitter } = this.#parent;
-    if (entry !== undefined) await entry.mark();
-    const name = `${RESERVED_PREFIX}join ${key}`;
+    if (begun !== undefined) await begun;
+    const name = JOIN_PREFIX + key;
     let value = replay.entries.find(name)?.value as ChildPlacement | undefined;
     if (value !== undefined) return { value };
     try {
@@ -152,44 +147,44 @@ export class DurableChildren {
       value = await this.#findSubmitted(key, error);
     }
     if (value.how === 'joined') await recordValue(replay, { name, state: 'succeeded', value });
-    else if (this.#redoneSteps.hasAny || value.mayBeDue)
-      await this.#redoneSteps.resumeChild(value, key, submission.payload);
     return { value };
   }
 
-  retryCleanUp(key: string): Promise<void> {
-    return retryCleanUpChild(this.#parent, key);
-  }
-
-  /** @param past receives the failures of the items, of which the handler gets only the first */
-  async all(items: readonly unknown[], past: PastCall, origin: TracedCall): Promise<unknown[]> {
-    const { replay } = this.#parent;
-    past.waitTrace = origin.trace;
+  async all(items: readonly unknown[]): Promise<unknown[]> {
+    const { replay, log } = this.#parent;
     replay.refuseInsideStep('all()');
     if (!Array.isArray(items)) {
       throw misuse('step_invalid', 'all() requires a list of child tasks or steps, as in all([first, second]).');
     }
-    const isCancellable = !replay.interruption.delivered.aborted;
+    const isLate = replay.isCleaningUp;
     const settled = await replay.expose(settleItems(items, checkItem));
-    past.errors = settled.flatMap((item) => (item.status === 'rejected' ? [item.reason] : []));
     const children = settled.flatMap((item) =>
       item.status === 'fulfilled' && item.value instanceof DurableChild ? [item.value] : [],
     );
     const statuses: Statuses =
-      children.length === 0
-        ? {}
-        : await replay.track('wait', (call) => this.#awaitAll({ ...call, isCancellable }, children, origin));
-    return settled.map((item) => {
-      if (item.status === 'rejected') throw item.reason;
-      if (!(item.value instanceof DurableChild)) return item.value;
-      const status = statuses[item.value.taskId];
-      return status && unwrapResult(item.value.taskId, status);
-    });
+      children.length === 0 ? {} : await replay.track('wait', (call) => this.#awaitAll({ ...call, isLate }, children));
+    try {
+      return settled.map((item) => {
+        if (item.status === 'rejected') throw item.reason;
+        if (!(item.value instanceof DurableChild)) return item.value;
+        const status = statuses[item.value.taskId];
+        return status && item.value.unwrap(status);
+      });
+    } catch (error) {
+      // The handler gets only the first failure, so its error stands for all of them.
+      const steps = settled.flatMap((item) => (item.status === 'rejected' ? replay.failures.find(item.reason) : []));
+      replay.failures.add(error, [
+        ...new Set([...steps, ...children.flatMap(({ childKey }) => log.findFailure(childKey) ?? [])]),
+      ]);
+      throw error;
+    }
   }
 
   /** If children have failed, returns only the first of them, because the handler sees no other. */
-  #awaitAll(call: Call, children: readonly DurableChild[], origin: TracedCall): Promise<Statuses> {
+  #awaitAll(call: Call, children: readonly DurableChild[]): Promise<Statuses> {
     const group = {};
+    const { log, outcomes } = this.#parent;
+    let failures: readonly string[] = [];
     const fetch = async (known: KnownOutcome): Promise<Fetched<Statuses> | undefined> => {
       const [failedBefore] = known.failure ?? [];
       const awaited = failedBefore === undefined ? children : children.slice(failedBefore, failedBefore + 1);
@@ -199,6 +194,7 @@ export class DurableChildren {
       const at = pairs.reduce((latest, [, { finishedAt }]) => Math.max(latest, finishedAt), 0);
       const index = pairs.findIndex(([, { outcome }]) => outcome !== 'succeeded');
       const failed = pairs[index];
+      failures = awaited.flatMap(({ childKey }, nth) => (statuses[nth]?.outcome === 'succeeded' ? [] : childKey));
       return {
         value: Object.fromEntries(failed === undefined ? pairs : [failed]),
         at,
@@ -206,13 +202,11 @@ export class DurableChildren {
       };
     };
     const subject = `all ${children.map(({ key }) => JSON.stringify(key)).join()}`;
-    return this.#parent.outcomes.settle(call, {
-      subject,
-      kind: 'wait',
-      fetch,
-      origin,
-      taskIds: children.map(({ taskId }) => taskId),
-    });
+    const onPlaced = (order: number) => log.receive(failures, order);
+    const beforeFailure = async () => {
+      for (const child of children.toReversed()) if (log.findFailure(child.childKey) !== undefined) await child.undo();
+    };
+    return outcomes.settle(call, { subject, kind: 'wait', fetch, onPlaced, beforeFailure });
   }
 
   /**
@@ -224,7 +218,7 @@ export class DurableChildren {
     if (!(error instanceof ReeveError && error.code === 'invalid_task')) throw error;
     const taskId = await findChildId(this.#parent, key);
     await submitter.call({ do: 'describe', taskId }).catch(() => Promise.reject(error));
-    return { taskId, how: 'found', mayBeDue: this.#redoneSteps.hasAny };
+    return { taskId, how: 'found' };
   }
 
   /** @throws MisuseError */
@@ -251,31 +245,57 @@ export class DurableChildren {
 /** The handle of a durable handler's child. Waiting for it can suspend the parent. */
 class DurableChild extends ChildTask<unknown> {
   readonly #parent: Parent;
-  readonly #key: string;
-  readonly #submit: TracedCall;
+  /** The key under which it is submitted, and the one that the handler has passed. */
+  readonly #keys: { readonly key: string; readonly childKey: string };
+  #undoing: Promise<void> | undefined;
 
-  constructor(parent: Parent, { key, submit }: { key: string; submit: TracedCall }, placement: ChildPlacement) {
+  constructor(parent: Parent, keys: { readonly key: string; readonly childKey: string }, placement: ChildPlacement) {
     super(placement, parent.submitter);
     this.#parent = parent;
-    this.#key = key;
-    this.#submit = submit;
+    this.#keys = keys;
   }
 
   get key(): string {
-    return this.#key;
+    return this.#keys.key;
+  }
+
+  get childKey(): string {
+    return this.#keys.childKey;
   }
 
   override finished(options?: CallLimits): Promise<TaskStatus> {
-    const { replay } = this.#parent;
-    const wait = replay.history.traceChildWait();
-    return replay.expose(this.#awaitStatus(options, wait), replay.history.beginChildWait(wait));
+    return this.#parent.replay.expose(this.#awaitStatus(options));
   }
 
   override result(options?: CallLimits): Promise<unknown> {
-    const { replay } = this.#parent;
-    const wait = replay.history.traceChildWait();
-    const result = this.#awaitStatus(options, wait).then((status) => unwrapResult(this.taskId, status));
-    return replay.expose(result, replay.history.beginChildWait(wait));
+    return this.#parent.replay.expose(this.#awaitStatus(options).then((status) => this.unwrap(status)));
+  }
+
+  /** Returns the result, or throws the failure. If an undo in the child is open, the run fails, so that no fallback starts. */
+  unwrap(status: TaskStatus): unknown {
+    const { replay, log } = this.#parent;
+    try {
+      return unwrapResult(this.taskId, status);
+    } catch (error) {
+      replay.failures.add(error, [log.findFailure(this.childKey) ?? replay.order.lastDelivered]);
+      const isOpen = status.error?.undoFailed === true && !this.joined && !replay.overOrHalted.aborted;
+      if (isOpen && !replay.gate.isBehind && !replay.collectsUndos)
+        replay.fail(new AttemptError(toFailure(toTaskError(error), 'never')));
+      throw error;
+    }
+  }
+
+  /** Undoes the failed child, if it has an `undo` and no `commit()` has followed its submit. */
+  async undo(): Promise<void> {
+    const { replay, steps } = this.#parent;
+    const entry = replay.entries.find(toChildEntryName(this.childKey));
+    const undo = entry?.undoable && !replay.collectsUndos ? steps.findUndo(entry.name) : undefined;
+    if (entry === undefined || undo === undefined) return;
+    if ((entry.order ?? 0) <= (listCommits(replay.entries.all).at(-1) ?? -1)) return;
+    this.#undoing ??= undoChild(this.#parent, { entry, taskId: this.taskId, undo }).then((undone) =>
+      steps.requireUndone(undone, entry.name, undefined),
+    );
+    await this.#undoing;
   }
 
   override cancel(given?: CancelOptions): Promise<void> {
@@ -295,7 +315,7 @@ class DurableChild extends ChildTask<unknown> {
   /** Resolves to undefined if the parent's cancellation or the end of the pass interrupts the wait. */
   async readStatus(wanted: StatusRequest): Promise<TaskStatus | undefined> {
     const { replay } = this.#parent;
-    const name = `${RESERVED_PREFIX}result ${this.key}`;
+    const name = JOINED_STATUS_PREFIX + this.key;
     const recorded = replay.entries.find(name)?.value as TaskStatus | undefined;
     if (recorded !== undefined) return recorded;
     if (replay.over.aborted) return undefined;
@@ -303,7 +323,6 @@ class DurableChild extends ChildTask<unknown> {
     if (failure !== undefined) return restoreStatus(failure, (await request(replay, () => this.describe())).status);
     const status = await this.#fetchStatus(wanted);
     if (status === undefined || replay.over.aborted) return undefined;
-    // A manual retry deletes a `failed` entry, and so sees the joined task's outcome after that task's own retry.
     const state = status.outcome === 'succeeded' ? 'succeeded' : 'failed';
     if (this.joined) await request(replay, () => recordValue(replay, { name, state, value: status }));
     // A failed undo in a joined task is for that task's submitter to resolve, not for this parent.
@@ -312,9 +331,8 @@ class DurableChild extends ChildTask<unknown> {
     return status;
   }
 
-  #awaitStatus(options: CallLimits | undefined, wait: TracedCall): Promise<TaskStatus> {
-    const origin = { ...wait, submit: this.#submit };
-    const { replay, outcomes } = this.#parent;
+  #awaitStatus(options: CallLimits | undefined): Promise<TaskStatus> {
+    const { replay, outcomes, log } = this.#parent;
     return replay.track('wait', async (call) => {
       replay.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);
       const { timeoutMs, signal } = takeOptions(options, 'the wait for a child');
@@ -332,8 +350,8 @@ class DurableChild extends ChildTask<unknown> {
         subject: `result ${this.key}`,
         kind: 'wait',
         fetch,
-        taskIds: [this.taskId],
-        origin,
+        onPlaced: (order, hasFailed) => log.receive([this.childKey], hasFailed ? order : undefined),
+        beforeFailure: () => this.undo(),
       });
     });
   }
@@ -341,7 +359,7 @@ class DurableChild extends ChildTask<unknown> {
   async #fetchStatus({ call, isRecorded, group }: StatusRequest): Promise<TaskStatus | undefined> {
     const { replay, hasOverdueWait } = this.#parent;
     const { journal, suspender } = replay;
-    const { signal: stop } = call.isCancellable ? replay.overOrCancelled : replay.over;
+    const { signal: stop } = call.isLate ? replay.over : replay.overOrHalted;
     // Read the status at once instead of waiting if the parent is cancelled or has an overdue timer: a child that
     // finished before either must still be delivered first.
     const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
@@ -352,7 +370,7 @@ class DurableChild extends ChildTask<unknown> {
       // record.
       if (status === undefined && !replay.over.aborted) return this.#fetchStatus({ call, isRecorded });
     }
-    if (status === undefined || !call.isCancellable || findCanceller(status) !== 'parent') return status;
+    if (status === undefined || call.isLate || findCanceller(status) !== 'parent') return status;
     await suspender.work(() => journal.wait({ until: journal.now() + CANCELLATION_NOTICE_MS }, stop));
     return stop.aborted ? undefined : status;
   }
@@ -377,7 +395,7 @@ class DurableChild extends ChildTask<unknown> {
     const { replay, outcomes } = this.#parent;
     if (StepExecution.findCaller(replay) !== undefined) return change();
     const fetch = async () => {
-      if (replay.gate?.isOpen === false) await replay.gate.enter();
+      if (!replay.gate.isOpen) await replay.gate.enter(replay.over);
       return replay.over.aborted ? undefined : request(replay, async () => ({ value: await change() }));
     };
     const subject = `${verb} ${this.key}`;
@@ -397,25 +415,6 @@ function readStatuses(
   // The owner of a joined task may retry or delete it, so its status is recorded as soon as it exists.
   if (children.some(({ joined }) => joined)) return Promise.all(children.map(read));
   return mapFromBothEnds(children, AWAITED_TASKS_MAX, read);
-}
-
-/**
- * Waits until the gate allows a submit. Resolves to false if a cancellation comes first. A submit that may be a replay
- * passes at once: one that was the only open call left no record, only a gap in the numbers of the outcomes.
- */
-async function admitSubmit(
-  parent: Parent,
-  { call, entry, key }: { readonly call: Call; readonly entry: SubmitEntry | undefined; readonly key: string },
-): Promise<boolean> {
-  const { replay } = parent;
-  const { order, gate } = replay;
-  await order.until(() => order.isCaughtUp);
-  const mayBeReplayed = entry?.isStored !== true && replay.openCalls <= 1 && order.isNextFree;
-  if (gate === undefined || (mayBeReplayed && gate.hasDiverged !== true)) return true;
-  // An added call or its interruption hides that gap. Then the child itself shows that the submit is a replay.
-  if ((await gate.skipsCall?.()) && (await request(replay, () => hasChild(parent, key)))) return true;
-  await gate.enter(call);
-  return gate.isOpen;
 }
 
 async function hasChild(parent: Parent, key: string): Promise<boolean> {

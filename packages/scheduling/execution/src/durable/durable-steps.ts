@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { backoffMs } from '@reeve/base';
+import { backoffMs, measureJson } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
+import { type StepContext, StepFailedError, type StepOptions, type UndoContext } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
-import { type RewoundSteps, toReopened, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import { describeStep, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { DEFERRAL_MS_MAX, limitDeferral, toBackoff } from '@reeve/tasks/retry';
-import { asksForDelay, toDeferral, toHandlerFailure } from '../attempt/attempt-result.ts';
+import { asksForDelay, toDeferral, toFailure, toHandlerFailure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
 import { readErrorProperties } from '../attempt/task-error.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
@@ -17,26 +17,26 @@ import type { Call } from './call.ts';
 import { ABORTED, dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import type { StepHold } from './journal.ts';
-import { MisuseError, misuse } from './misuse-error.ts';
-import { toHash } from './order-log.ts';
+import { toHash } from './journal-table.ts';
+import { type MisuseCode, MisuseError, misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import type { PastCall } from './past-call.ts';
-import { recordContinuation } from './record-continuation.ts';
 import type { Replay } from './replay.ts';
-import { pickUndoable } from './run-end.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { StepLogBudget, toTryLog } from './step-logs.ts';
+
+const LATE_RESULT_BYTES_MAX = 64 * 1024;
 
 export interface DurableStepsOptions {
   readonly taskId: TaskId;
   /** The run that began the journal. */
   readonly run: number;
-  readonly rewound: RewoundSteps | undefined;
+  /** See `REWIND_ENTRY`. */
+  readonly rewound: Readonly<Record<string, number>> | undefined;
   /** The task's retry policy, which is the default of each step. */
   readonly retry: RetryPolicy;
   readonly attempt: {
     readonly streams: AttemptStreams | undefined;
-    readonly message: Pick<RunMessage, 'attempt' | 'deferrals'>;
+    readonly message: Pick<RunMessage, 'deferrals'>;
     readonly resuming?: Promise<void> | undefined;
     warnIfEmptied(value: unknown, what: 'step result', root: string): void;
   };
@@ -47,7 +47,6 @@ interface StepRequest {
   readonly name: string;
   readonly run: (step: StepContext) => unknown;
   readonly options: StepOptions | undefined;
-  readonly past: PastCall;
 }
 
 interface Step {
@@ -57,6 +56,8 @@ interface Step {
   readonly isCancellable: boolean;
   /** Whether it has an `undo`. */
   readonly isUndoable: boolean;
+  /** Whether a rule needs to know that it has begun, even if the run is cut off. */
+  readonly isAnnounced: boolean;
   /** How long the next try has waited for its limits. */
   readonly waitedMs?: number;
 }
@@ -70,7 +71,9 @@ export interface Undo {
 /** The entry of a step after a try. It has a turn if it is final. */
 interface Tried {
   readonly entry: JournalEntry;
-  readonly turn?: Turn;
+  readonly turn?: Turn | undefined;
+  /** What its function has returned, if the entry could not record that. */
+  readonly unstored?: unknown;
 }
 
 interface Thrown {
@@ -78,16 +81,14 @@ interface Thrown {
   readonly step: Step;
   readonly execution: StepExecution;
   readonly begun: StepTry;
-  /** The step's entry before the try marked it as `undoable`. */
-  readonly before: JournalEntry;
 }
 
 /** Implements `context.step()`. */
 export class DurableSteps {
   /** The requests of the steps and children with an `undo` that the handler has reached, by the name of their entry. */
   readonly #undoable = new Map<string, StepOptions>();
-  /** The steps with a try in this pass that has recorded no outcome. */
-  readonly #openTries = new Set<string>();
+  /** The steps whose function this pass has called. */
+  readonly #tried = new Set<string>();
   readonly #replay: Replay;
   readonly #options: DurableStepsOptions;
   #logBudget: StepLogBudget | undefined;
@@ -102,37 +103,75 @@ export class DurableSteps {
     const { name } = request;
     checkName(name, "step('charge', () => charge(order))");
     replay.claim(name);
-    const preparation = replay.repeatedCleanUps?.prepareStep(name);
-    if (preparation) await preparation;
-    const first = this.#open(call, request);
+    const recorded = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.addUndo(name, request.options);
-    const mayBeQueued = !call.isCancellable && first.state === 'pending' && request.options?.cancellable !== false;
-    if (mayBeQueued && replay.history.continuesBatch(request.past)) return replay.interruption.hold(call);
-    const isUnfinishedWork = call.isCancellable && (first.state === 'pending' || isInterrupted(first));
-    if (isUnfinishedWork && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall())) return undefined;
-    const step = first.state === 'pending' ? this.#toStep(call, request) : undefined;
-    // Report a clean-up step before it runs, so that the worker can name it as unfinished if it crashes the process.
-    if (!call.isCancellable && step !== undefined) await replay.suspender.work(() => this.#reportCleanUp(first));
-    if (step !== undefined && !(step.isCancellable && replay.isCancelled) && replay.gate?.isOpen === false)
-      await replay.gate.enter(step);
-    const admit = replay.pendingChanges?.findAdmission(name, call, request.past);
-    if (admit !== undefined && !(await admit(step ?? call))) return replay.interruption.hold(call);
-    // A draining worker starts no step. The block may even be that of a timeout on a step that it is holding back.
-    const mayBegin = step !== undefined && !replay.overOrCancelled.aborted && !replay.isHandingOver;
-    const blockWrite = mayBegin && replay.openBlock.onStep(name, request.past);
-    if (blockWrite) await blockWrite;
-    const continuationWrite =
-      step && recordContinuation(replay, { entryName: name, past: request.past, hasUndo: step.isUndoable });
-    if (continuationWrite) await continuationWrite;
-    const { entry, turn }: Tried = step === undefined ? { entry: first } : await this.#complete(step, first);
-    if (!call.isCancellable) void this.#reportCleanUp(entry);
-    if (entry.state === 'pending' && this.#isIdle(entry))
-      return replay.interruption.hold(call, { ...entry, wasIdle: true });
-    if (entry.state === 'pending' || isInterrupted(entry)) return replay.interruption.hold(call, entry);
-    await (turn?.wait() ?? this.#replayOutcome(entry));
-    replay.repeatedCleanUps?.onStepOutcome(entry);
+    const isNew = recorded?.after === undefined;
+    const isFinal = recorded !== undefined && recorded.state !== 'pending';
+    const { entry, turn, unstored } = isFinal ? { entry: recorded } : await this.#start(call, request, recorded);
+    if (entry.state === 'pending' || isInterrupted(entry)) {
+      if (call.isLate) replay.interruption.refused.push(name);
+      const isIdle = isNew && !this.#tried.has(name) && entry.failures === undefined;
+      return replay.interruption.hold(call, isIdle ? { ...entry, wasIdle: true } : entry);
+    }
+    const place = entry.kept ? undefined : (turn ?? replay.order.claim(entry.order ?? UNNUMBERED, entry.finishedAt));
+    const settling = this.#settleUndo(entry, unstored);
+    if (settling !== undefined) await dropOnError(place, settling);
+    await (place?.wait() ?? replay.place(call, replay.entries.find(name) ?? entry));
+    this.#noteRecorded(call, entry);
     if (entry.state === 'succeeded') return entry.value;
-    throw toStepFailedError(entry);
+    const { code = 'step_failed', message = '' } = entry.error ?? {};
+    if (code !== 'step_failed') throw misuse(code as MisuseCode, message);
+    const error = toStepFailedError(entry);
+    replay.noteFailure(error);
+    throw error;
+  }
+
+  async #start(call: Call, request: StepRequest, recorded: JournalEntry | undefined): Promise<Tried> {
+    const replay = this.#replay;
+    const step = this.#toStep(request);
+    const { repeatable: _, ...stored }: Partial<JournalEntry> = recorded ?? {};
+    const first: JournalEntry = {
+      name: request.name,
+      kind: 'step',
+      state: 'pending',
+      after: call.after,
+      ...stored,
+      ...(request.options?.repeatable === true && { repeatable: true }),
+      startedAt: recorded?.failures === undefined ? replay.journal.now() : recorded.startedAt,
+    };
+    if (!replay.gate.isOpen) await replay.gate.enter(step.isCancellable ? replay.overOrHalted : replay.over);
+    if (!call.isLate || step.isCancellable) return this.#complete(step, first);
+    // Report a clean-up step before it runs, so that the worker can name it as unfinished if it crashes the process.
+    await replay.suspender.work(() => this.#reportCleanUp(first));
+    const tried = await this.#complete(step, first);
+    void this.#reportCleanUp(tried.entry);
+    return tried;
+  }
+
+  /** Before the handler gets an outcome, undoes a failure, or records that a deployment has given a success an `undo`. */
+  #settleUndo(entry: JournalEntry, unstored: unknown): Promise<unknown> | undefined {
+    const { entries, suspender, collectsUndos } = this.#replay;
+    if (!this.hasUndo(entry.name) || collectsUndos) return undefined;
+    if (entry.state === 'succeeded')
+      return entry.undoable ? undefined : suspender.work(() => entries.record({ ...entry, undoable: true }));
+    // The step may have failed before it had an `undo`, and the handler has built on that failure since.
+    if (entry.undoable !== true) return undefined;
+    const undoing = this.undo(entry, this.findUndo(entry.name) as Undo, { result: unstored ?? entry.value });
+    return undoing.then((undone) => this.requireUndone(undone, entry.name, entry.error));
+  }
+
+  /** Fails the run, and never settles, unless the undo of a failed call has succeeded. */
+  async requireUndone({ state }: JournalEntry, name: string, error: TaskError | undefined): Promise<void> {
+    if (state === 'succeeded') return;
+    const message = `The ${describeStep(name)} failed${error === undefined ? '' : `: ${error.message}`}`;
+    this.#replay.fail(new AttemptError(toFailure({ ...error, code: 'step_failed', message }, 'never')));
+    await new Promise(() => {});
+  }
+
+  /** Spares later steps their first write, if this one shows for good that the handler has built on the latest failure. */
+  #noteRecorded({ after }: Call, { undoable, repeatable }: JournalEntry): void {
+    const replay = this.#replay;
+    if (!undoable && !repeatable && after >= (replay.unfollowedFailure ?? 0)) replay.unfollowedFailure = undefined;
   }
 
   addUndo(name: string, options: StepOptions): void {
@@ -151,47 +190,26 @@ export class DurableSteps {
     return options?.undo && { run: options.undo, policy: toPolicy() };
   }
 
-  /** Runs the undo of a step until it has succeeded or used up its retries. Its result is not stored. */
-  async undo({ name: undoes, state, value, generation }: JournalEntry, { run, policy }: Undo): Promise<void> {
-    const { entries, journal, suspender } = this.#replay;
+  /** Runs an undo until it has succeeded or used up its retries, and returns its entry. Its result is not stored. */
+  async undo(
+    done: JournalEntry,
+    { run, policy }: Undo,
+    { result, stepKey = this.#toKey(done) }: { readonly result: unknown; readonly stepKey?: string },
+  ): Promise<JournalEntry> {
+    const { entries, journal } = this.#replay;
+    const { name: undoes, generation } = done;
     const name = toUndoName(undoes);
-    const begun = { ...toReopened({ name, kind: 'step', state, startedAt: journal.now() }, generation), undoes };
-    // Record the undo before it runs. After a forced cancellation, the entry shows that it may have had its effect.
-    const first = entries.find(name) ?? (await suspender.work(() => entries.record(begun)));
-    const call = async (step: StepContext) => void (await run(state === 'succeeded' ? value : undefined, step));
-    const { turn } = await this.#complete({ run: call, policy, isCancellable: false, isUndoable: false }, first);
-    await (turn?.wait() ?? new Promise(() => {}));
+    const fresh = { name, kind: 'step', state: 'pending', undoes, ...(generation && { generation }) } as const;
+    const call = async (step: StepContext) => void (await run(result, Object.assign(step, { stepKey }) as UndoContext));
+    const step = { run: call, policy, isCancellable: false, isUndoable: false, isAnnounced: true };
+    const { entry } = await this.#complete(step, entries.find(name) ?? { ...fresh, startedAt: journal.now() });
+    return entry.state === 'pending' ? new Promise(() => {}) : entry;
   }
 
-  /** Returns the entry that the step begins with. @throws MisuseError */
-  #open(call: Call, { name, options, past }: StepRequest): JournalEntry {
-    const replay = this.#replay;
-    const purpose = !call.isCancellable ? 'clean-up' : options?.cancellable === false ? 'protected' : 'work';
-    const recorded = replay.entries.open(name, 'step', purpose);
-    const fresh = { name, kind: 'step', state: 'pending', startedAt: replay.journal.now() } as const;
-    if (recorded === undefined) return fresh;
-    const isRedone = recorded.state === 'pending' && options?.undo !== undefined;
-    const generation = isRedone ? undefined : replay.repeatedCleanUps?.findGeneration(recorded, past);
-    if (generation !== undefined) return toReopened(fresh, generation);
-    return recorded.state === 'pending' && recorded.failures === undefined ? { ...recorded, ...fresh } : recorded;
-  }
-
-  /**
-   * Whether it is certain that no try of this unfinished step was cut off midway. Without an `undo`, a try leaves no
-   * record until it ends, so that is certain only in the first attempt.
-   */
-  #isIdle({ name, undoable }: JournalEntry): boolean {
-    if (undoable === true) return false;
-    return this.hasUndo(name) || (this.#options.attempt.message.attempt === 1 && !this.#openTries.has(name));
-  }
-
-  /** Resolves at the turn of a recorded outcome. If a deployment has given the step an `undo`, that is recorded first. */
-  #replayOutcome(entry: JournalEntry): Promise<void> {
-    const { entries, order, suspender } = this.#replay;
-    if (entry.state !== 'succeeded' || entry.undoable === true || !this.hasUndo(entry.name)) return order.replay(entry);
-    const turn = order.claim(entry.order ?? UNNUMBERED, entry.finishedAt);
-    const write = suspender.work(() => entries.record({ ...entry, undoable: true }));
-    return dropOnError(turn, write).then(turn.wait);
+  /** @throws MisuseError */
+  #open(call: Call, { name, options }: StepRequest): JournalEntry | undefined {
+    const purpose = call.isLate ? 'clean-up' : options?.cancellable === false ? 'protected' : 'work';
+    return this.#replay.entries.open(name, 'step', purpose);
   }
 
   async #reportCleanUp({ name, state, error }: JournalEntry): Promise<void> {
@@ -199,25 +217,23 @@ export class DurableSteps {
   }
 
   /** @throws MisuseError */
-  #toStep(call: Call, { name, run, options = {} }: StepRequest): Step {
+  #toStep({ name, run, options = {} }: StepRequest): Step {
     if (typeof run !== 'function') {
       const advice = "Write step('charge', () => charge(order)), not step('charge', charge(order)).";
       throw misuse('step_invalid', `Step ${quoteValue(name)} requires a function. ${advice}`);
     }
     const policy = toStepPolicy(name, options, this.#options.retry);
-    return {
-      run,
-      policy,
-      isCancellable: policy.cancellable && call.isCancellable,
-      isUndoable: options.undo !== undefined,
-    };
+    const isUndoable = options.undo !== undefined;
+    const mayBeReaction = !policy.cancellable || this.#replay.unfollowedFailure !== undefined;
+    const isAnnounced = isUndoable || (mayBeReaction && options.repeatable !== true);
+    return { run, policy, isCancellable: policy.cancellable, isUndoable, isAnnounced };
   }
 
   /** Tries the step until it is final. Its entry is still `pending` if a cancellation or the end of the pass came first. */
   async #complete(step: Step, first: JournalEntry): Promise<Tried> {
     const replay = this.#replay;
     const { journal, suspender } = replay;
-    const stop = step.isCancellable ? replay.overOrCancelled : replay.over;
+    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
     if (!step.isCancellable) replay.protectedSteps.add(first.name);
     const { limits } = step.policy;
     // Let the events that occurred during the backoff or the wait for limits take their places first, or a quick try
@@ -312,23 +328,22 @@ export class DurableSteps {
     return this.#options.attempt.resuming?.then(() => (isStopped() ? { entry } : advance())) ?? advance();
   }
 
-  /**
-   * A step with an `undo` is marked as `undoable` before each try, so that it is undone even if its worker dies. A try
-   * that throws removes the mark only if it set it: an earlier try may have been cut off after its effect.
-   */
   async #advance(step: Step, entry: JournalEntry): Promise<Tried> {
-    if (!step.isUndoable || entry.undoable === true) return this.#try(step, entry, entry);
     const replay = this.#replay;
-    const marked = await replay.entries.record({ ...entry, undoable: true });
-    const isStopped = replay.over.aborted || replay.isHandingOver || (step.isCancellable && replay.isCancelled);
-    return isStopped ? { entry: await replay.entries.record(entry) } : this.#try(step, marked, entry);
+    const stored = step.isAnnounced ? replay.entries.find(entry.name) : entry;
+    const isStored = stored !== undefined && stored.after === entry.after && (!step.isUndoable || stored.undoable);
+    if (isStored) return this.#try(step, entry);
+    const begun = await replay.entries.record(step.isUndoable ? { ...entry, undoable: true } : entry);
+    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
+    if (!stop.aborted && !replay.isHandingOver) return this.#try(step, begun);
+    return { entry: step.isUndoable ? await replay.entries.record(entry) : begun };
   }
 
-  /** Executes the step once, and records the outcome. Returns `entry` itself if the execution was interrupted. */
-  async #try(step: Step, entry: JournalEntry, before: JournalEntry): Promise<Tried> {
+  /** Executes the step once, and records the outcome. Its entry stays `pending` if the execution was interrupted. */
+  async #try(step: Step, entry: JournalEntry): Promise<Tried> {
     const replay = this.#replay;
     const { journal, host } = replay;
-    const { name, failures, failedTries } = entry;
+    const { name } = entry;
     const { policy, waitedMs } = step;
     const begun = { startedAt: journal.now(), ...(waitedMs !== undefined && { waitedMs }) };
     const execution = new StepExecution({
@@ -340,7 +355,7 @@ export class DurableSteps {
     });
     const { attempt } = this.#options;
     attempt.streams?.beginStep(name);
-    this.#openTries.add(name);
+    this.#tried.add(name);
     const unwatch = journal.watchStep?.({ name, startedAt: begun.startedAt });
     const end = await this.#execute(execution, { step, entry });
     unwatch?.();
@@ -358,30 +373,43 @@ export class DurableSteps {
     // chunks.
     if (failure !== undefined && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
     if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
-    // If the task was cancelled meanwhile, discard the outcome so that this step rejects. Otherwise the cancellation
-    // would hit the next step, which may be the clean-up in a `finally` block.
     const { stopError } = execution;
-    // A step that had already thrown when the cancellation came has nothing to undo, so it loses its `undoable` mark.
-    if (step.isCancellable && replay.isCancelled)
-      return { entry: end.kind === 'threw' && stopError === undefined ? before : entry };
-    if (stopError?.code === 'timed_out')
-      return this.#recordFailure(entry, { thrown: toTimeoutError(stopError), step, execution, begun, before });
-    // Discard the result of a step that was told to stop: a streaming client returns partial output when its signal
-    // fires.
+    const returned = end.kind === 'returned' && step.isUndoable ? end.value : undefined;
+    // A step that was told to stop has no result: a streaming client returns partial output then. Only its undo gets that.
+    if (step.isCancellable && replay.isCancelled) return { entry: withUndoResult(entry, returned) };
+    if (stopError?.code === 'timed_out') {
+      const timeout = { thrown: toTimeoutError(stopError), step, execution, begun };
+      return { ...(await this.#recordFailure(withUndoResult(entry, returned), timeout)), unstored: returned };
+    }
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
-    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, execution, begun, before });
-    const warn = () => attempt.warnIfEmptied(end.value, 'step result', `step(${quoteValue(name)})`);
-    const value = toStoredResult(name, end.value, warn);
+    if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, execution, begun });
+    try {
+      return await this.#recordSuccess(entry, end.value, { execution, begun });
+    } catch (error) {
+      if (!(error instanceof MisuseError) || !step.isUndoable) throw error;
+      // The result cannot be stored, so only an undo in this pass can get it.
+      const refusal = { code: error.code, message: error.message };
+      const failed = { ...toIdentity(entry), state: 'failed', error: refusal, finishedAt: journal.now() } as const;
+      return { ...(await this.#recordFinal(failed)), unstored: returned };
+    }
+  }
+
+  /** @throws MisuseError */
+  #recordSuccess(entry: JournalEntry, result: unknown, { execution, begun }: Pick<Thrown, 'execution' | 'begun'>) {
+    const { name, failures, failedTries } = entry;
+    const warn = () => this.#options.attempt.warnIfEmptied(result, 'step result', `step(${quoteValue(name)})`);
+    const value = toStoredResult(name, result, warn);
     const log = this.#takeLog(execution);
-    const hasDetails = log !== undefined || waitedMs !== undefined || failedTries !== undefined;
-    const optional = {
+    const hasDetails = log !== undefined || begun.waitedMs !== undefined || failedTries !== undefined;
+    return this.#recordFinal({
+      ...toIdentity(entry),
+      state: 'succeeded',
       ...(value !== undefined && { value }),
       ...(failures !== undefined && { failures }),
       ...(failedTries && { failedTries }),
       ...(hasDetails && { lastTry: { ...begun, ...(log !== undefined && { log }) } }),
-    };
-    const succeeded = { ...toIdentity(entry), ...pickUndoable(entry), state: 'succeeded' } as const;
-    return this.#recordFinal({ ...succeeded, ...optional, finishedAt: journal.now() });
+      finishedAt: this.#replay.journal.now(),
+    });
   }
 
   #takeLog({ output }: StepExecution): string | undefined {
@@ -398,37 +426,38 @@ export class DurableSteps {
   }
 
   #execute(execution: StepExecution, { step, entry }: { step: Step; entry: JournalEntry }): Promise<StepEnd> {
-    const { taskId, run: firstRun, rewound } = this.#options;
-    const { run } = step;
-    const { name, failures = 0, generation = 0 } = entry;
-    const rewoundIn = rewound?.[toHash(entry.undoes ?? name)];
-    const subject =
-      (generation === 0 ? 'step' : `step.${generation}`) + (rewoundIn === undefined ? '' : `@${rewoundIn}`);
+    const toKey = () => this.#toKey(entry);
     const context: StepContext = {
       get idempotencyKey() {
-        return createHash('sha256').update(`${taskId} ${firstRun} ${subject} ${name}`).digest('hex').slice(0, 32);
+        return toKey();
       },
-      attempt: failures + 1,
+      attempt: (entry.failures ?? 0) + 1,
       get signal() {
         return execution.signal;
       },
     };
-    return this.#replay.runStep(execution, () => run(context));
+    return this.#replay.runStep(execution, () => step.run(context));
   }
 
+  #toKey({ name, undoes = name, generation = 0 }: JournalEntry): string {
+    const { taskId, run, rewound } = this.#options;
+    const rewoundIn = rewound?.[toHash(undoes)];
+    const subject =
+      (generation === 0 ? 'step' : `step.${generation}`) + (rewoundIn === undefined ? '' : `@${rewoundIn}`);
+    return createHash('sha256').update(`${taskId} ${run} ${subject} ${name}`).digest('hex').slice(0, 32);
+  }
+
+  /** The handler never receives the outcome of an undo, so that has no number. */
   #recordFinal(final: JournalEntry): Promise<Tried> {
-    this.#openTries.delete(final.name);
-    const turn = this.#replay.order.reserve();
-    return this.#replay.entries.record({ order: turn.order, ...final }).then(
-      (entry) => ({ entry, turn }),
-      (error: unknown) => {
-        turn.drop();
-        throw error;
-      },
-    );
+    const { order, entries } = this.#replay;
+    const turn = final.undoes === undefined ? order.reserve() : undefined;
+    return dropOnError(turn, entries.record(turn ? { order: turn.order, ...final } : final)).then((entry) => ({
+      entry,
+      turn,
+    }));
   }
 
-  async #recordFailure(entry: JournalEntry, { thrown, step, execution, begun, before }: Thrown): Promise<Tried> {
+  async #recordFailure(entry: JournalEntry, { thrown, step, execution, begun }: Thrown): Promise<Tried> {
     const replay = this.#replay;
     const { policy } = step;
     const failure = toHandlerFailure(thrown);
@@ -440,8 +469,7 @@ export class DurableSteps {
       if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
       const dueAt = this.#defer(thrown, thrown);
-      if (!replay.isDeferred) return { entry: await this.#keepDelay(before, dueAt) };
-      return { entry: before === entry ? entry : await replay.entries.record(before) };
+      return { entry: replay.isDeferred ? entry : await this.#keepDelay(entry, dueAt) };
     }
     const now = replay.journal.now();
     const failures = (entry.failures ?? 0) + 1;
@@ -451,8 +479,8 @@ export class DurableSteps {
     const latest = toFailedTry(thrown, { attempt: failures, ...begun, finishedAt: now, ...trace, ...log });
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
     const failedTries = addFailedTry(entry, latest, replay.entries.all);
-    const isCutOff = latest.error.code === 'timed_out';
-    const tried = { ...toIdentity(entry), ...pickUndoable(isCutOff ? entry : before), error, failures, failedTries };
+    const result = entry.value !== undefined && { value: entry.value };
+    const tried = { ...toIdentity(entry), ...result, error, failures, failedTries };
     if (failure.retry === 'never' || failures >= policy.attemptsMax) {
       const errorProperties = readErrorProperties(thrown);
       return this.#recordFinal({
@@ -462,7 +490,6 @@ export class DurableSteps {
         finishedAt: now,
       });
     }
-    this.#openTries.delete(entry.name);
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
@@ -471,14 +498,28 @@ export class DurableSteps {
 }
 
 /** The fields that every record of a step has in common. */
-function toIdentity({ name, kind, generation, undoes, startedAt }: JournalEntry): Omit<JournalEntry, 'state'> {
+function toIdentity(entry: JournalEntry): Omit<JournalEntry, 'state'> {
+  const { name, kind, after, generation, undoable, repeatable, undoes, startedAt } = entry;
   return {
     name,
     kind,
+    ...(after !== undefined && { after }),
+    ...(undoable && { undoable }),
+    ...(repeatable && { repeatable }),
     ...(generation !== undefined && { generation }),
     ...(undoes !== undefined && { undoes }),
     startedAt,
   };
+}
+
+/** Keeps what a stopped step has returned for its undo, if that is small and JSON. */
+function withUndoResult(entry: JournalEntry, result: unknown): JournalEntry {
+  try {
+    const value = toStoredResult(entry.name, result, () => {});
+    return value === undefined || measureJson(value) > LATE_RESULT_BYTES_MAX ? entry : { ...entry, value };
+  } catch {
+    return entry;
+  }
 }
 
 /** It has no stack, which would show only the timer. */

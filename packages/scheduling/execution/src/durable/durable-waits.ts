@@ -1,17 +1,13 @@
 import { once } from 'node:events';
 import { onAbort } from '@reeve/base/signals';
-import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import { isOpenWait, toClosed } from '@reeve/tasks/waits';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
-import { LoserSearch } from './loser-search.ts';
 import type { OutcomeOrder, Turn } from './outcome-order.ts';
-import { type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
+import { type Interest, type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 import type { Suspender, Wait } from './suspender.ts';
-import { TimeoutSleeps } from './timeout-sleeps.ts';
-import type { Interest } from './wait-promise.ts';
 
 export { isInterrupted } from '@reeve/tasks/journal';
 
@@ -20,21 +16,6 @@ export const ABORTED = { code: 'aborted', message: 'The task was cancelled' } as
 
 export function toInterrupted(entry: JournalEntry, finishedAt: number): JournalEntry {
   return { ...entry, state: 'failed', error: ABORTED, finishedAt };
-}
-
-/**
- * Resets a timed-out signal wait so that a retry waits again. Until the handler reaches it, it accepts no signals, and
- * its times serve only to remember its duration.
- */
-export function toReopenedWait({ name, kind, startedAt, wakeAt = startedAt }: JournalEntry): JournalEntry {
-  return { name, kind, state: 'pending', closed: true, startedAt, wakeAt };
-}
-
-/** The timeout of a reopened wait starts when the handler reaches it, which may be days later. */
-function beginIfReopened(entry: JournalEntry, now: number): JournalEntry {
-  const { closed, signals, startedAt, wakeAt = startedAt } = entry;
-  if (closed === undefined || signals !== undefined) return entry;
-  return { ...entry, startedAt: now, wakeAt: now + wakeAt - startedAt };
 }
 
 /** A sleep, or a wait for a signal. */
@@ -46,8 +27,11 @@ export interface WaitRequest {
   readonly durationMs: number | undefined;
   /** The end of a new wait, instead of a duration. */
   readonly wakeAt?: number;
-  /** Reports when a signal wait has lost a race. Absent if it stays open then. */
+  readonly keepOpen?: boolean;
+  /** Absent if the wait stays open when it loses a race. */
   readonly interest?: Interest | undefined;
+  /** See `JournalEntry`. */
+  readonly after?: number;
 }
 
 export interface DurableWaitsOptions {
@@ -58,24 +42,17 @@ export interface DurableWaitsOptions {
   readonly order?: OutcomeOrder;
   /** Aborted when the pass has ended. Its waits then stay open for the next one. */
   readonly over?: LazySignal;
-  /** Writes to the task's log. */
-  readonly warn?: (message: string) => void;
   /** See `WaitTerms`. */
   readonly sinceRun?: number;
 }
 
 /** The sleeps and signal waits of durable handlers and workflows. */
 export class DurableWaits {
-  readonly losers: LoserSearch;
-  readonly timeoutSleeps = new TimeoutSleeps();
   readonly #options: DurableWaitsOptions;
   readonly #listeners = new SignalListeners();
-  /** The waits whose loss this pass has reported. */
-  readonly #reported = new Set<string>();
 
   constructor(options: DurableWaitsOptions) {
     this.#options = options;
-    this.losers = new LoserSearch(options);
   }
 
   /**
@@ -84,7 +61,8 @@ export class DurableWaits {
    *
    * @throws MisuseError
    */
-  async run({ name, signals, durationMs, wakeAt, interest }: WaitRequest, stop: AbortSignal): Promise<JournalEntry> {
+  async run(request: WaitRequest, stop: AbortSignal): Promise<JournalEntry> {
+    const { name, signals, durationMs, wakeAt, interest, after } = request;
     const { journal, entries, order } = this.#options;
     const kind = signals === undefined ? 'sleep' : 'signal';
     const recorded = entries.open(name, kind);
@@ -92,22 +70,16 @@ export class DurableWaits {
     if (recorded !== undefined && recorded.state !== 'pending') return recorded;
     const startedAt = journal.now();
     const endAt = durationMs === undefined ? wakeAt : startedAt + durationMs;
-    const { closed: _, ...entry }: JournalEntry = (recorded && beginIfReopened(recorded, startedAt)) ?? {
-      name,
-      kind,
-      state: 'pending',
-      startedAt,
-      ...(endAt !== undefined && { wakeAt: endAt }),
-    };
+    const { closed: _, ...stored }: JournalEntry = recorded ?? { name, kind, state: 'pending', startedAt };
+    const start = { startedAt, ...(after !== undefined && { after }), ...(endAt !== undefined && { wakeAt: endAt }) };
+    const entry = recorded === undefined || isDiscardedWait(recorded) ? { ...stored, ...start } : stored;
     if (signals === undefined) return this.#sleep(entry, stop);
-    const listener = { name, signals, since: order?.lastDelivered ?? 0, interest };
+    const listener = { name, signals, since: after ?? 0, interest };
     this.#listeners.add(listener);
-    if (interest !== undefined) this.losers.interests.add(interest);
     try {
       return await this.#listen({ ...entry, signals }, listener, stop);
     } finally {
       this.#listeners.remove(listener);
-      if (interest !== undefined) this.losers.interests.delete(interest);
     }
   }
 
@@ -155,15 +127,16 @@ export class DurableWaits {
       // Let the handler react to earlier outcomes first. One of them may win a race, and this wait must then take no
       // signal.
       await turn?.reach();
-      await this.losers.inspect(listener.interest);
       if (over?.aborted) return entry;
       const terms = this.#listeners.watch(listener);
-      const wasClosed = entries.find(entry.name)?.closed === true;
-      const decided = await this.#receive(entry, terms, turn);
-      if (decided?.signal !== undefined && listener.interest?.outlivesRace)
-        this.#options.warn?.(describeKeptOpen(entry));
+      const { accepts } = terms;
+      // A wait that has lost a race is closed, and receives only an answer that was accepted before that.
+      const decided = await this.#decide(
+        entry,
+        accepts ? { accepts } : { accepts: [], otherwise: toClosed(entry) },
+        turn,
+      );
       if (decided !== undefined) return decided;
-      if (terms.accepts === undefined && terms.timesOut && !wasClosed) this.#reportLoss(entry);
       const wanted = terms.accepts === undefined ? toClosed(entry) : entry;
       if (!this.#isStored(wanted)) await suspender.work(() => entries.record(wanted));
       turn = await this.#awaitTurn(entry, terms, stop);
@@ -174,15 +147,6 @@ export class DurableWaits {
     }
     const otherwise = toInterrupted(entry, this.#options.journal.now());
     return (await this.#decide(entry, { accepts: [], otherwise }, turn ?? order?.reserve())) ?? otherwise;
-  }
-
-  #reportLoss({ name, wakeAt }: JournalEntry): void {
-    if (this.#reported.has(name)) return;
-    this.#reported.add(name);
-    const unless = wakeAt === undefined ? '' : ', or its timeout passes before the task ends';
-    this.#options.warn?.(
-      `The wait ${quoteValue(name)} has lost a race and takes no signal. The code that follows it, including finally blocks, runs only if the handler awaits it again${unless}. To keep it listening, pass keepOpen: true.`,
-    );
   }
 
   /** A signal that was sent while the task was not running takes its place among the other events of that time. */
@@ -205,7 +169,7 @@ export class DurableWaits {
   async #awaitTurn(entry: JournalEntry, terms: Terms, stop: AbortSignal): Promise<Turn | undefined> {
     const { journal, suspender, order } = this.#options;
     const { name, signals, wakeAt } = entry;
-    const { accepts, timesOut, changed } = terms;
+    const { accepts, changed } = terms;
     let turn: Turn | undefined;
     const ended = new AbortController();
     const subscriptions = [
@@ -221,26 +185,10 @@ export class DurableWaits {
       if (accepts !== undefined) {
         const waiting = journal.wait({ ...until, signals: accepts, answerTo: name }, ended.signal);
         await suspender.wait({ ...until, signals }, waiting);
-      } else if (timesOut && wakeAt !== undefined) await this.idle({ until: wakeAt }, ended.signal);
-      else await once(ended.signal, 'abort');
+      } else await once(ended.signal, 'abort');
     }
     for (const unsubscribe of subscriptions) unsubscribe();
     return stop.aborted ? turn : (turn ?? order?.reserve());
-  }
-
-  /** A wait that has lost a race is closed. It receives only an answer that was accepted before that, or its timeout. */
-  async #receive(
-    entry: JournalEntry,
-    { accepts, timesOut }: Terms,
-    turn: Turn | undefined,
-  ): Promise<JournalEntry | undefined> {
-    if (accepts !== undefined) return this.#decide(entry, { accepts }, turn);
-    const now = this.#options.journal.now();
-    const isDue = timesOut && now >= (entry.wakeAt ?? Number.POSITIVE_INFINITY);
-    const otherwise: JournalEntry = isDue
-      ? { ...place(entry, turn), state: 'succeeded', closed: true, finishedAt: now }
-      : toClosed(entry);
-    return this.#decide(entry, { accepts: [], otherwise }, turn);
   }
 
   /** Returns the entry once the handler may receive it, or undefined if it has no outcome. */
@@ -261,8 +209,9 @@ export class DurableWaits {
   }
 }
 
-function describeKeptOpen({ name }: JournalEntry): string {
-  return `The wait ${quoteValue(name)} has taken a signal after losing a race, because its callback sets a variable. If it should close when it loses, return the value from the callback instead.`;
+/** A wait that a manual retry has discarded leaves only its generation. */
+export function isDiscardedWait({ state, closed, signals }: JournalEntry): boolean {
+  return state === 'pending' && closed === true && signals === undefined;
 }
 
 function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {

@@ -1,5 +1,5 @@
+import { type FailedUndo, findFailedUndo, toFailedUndoName } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import { type FailedUndo, findFailedUndo, toFailedUndoName } from '@reeve/tasks/journal';
 import type { Replay } from './replay.ts';
 
 /**
@@ -16,7 +16,7 @@ const KEY_CHARACTERS_MAX = 200;
 export class FailedUndos {
   readonly #replay: Replay;
   /**
-   * The keys of the children submitted with an `undo`. They need no record here, because `awaitChildToUndo` checks
+   * The keys of the children submitted with an `undo`. They need no record here, because `undoChild` checks
    * them.
    */
   readonly #undoable = new Set<string>();

@@ -2,11 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReeveFacts } from '@reeve/sdk/in-handler';
 import type { Outcome, TaskId, TaskStatus } from '@reeve/tasks';
-import { ORDER_PREFIX } from '@reeve/tasks/journal';
-import type { LogEntries } from './order-log.ts';
-
-/** The entries are `failed`, so that a manual retry deletes them. */
-export const SUMMARY_LOG: LogEntries = { prefix: `${ORDER_PREFIX}of summaries `, state: 'failed', writeMax: 200 };
 
 /** Summaries do not count towards the size of a journal. Beyond this many, a replay reads the child's current status. */
 export const SUMMARIES_MAX = 50_000;

@@ -1,6 +1,5 @@
 import { type Backoff, backoffMs } from '@reeve/base';
-import { quoteValue } from '@reeve/sdk/in-handler';
-import { parseUnreadable, type WakeConditions } from '@reeve/tasks';
+import { describeMissingChange, parseUnreadable, type WakeConditions } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -19,17 +18,15 @@ interface HandBack {
 }
 
 /**
- * Suspends a task so that a worker with other code can take it, because this code lacks the branch that the task took
- * at a `changed()` call. Returns the wake conditions.
+ * Suspends a task so that a worker with other code can take it, because this code lacks a recorded call, or the branch
+ * that the task took at `changed()`. Returns the wake conditions.
  */
 export async function handBack(missingChange: string, { journal, entries, warn }: HandBack): Promise<WakeConditions> {
   const [last, now] = [entries.find(NAME), journal.now()];
   const count = last !== undefined && now - last.startedAt < SERIES_MS ? Number(last.value) + 1 : 1;
   // The worker itself logs why it cannot read a value.
   if (count === 1 && parseUnreadable(missingChange) === undefined)
-    warn(
-      `The code of this worker lacks the branch that the task has taken at changed(${quoteValue(missingChange)}), or adds a step, wait or child in front of that call. The task waits for other code.`,
-    );
+    warn(`The task waits for other code: ${describeMissingChange(missingChange).message}.`);
   await entries.record({ name: NAME, kind: 'step', state: 'succeeded', value: count, startedAt: now });
   // Mark a cancelled task as cleaning up. Otherwise its cancellation would wake it at once, and skip the backoff.
   if (journal.cancellation.aborted) await journal.reportCleanUp?.();

@@ -8,7 +8,6 @@ import {
   isStepEntry,
   JOURNAL_ENTRIES_MAX,
   REPLAY_BYTES_MAX,
-  toChildEntryName,
 } from '@reeve/tasks/journal';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { measureEntry } from './entry-size.ts';
@@ -54,10 +53,6 @@ export class JournalEntries {
 
   find(name: string): JournalEntry | undefined {
     return this.#entries.get(name);
-  }
-
-  isUndoableChild(childKey: string): boolean {
-    return this.#entries.get(toChildEntryName(childKey))?.undoable === true;
   }
 
   /** Returns the entry with this name, or reserves room for it. @throws MisuseError */
@@ -120,22 +115,20 @@ export class JournalEntries {
 
   /** An outcome that is written again keeps the stamp of the code that has produced it. */
   #withStamp(entry: JournalEntry): JournalEntry {
-    const { release, sourceHash } = entry;
-    if ((release ?? sourceHash ?? this.#stamp.release ?? this.#stamp.sourceHash) === undefined) return entry;
+    if ((entry.release ?? this.#stamp.release) === undefined) return entry;
     const previous = this.#entries.get(entry.name);
-    const isRewrite = previous?.state === 'succeeded' && entry.state === 'succeeded' && previous.order === entry.order;
+    const isRewrite = previous !== undefined && previous.state !== 'pending' && previous.state === entry.state;
     if (isRewrite || (!isStepEntry(entry) && entry.order === undefined)) return entry;
-    const { release: _, sourceHash: __, ...unstamped } = entry;
-    const isOthers = previous?.release !== this.#stamp.release || previous?.sourceHash !== this.#stamp.sourceHash;
-    const isTakenOver = previous?.state === 'pending' && (isOthers || previous.takenOver === true);
-    const beganOn = isTakenOver || isInterrupted(entry) ? this.#findFirstRelease(entry, previous) : undefined;
+    const { release: _, ...unstamped } = entry;
+    const isOthers = previous?.release !== this.#stamp.release;
+    const isTakenOver =
+      previous?.state === 'pending' && !isReopened(previous) && (isOthers || previous.takenOver === true);
+    const beganOn = isTakenOver || isInterrupted(entry) ? this.#findFirstRelease(previous) : undefined;
     return { ...unstamped, ...this.#stamp, ...(isTakenOver && { takenOver: true }), ...(beganOn && { beganOn }) };
   }
 
-  #findFirstRelease({ kind, startedAt }: JournalEntry, previous: JournalEntry | undefined): string | undefined {
+  #findFirstRelease(previous: JournalEntry | undefined): string | undefined {
     if (previous?.state !== 'pending') return previous?.beganOn;
-    // A wait with a new start time was reopened by a manual retry, so it counts as begun by this release.
-    if (kind !== 'step' && startedAt !== previous.startedAt) return this.#stamp.release;
     return previous.takenOver ? previous.beganOn : previous.release;
   }
 
@@ -155,4 +148,9 @@ export class JournalEntries {
     this.#sizes.set(entry.name, bytes);
     this.#entries.set(entry.name, entry);
   }
+}
+
+/** Whether a manual retry has reset the call, so that no release has begun it. */
+function isReopened({ after, release, wakeAt, signals }: JournalEntry): boolean {
+  return (after ?? release ?? wakeAt ?? signals) === undefined;
 }

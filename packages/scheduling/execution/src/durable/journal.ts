@@ -15,7 +15,7 @@ export interface LoadedJournal {
   readonly hasSchema?: boolean | undefined;
   /** The code that began the journal. Empty once other code has loaded it. */
   readonly author?: CodeStamp | undefined;
-  /** Whether this load has begun the journal, so that the handler has never run. */
+  /** Whether no other code can have run the task, as when this load has begun the journal. */
   readonly isNew?: boolean | undefined;
 }
 

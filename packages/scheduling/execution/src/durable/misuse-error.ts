@@ -2,7 +2,6 @@ import { CodedError } from '@reeve/base';
 
 export type MisuseCode =
   | 'blob_missing'
-  | 'clean_up_skipped'
   | 'payload_invalid'
   | 'restart_refused'
   | 'result_invalid'

@@ -1,7 +1,6 @@
 import { type Deferred, deferred, Heap } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { JournalEntry } from '@reeve/tasks';
-import type { LooseOutcomes } from './loose-outcomes.ts';
 import { runThen } from './run-then.ts';
 
 /** The place of one outcome in the order. Later outcomes wait until it is delivered or dropped. */
@@ -34,17 +33,8 @@ export interface Admission {
   readonly isInferred: boolean;
 }
 
-type Loose = Pick<LooseOutcomes, keyof LooseOutcomes>;
-
 export interface OutcomeOrderOptions {
   readonly recorded: Iterable<number>;
-  /** Numbers that are used up, and that no pass waits for. */
-  readonly skipped?: Iterable<number>;
-  readonly loose?: Loose | undefined;
-  /** Runs a write that no call awaits. Required with `loose`. */
-  readonly inBackground?: (write: () => Promise<void>) => void;
-  /** Called with the recorded numbers that the pass has stopped waiting for. */
-  readonly onSkip?: (numbers: readonly number[]) => void;
   /** Calls back when the handler has reacted to everything so far. */
   readonly afterMicrotasks: (callback: () => void) => void;
   /** Gives the handler time to reach a recorded call. Resolves early if `signal` is aborted. */
@@ -54,10 +44,6 @@ export interface OutcomeOrderOptions {
 interface Place {
   readonly order: number;
   readonly rank: number;
-  /** The old number of a loose outcome that has no position yet. It follows the other outcomes at `order`. */
-  readonly loose?: number;
-  /** The value of `isReacting` when the place was claimed. */
-  readonly isReaction: boolean;
   /** Set when the outcome is ready for delivery. */
   deliver?: () => void;
   /** Set while its owner waits for the earlier outcomes. */
@@ -68,15 +54,12 @@ interface Place {
 /** The order of an outcome that precedes all numbered ones: it depends on no event, or its record has no number. */
 export const UNNUMBERED = 0;
 
-/** The gap between the positions of loose outcomes. A power of two, so that sums have no rounding error. */
-const POSITION_STEP = 2 ** -16;
-
 /**
  * Delivers outcomes to a handler one at a time, in the order of their numbers. The handler reacts to each before it gets
  * the next, so its path depends on that order alone, and not on the length of its promise chains.
  *
- * Changed code may never reach a recorded outcome. The pass waits for such an outcome once. From then on, it and all later
- * passes order only those that the handler has reached.
+ * Changed code may never reach a recorded outcome. The pass waits for such an outcome once, and then orders only those
+ * that the handler has reached.
  */
 export class OutcomeOrder {
   readonly #options: OutcomeOrderOptions;
@@ -85,64 +68,35 @@ export class OutcomeOrder {
   readonly #taken: Set<number>;
   /** The recorded numbers that the handler has not reached, ascending. */
   readonly #unreached: Set<number>;
-  /** The numbers that the pass does not wait for, until the handler reaches them after all. */
-  readonly #bypassed: Set<number>;
   readonly #lastRecorded: number;
-  /** The last outcome that an earlier pass of this manual retry has recorded. */
-  readonly #lastOfRun: number;
+  /** The numbers that this pass has given to outcomes which no earlier pass can have received. */
+  readonly #reserved = new Set<number>();
   readonly #arrivals = new Map<Arrival, Deferred<Admission | undefined>>();
   readonly #conditions = new Map<() => boolean, () => void>();
   #firstUnreached = 1;
   #lastTaken: number;
-  /** The highest number or position that has been delivered. */
-  #position = 0;
-  #retracedAt = 0;
-  /** The loose outcome whose position is being recorded. */
-  #placing: Place | undefined;
+  #lastDelivered = 0;
   #ready = 0;
   #requests = 0;
   #pause: AbortController | undefined;
-  #isReacting = false;
   #isScheduled = false;
   #isClosed = false;
 
   constructor(options: OutcomeOrderOptions) {
     this.#options = options;
-    const { loose } = options;
-    const skipped = new Set([...(options.skipped ?? []), ...(loose?.numbers ?? [])]);
-    const recorded = [...options.recorded, ...skipped, ...(loose?.positions ?? [])].sort((a, b) => a - b);
-    const awaited = recorded.filter((order) => !skipped.has(order));
+    const recorded = [...options.recorded].sort((a, b) => a - b);
     this.#taken = new Set(recorded);
-    this.#unreached = new Set(awaited);
-    this.#bypassed = skipped;
+    this.#unreached = new Set(recorded);
     this.#lastRecorded = recorded.at(-1) ?? 0;
-    this.#lastTaken = Math.floor(this.#lastRecorded);
-    this.#lastOfRun =
-      (loose && awaited.findLast((order) => order > loose.lastInherited || !Number.isInteger(order))) ?? 0;
+    this.#lastTaken = this.#lastRecorded;
   }
 
   get lastDelivered(): number {
-    return Math.floor(this.#position);
-  }
-
-  /**
-   * The last outcome that was delivered before a call that an earlier attempt had got past. Outcomes up to this one may
-   * come from calls that changed code has added, so they do not show how far that attempt got.
-   */
-  get retracedAt(): number {
-    return this.#retracedAt;
-  }
-
-  /**
-   * Whether the running code follows directly from the last outcome in the order. After a timer or I/O it may instead be
-   * a branch that the other outcomes have overtaken.
-   */
-  get isReacting(): boolean {
-    return this.#isReacting;
+    return this.#lastDelivered;
   }
 
   /** The lowest number of an outcome that has a place, and that the handler has not received. Infinite without one. */
-  get firstHeld(): number {
+  get #firstHeld(): number {
     return this.#places.peek()?.order ?? Number.POSITIVE_INFINITY;
   }
 
@@ -158,52 +112,32 @@ export class OutcomeOrder {
 
   /** Whether the handler has received every recorded outcome that it has reached, and no request may reveal another. */
   get isCaughtUp(): boolean {
-    const next = this.#places.peek();
-    if (this.#requests > 0 || (this.#placing ?? next)?.loose !== undefined) return false;
-    return (next?.order ?? Number.POSITIVE_INFINITY) > this.#lastRecorded;
+    return this.#requests === 0 && this.#firstHeld > this.#lastRecorded;
   }
 
-  /** Whether the next number is unused, so that it may belong to an inferred place. */
-  get isNextFree(): boolean {
-    return !this.#taken.has(this.lastDelivered + 1);
-  }
-
-  /** Whether the handler has made the call of a recorded outcome. Later ones may have been delivered without it. */
-  hasReached(order: number): boolean {
-    return !this.#bypassed.has(order) && !this.#unreached.has(order);
+  isNew(order: number): boolean {
+    return this.#reserved.has(order);
   }
 
   /** Whether an outcome with a higher number is recorded, or about to be. */
   isRecordedAfter(order: number): boolean {
-    return Math.max(this.#lastTaken, this.#lastRecorded, this.#position) > order;
+    return Math.max(this.#lastTaken, this.#lastRecorded) > order;
   }
 
   /** Whether outcomes wait for this recorded one alone, and no request may reveal an earlier one. */
   isHeldUpBy(order: number): boolean {
     return (
       this.#findUnreached() === order &&
-      this.firstHeld > order &&
+      this.#firstHeld > order &&
       this.#requests === 0 &&
       this.#ready + this.arrived > 0
     );
   }
 
-  /** Whether the outcome belongs to an earlier run, and it is known that no earlier pass of this run has received it. */
-  isUnplaced(order: number): boolean {
-    return this.#toPlace(order, 0).loose !== undefined;
-  }
-
-  /** The position at which this run has received a recorded outcome. It differs from the number only for a loose one. */
-  findPosition(order: number): number {
-    return this.#options.loose?.findPosition(order) ?? order;
-  }
-
   /** The turn of a recorded outcome. @param rank orders the outcomes that share a number */
   claim(order: number, rank = 0): Turn {
-    const place = this.#toPlace(order, rank);
-    this.#bypassed.delete(order);
-    if (place.loose === undefined && this.#unreached.delete(place.order)) this.#endPause();
-    if (order !== UNNUMBERED && place.order < this.lastDelivered) this.#retracedAt = this.lastDelivered;
+    const place: Place = { order, rank };
+    if (this.#unreached.delete(order)) this.#endPause();
     this.#places.push(place);
     return {
       order,
@@ -213,22 +147,8 @@ export class OutcomeOrder {
     };
   }
 
-  /**
-   * A loose outcome without a recorded position was not reached by earlier passes of this run, so it goes after their
-   * outcomes.
-   */
-  #toPlace(order: number, rank: number): Place {
-    const { loose } = this.#options;
-    const isReaction = this.#isReacting;
-    if (loose?.numbers.has(order) !== true) return { order, rank, isReaction };
-    const position = loose.findPosition(order);
-    if (position !== undefined) return { order: position, rank, isReaction };
-    return { order: Math.max(order, this.#lastOfRun, this.lastDelivered), rank, isReaction, loose: order };
-  }
-
   /** Resolves when it is the turn of a recorded entry. Those without a number come first, in the order of their times. */
   replay({ order = UNNUMBERED, finishedAt }: JournalEntry): Promise<void> {
-    if (order === UNNUMBERED) this.#retracedAt = this.lastDelivered;
     return this.claim(order, finishedAt).wait();
   }
 
@@ -236,6 +156,7 @@ export class OutcomeOrder {
   reserve(): Turn {
     this.#lastTaken += 1;
     this.#taken.add(this.#lastTaken);
+    this.#reserved.add(this.#lastTaken);
     return this.claim(this.#lastTaken);
   }
 
@@ -277,7 +198,6 @@ export class OutcomeOrder {
     this.#isScheduled = true;
     this.#options.afterMicrotasks(() => {
       this.#isScheduled = false;
-      this.#isReacting = false;
       if (!this.#isClosed) this.#advance();
     });
   }
@@ -286,7 +206,6 @@ export class OutcomeOrder {
   close(): void {
     this.#isClosed = true;
     this.#endPause();
-    this.#placing?.deliver?.();
     for (let place = this.#places.pop(); place !== undefined; place = this.#places.pop()) {
       place.onReached?.();
       place.deliver?.();
@@ -308,13 +227,13 @@ export class OutcomeOrder {
    */
   #drop(place: Place): void {
     place.isDropped = true;
-    if (place.order > this.#lastRecorded && place.loose === undefined) this.#taken.delete(place.order);
+    if (place.order > this.#lastRecorded) this.#taken.delete(place.order);
+    this.#reserved.delete(place.order);
     while (this.#lastTaken > this.#lastRecorded && !this.#taken.has(this.#lastTaken)) this.#lastTaken -= 1;
     this.notify();
   }
 
   #advance(): void {
-    if (this.#placing !== undefined) return;
     while (this.#places.peek()?.isDropped) this.#places.pop();
     const next = this.#places.peek();
     const unreached = this.#findUnreached();
@@ -346,23 +265,8 @@ export class OutcomeOrder {
   #deliver(place: Place): void {
     this.#places.pop();
     this.#endPause();
-    const { loose, inBackground } = this.#options;
-    const { loose: order } = place;
-    const position = Math.max(this.#position, place.order) + (order === undefined ? 0 : POSITION_STEP);
-    if (order === undefined) return this.#handOut(place, position);
-    this.#placing = place;
-    inBackground?.(async () => {
-      await loose?.recordPosition(order, position);
-      this.#placing = undefined;
-      this.#handOut(place, position);
-      this.notify();
-    });
-  }
-
-  #handOut(place: Place, position: number): void {
     this.#ready -= 1;
-    this.#isReacting = position > this.#position || place.isReaction;
-    this.#position = position;
+    this.#lastDelivered = Math.max(this.#lastDelivered, place.order);
     place.deliver?.();
   }
 
@@ -407,8 +311,6 @@ export class OutcomeOrder {
     void this.#options.pause(pause.signal).then(() => {
       if (this.#pause !== pause) return;
       this.#pause = undefined;
-      this.#options.onSkip?.([...this.#unreached]);
-      for (const order of this.#unreached) this.#bypassed.add(order);
       this.#unreached.clear();
       this.notify();
     });
@@ -421,5 +323,5 @@ export class OutcomeOrder {
 }
 
 function precedes(a: Place, b: Place): boolean {
-  return (a.order - b.order || (a.loose ?? 0) - (b.loose ?? 0) || a.rank - b.rank) < 0;
+  return (a.order - b.order || a.rank - b.rank) < 0;
 }

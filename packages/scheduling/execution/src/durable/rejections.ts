@@ -1,35 +1,5 @@
 import { claimRejections, isUnhandled } from '../attempt/unhandled-rejections.ts';
-
-/** A promise that knows whether anything has subscribed to it. `await` does so too, because this is a subclass. */
-export class WatchedPromise<T> extends Promise<T> {
-  isObserved = false;
-  /** Called in the context of each subscriber. */
-  onObserve: (() => void) | undefined;
-
-  static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
-  }
-
-  /** Whether its outcome would resume the handler. */
-  get isAwaited(): boolean {
-    return this.isObserved;
-  }
-
-  // biome-ignore lint/suspicious/noThenProperty: it is a promise.
-  override then<A = T, B = never>(
-    onValue?: ((value: T) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    this.isObserved = true;
-    this.onObserve?.();
-    return super.then(onValue, onError);
-  }
-
-  /** Keeps Node.js from reporting a rejection: the handler may await the promise much later. */
-  silence(): void {
-    super.then(undefined, () => {});
-  }
-}
+import type { CallPromise } from './call-promise.ts';
 
 /**
  * Finds the errors that a pass has delivered and its handler has not observed: on the promise of the call itself, or on
@@ -48,7 +18,7 @@ export class Rejections {
   }
 
   /** Call it when `promise` is rejected with `error`. */
-  add(promise: WatchedPromise<unknown>, error: unknown): void {
+  add(promise: CallPromise<unknown>, error: unknown): void {
     promise.silence();
     this.#suspects.push({ error, isUnobserved: () => !promise.isObserved });
     claimRejections(error, (other) => this.#suspects.push({ error, isUnobserved: () => isUnhandled(other) }));

@@ -1,42 +1,29 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { setTimeout } from '@reeve/base/timers';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
-import { type EarlierRuns, findEarlierRuns, isInherited, toNextPosition } from '@reeve/tasks/journal';
+import { toNextPosition } from '@reeve/tasks/journal';
 import { abortError, toAbortReason, toFailure } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
-import { ABANDONED_NOTE, describeCleanUpCause } from './abandonment.ts';
-import { RESERVED_PREFIX } from './arguments.ts';
 import type { Call } from './call.ts';
-import { CallHistory } from './call-history.ts';
-import type { CodeIdentity } from './code-identity.ts';
-import { ABORTED, DurableWaits } from './durable-waits.ts';
-import { FiredTimers } from './fired-timers.ts';
-import type { Gate } from './gate.ts';
-import { HandlerTimers } from './handler-timers.ts';
+import { CallPromise } from './call-promise.ts';
+import { ABORTED, DurableWaits, dropOnError } from './durable-waits.ts';
 import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
-import { LooseOutcomes } from './loose-outcomes.ts';
+import { JournalTable } from './journal-table.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
-import { OpenBlock } from './open-block.ts';
-import { OrderLog } from './order-log.ts';
-import { OutcomeOrder } from './outcome-order.ts';
-import type { PastCall } from './past-call.ts';
-import { PendingChanges } from './pending-changes.ts';
-import { Rejections, WatchedPromise } from './rejections.ts';
-import { RepeatedCleanUps } from './repeated-clean-ups.ts';
+import { NamedFailures } from './named-failures.ts';
+import { type Admission, OutcomeOrder } from './outcome-order.ts';
+import { Rejections } from './rejections.ts';
+import { ReplayGate } from './replay-gate.ts';
 import { runThen } from './run-then.ts';
-import { listSkipped, recordSkipped } from './skipped-outcomes.ts';
 import { StepAdmission } from './step-admission.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
-import { pauseForRepeatedTimers } from './timer-pauses.ts';
-import type { Interest } from './wait-promise.ts';
 
 /** How one pass through a durable handler ended. `failed`: with an error that the handler did not get to catch. */
 export type ReplayEnd =
@@ -50,8 +37,6 @@ export interface Pace {
   afterMicrotasks(callback: () => void): void;
   /** Gives code outside steps up to `ms` to make progress. Resolves early if `signal` is aborted. */
   pause(ms: number, signal: AbortSignal): Promise<void>;
-  /** Whether a timer that the attempt sets now, outside steps, may be the handler's. Without it, no timer is watched. */
-  readonly isHandlerCode?: (() => boolean) | undefined;
   /** Wrap the handler and the function of each step, so that a virtual clock can tell when they are busy. */
   runHandler?(run: () => unknown): unknown;
   runStep?(step: Pick<StepExecution, 'name' | 'ended'>, run: () => unknown): unknown;
@@ -70,22 +55,12 @@ export interface ReplayOptions {
   readonly warn: (message: string) => void;
   /** Frees the attempt's slot until the returned function is called. */
   readonly onIdle: (() => () => void) | undefined;
-  readonly createGate?: ((replay: Replay) => Gate | undefined) | undefined;
-  readonly identity: CodeIdentity;
+  /** Whether no attempt would follow this error of the handler. */
+  readonly isFinal: (error: unknown) => boolean;
   /** Set if this pass runs the `undo` functions that the other one has collected. */
   readonly undoesFor?: Replay | undefined;
-  /** Set if the pass retraces a cancelled task, whose other branches continue after the handler has thrown. */
-  readonly wasCancelled?: boolean | undefined;
-  /** Set if the pass collects `undo` functions. It requires a closed gate, which ends the pass. */
-  readonly undoSearch?: UndoSearch | undefined;
-}
-
-/** Recorded steps take no time in a replay, but timers and I/O do. One branch may thus end before another has reached its step. */
-interface UndoSearch {
-  /** Whether the handler has yet to reach a step that has to be undone. */
-  readonly isOpen: () => boolean;
-  /** How long the pass waits for those steps, in addition to its usual pauses. */
-  readonly waitMs: number;
+  /** Set if the pass only collects `undo` functions. It starts nothing, and outlasts the handler until it is stopped. */
+  readonly collectsUndos?: boolean | undefined;
 }
 
 /** The share of the grace period for a step that the task's timeout cuts off. The rest is for recording its failure. */
@@ -93,8 +68,11 @@ const CUT_OFF_GRACE_SHARE = 0.5;
 
 const STUCK_STEP_MS = 30_000;
 
-const LONG_TIMER_WARNING =
-  'The task is suspended while a timer that its handler has set outside steps is pending. That timer does not wake the task, and starts again in the next replay. Use context.sleep() for the delay, or clear the timer if nothing awaits it.';
+/** How long a replay may await something outside steps on its way to a recorded call. */
+const OUTSIDE_STEPS_MS = 60_000;
+
+export const ABANDONED_NOTE =
+  ' (its handler was abandoned outside a step, so any catch or finally block did not complete)';
 
 /**
  * One pass through a durable handler, from the top until it returns or is suspended. It holds the rules that all calls of
@@ -107,58 +85,57 @@ export class Replay {
   readonly pace: Pace;
   readonly onCall: ReplayOptions['onCall'];
   readonly warn: ReplayOptions['warn'];
-  readonly timers: HandlerTimers;
   readonly suspender: Suspender;
-  readonly orderLog: OrderLog;
+  /** The numbers of the outcomes of calls about children, by the hash of their key. */
+  readonly orderLog: JournalTable<number>;
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
-  readonly gate: Gate | undefined;
-  readonly pendingChanges: PendingChanges | undefined;
+  readonly gate: ReplayGate;
   readonly undoesFor: Replay | undefined;
-  /** Present after a manual retry that has inherited a clean-up, a caught failure, a step to undo or outcomes that followed an undone one. */
-  readonly earlierRuns: EarlierRuns | undefined;
-  readonly repeatedCleanUps: RepeatedCleanUps | undefined;
-  readonly history = new CallHistory();
+  readonly collectsUndos: boolean;
+  readonly failures = new NamedFailures();
+  /** The sleeps that have not ended. */
+  readonly sleeps = new Map<string, { readonly promise: CallPromise<unknown>; readonly after: number }>();
+  /** By signal, the wait that has taken it after the handler had moved on, unless a call has followed that directly. */
+  readonly unheeded = new Map<string, { readonly wait: string; readonly order: number }>();
+  /** The outcome that the latest call follows. */
+  lastCallAfter = 0;
+  /** The latest failure that the handler has received, unless a recorded step that stays in place follows it. */
+  unfollowedFailure: number | undefined;
+  /** The subject of `leaveToOtherCode`. */
+  unsupportedChange: string | undefined;
   readonly interruption: Interruption = new Interruption(this);
   readonly admission: StepAdmission = new StepAdmission(this);
-  readonly openBlock: OpenBlock = new OpenBlock(this);
   readonly runningSteps = new Set<StepExecution>();
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
   readonly protectedSteps = new Set<string>();
   readonly #options: ReplayOptions;
-  readonly #firedTimers: FiredTimers;
   readonly #names = new Set<string>();
   readonly #rejections = new Rejections();
   readonly #end = deferred<ReplayEnd>();
   readonly #over = new LazyAbort();
-  readonly #overOrCancelled = new LazyAbort();
+  readonly #overOrHalted = new LazyAbort();
   readonly #handlerAbort = new LazyAbort();
   readonly #closed = new LazyAbort();
-  readonly #searchUntil: number;
   #handlerEnd: ReplayEnd | undefined;
-  /** The error with which the pass ends once it has stopped looking for steps to undo. */
-  #postponedEnd: ReplayEnd | undefined;
   #stuckStep: Promise<void> | undefined;
   #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
   #openCalls = 0;
   /** The open calls that have to finish before the task can succeed. */
   #requiredCalls = 0;
-  /** Those of them that are signal waits. One that has lost a race never ends. */
-  readonly #requiredSignalWaits = new Set<Interest>();
+  /** Those of them that are waits. One that has lost a race may never end. */
+  readonly #requiredSignalWaits = new Set<CallPromise<unknown>>();
   /** Whether a call has ended while another was open. Until then, no branch can have lost a race. */
   #hasRaced = false;
-  #betweenCallsSince: number | undefined;
   #requiresWaits = false;
   #isHandingOver = false;
   #deferral: { readonly end: ReplayEnd; readonly dueAt: number } | undefined;
   #isDeferred = false;
-  #unsupportedChange: string | undefined;
   #isCancelled = false;
   #isAbandoned = false;
   /** Whether a call was a misuse, or has ended after the pass. The handler waits for its outcome for ever, as for an open call. */
   #hasWithheldOutcome = false;
-  #leaveTimer: NodeJS.Timeout | undefined;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
   constructor(options: ReplayOptions) {
@@ -170,35 +147,25 @@ export class Replay {
     this.pace = pace;
     this.onCall = options.onCall;
     this.warn = options.warn;
-    this.orderLog = new OrderLog(entries, journal);
     this.undoesFor = options.undoesFor;
-    this.earlierRuns = findEarlierRuns(entries.all);
-    this.repeatedCleanUps = this.earlierRuns && new RepeatedCleanUps(this, this.earlierRuns);
+    this.collectsUndos = options.collectsUndos === true;
+    this.orderLog = new JournalTable(entries, journal, 'outcomes');
+    const numbers = entries.all.flatMap(({ order, undoes }) => (undoes === undefined ? (order ?? []) : []));
     this.order = new OutcomeOrder({
-      recorded: [...entries.all.flatMap(({ order }) => order ?? []), ...this.orderLog.numbers],
-      skipped: listSkipped(entries),
-      loose: this.earlierRuns && new LooseOutcomes(entries, journal, this.earlierRuns),
-      inBackground: (write) => this.#inBackground(write),
-      onSkip: (numbers) => this.#recordSkipped(numbers),
+      recorded: [...numbers, ...this.orderLog.values.values()],
       afterMicrotasks: pace.afterMicrotasks,
-      pause: (signal) => this.suspender.work(() => pauseForRepeatedTimers(this, signal)),
+      pause: (signal) => this.suspender.work(() => pace.pause(this.suspender.idleMs, signal)),
     });
-    this.#firedTimers = new FiredTimers(entries);
-    const hasOpenCalls = () => this.#openCalls > 0;
-    this.timers = new HandlerTimers({ journal, timeoutAt, fired: this.#firedTimers, order: this.order, hasOpenCalls });
     this.suspender = new Suspender({
       journal,
       timeoutAt,
       onSuspend: (conditions) => this.#suspend(conditions),
-      timers: this.timers,
       runsUserCode: true,
       onIdle,
       permits: this.admission,
     });
-    this.#searchUntil = options.undoSearch ? journal.now() + this.suspender.limit(options.undoSearch.waitMs) : 0;
     this.waits = new DurableWaits(this);
-    this.gate = options.createGate?.(this);
-    this.pendingChanges = PendingChanges.create(this, options.identity);
+    this.gate = new ReplayGate(this);
   }
 
   /** Aborted when the pass has ended. */
@@ -206,8 +173,9 @@ export class Replay {
     return this.#over;
   }
 
-  get overOrCancelled(): LazySignal {
-    return this.#overOrCancelled;
+  /** Aborted when no cancellable call may start any more. */
+  get overOrHalted(): LazySignal {
+    return this.#overOrHalted;
   }
 
   /** `context.signal`. A cancellation aborts it at the same point of every replay. */
@@ -215,17 +183,8 @@ export class Replay {
     return this.#handlerAbort;
   }
 
-  get calls(): number {
-    return this.#calls;
-  }
-
   get openCalls(): number {
     return this.#openCalls;
-  }
-
-  /** When the handler received its last outcome, if other calls are open and it has neither made a new one nor ended. */
-  get betweenCallsSince(): number | undefined {
-    return this.#handlerEnd === undefined ? this.#betweenCallsSince : undefined;
   }
 
   /** Whether the worker is draining or the task is being deferred, so that no further step may start here. */
@@ -265,14 +224,7 @@ export class Replay {
 
   /** A change of which the task has taken a branch that this code does not have, or has not reached yet. */
   get missingChange(): string | undefined {
-    return this.#unsupportedChange ?? this.gate?.missingChange;
-  }
-
-  /** Whether the handler is still running, and has yet to repeat a step or wait of this run. */
-  get isBehindJournal(): boolean {
-    const isAhead = (entry: JournalEntry) =>
-      !entry.name.startsWith(RESERVED_PREFIX) && !this.hasClaimed(entry.name) && !isInherited(entry, this.earlierRuns);
-    return this.#handlerEnd === undefined && this.entries.all.some(isAhead);
+    return this.unsupportedChange ?? this.gate.missingChange;
   }
 
   hasClaimed(name: string): boolean {
@@ -316,46 +268,29 @@ export class Replay {
   }
 
   #suspend(conditions: WakeConditions): void {
-    if (!this.#isHandingOver && this.missingChange === undefined) void this.waits.closeUnreached();
-    this.openBlock.close();
-    // When a draining worker suspends a pass with a closed gate or a pending timer, resume at once: the call behind
-    // either is missing from `conditions`, so nothing would wake the task for it.
-    if (this.#isHandingOver && (this.gate?.isOpen === false || this.timers.isPending)) return this.stop();
-    if (this.timers.hasAny) this.warn(LONG_TIMER_WARNING);
+    if (!this.#isHandingOver && !this.gate.isBehind && this.missingChange === undefined)
+      void this.waits.closeUnreached();
+    // A call at the gate is missing from `conditions`, so nothing would wake the task for it.
+    if (this.#isHandingOver && !this.gate.isOpen) return this.stop();
     this.#finish({ kind: 'suspended', conditions });
   }
 
   #cancel(): void {
     this.#isCancelled = true;
-    this.#overOrCancelled.abort();
+    this.#overOrHalted.abort();
+    this.interruption.stopSteps();
     this.interruption.begin();
   }
 
   /** Interrupts the handler as a cancellation does, so that it cleans up. The task then fails with `error`. */
   reachLimit(error: TaskError): void {
     if (this.isCleaningUp || this.over.aborted) return;
-    this.#inBackground(() => this.interruption.recordLimit(error));
+    this.inBackground(() => this.interruption.recordLimit(error));
     this.#cancel();
   }
 
-  /**
-   * Records the outcomes that this code never reaches. While a `changed()` call is missing it waits, because old code
-   * skips the steps of the new branch although they still exist.
-   */
-  #recordSkipped(numbers: readonly number[]): void {
-    const record = () => this.#inBackground(() => recordSkipped(this.entries, { numbers, now: this.journal.now() }));
-    if (this.gate?.missingChange === undefined) record();
-    else void this.gate.confirmed?.then(record);
-  }
-
-  /** Records the timers that have led to a call, before its outcome. In a drain, they may be the timeouts of held steps. */
-  #recordTimers(): void {
-    this.timers.noteCall();
-    if (this.#firedTimers.hasChanged && !this.over.aborted && !this.#isHandingOver)
-      this.#inBackground(() => this.#firedTimers.record(this.journal.now()));
-  }
-
-  #inBackground(write: () => Promise<void>): void {
+  /** Runs a write that no call awaits. */
+  inBackground(write: () => Promise<void>): void {
     this.suspender.work(write).catch((error: unknown) => this.fail(error));
   }
 
@@ -363,15 +298,14 @@ export class Replay {
    * Runs one call of the context. The task cannot succeed while `work` is open. A `wait` that is open at the end is dropped,
    * because it may have lost a race.
    */
-  track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>, interest?: Interest): Promise<T> {
+  track<T>(kind: 'work' | 'wait', run: (call: Call) => Promise<T>, interest?: CallPromise<unknown>): Promise<T> {
     const required = kind === 'work' || this.#requiresWaits ? 1 : 0;
-    clearTimeout(this.#leaveTimer);
-    this.#recordTimers();
     this.#calls += 1;
     this.#openCalls += 1;
     this.#requiredCalls += required;
-    this.#betweenCallsSince = undefined;
-    const opened = { index: this.#calls, isCancellable: !this.isCleaningUp };
+    this.lastCallAfter = this.order.lastDelivered;
+    for (const [signal, { order }] of this.unheeded) if (order === this.lastCallAfter) this.unheeded.delete(signal);
+    const opened = { index: this.#calls, after: this.lastCallAfter, isLate: this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
     if (required === 0) return runThen(runWithinLimits, this.#closeCall);
     if (interest === undefined) return runThen(runWithinLimits, this.#closeRequiredCall);
@@ -383,7 +317,7 @@ export class Replay {
   }
 
   #holdAtLimit(call: Call, error: unknown): Promise<never> {
-    if (!(error instanceof MisuseError && error.code === 'step_limit' && call.isCancellable)) throw error;
+    if (!(error instanceof MisuseError && error.code === 'step_limit' && !call.isLate)) throw error;
     this.reachLimit({ code: error.code, message: error.message });
     return this.interruption.hold(call);
   }
@@ -392,9 +326,6 @@ export class Replay {
     this.#openCalls -= 1;
     this.#hasWithheldOutcome ||= this.over.aborted;
     this.#hasRaced ||= this.#openCalls > 0;
-    this.#betweenCallsSince = this.#openCalls > 0 ? this.journal.now() : undefined;
-    this.timers.noteOutcome();
-    this.waits.losers.schedule();
     this.order.notify();
   };
 
@@ -404,7 +335,7 @@ export class Replay {
   };
 
   /** The promise that the handler gets for an outcome. Misuse ends the pass, and the promise never settles. */
-  expose<T>(outcome: Promise<T>, past: PastCall = this.history.begin(), Exposed = WatchedPromise<T>): Promise<T> {
+  expose<T>(outcome: Promise<T>, onObserve?: () => void): CallPromise<T> {
     let isAwaitedByStep = false;
     let withheld: (() => void) | undefined;
     // Once the pass has ended, outcomes are no longer ordered, so they are withheld from the handler. A running step
@@ -414,18 +345,13 @@ export class Replay {
       withheld = settle;
       if (this.runningSteps.size > 0) void this.#awaitStuckStep().then(() => this.runningSteps.size > 0 && settle());
     };
-    const promise: WatchedPromise<T> = new Exposed((resolve, reject) => {
+    const promise: CallPromise<T> = new CallPromise((resolve, reject) => {
       const fail = (error: unknown) => {
-        this.history.end(past, { error, isAwaited: promise.isAwaited });
         this.#rejections.add(promise, error);
         reject(error);
       };
-      const succeed = (value: T) => {
-        this.history.end(past);
-        resolve(value);
-      };
       outcome.then(
-        (value) => deliver(() => succeed(value)),
+        (value) => deliver(() => resolve(value)),
         (error: unknown) => {
           this.#hasWithheldOutcome ||= error instanceof MisuseError;
           if (error instanceof MisuseError) this.fail(error);
@@ -434,6 +360,7 @@ export class Replay {
       );
     });
     promise.onObserve = () => {
+      onObserve?.();
       if (StepExecution.findCaller(this) === undefined) return;
       isAwaitedByStep = true;
       withheld?.();
@@ -473,10 +400,52 @@ export class Replay {
     this.host.onStepLimits({ timeoutInMs: Number.isFinite(dueMs) ? dueMs - performance.now() : undefined, isExempt });
   }
 
-  /** Gives the handler's code outside steps a moment, and at least `minMs`. */
-  pause(signal: AbortSignal, minMs = 0): Promise<void> {
-    const searchMs = this.#options.undoSearch?.isOpen() === true ? this.#searchUntil - this.journal.now() : 0;
-    return this.pace.pause(Math.max(minMs, searchMs, this.suspender.idleMs), signal);
+  /** Resolves to whether the handler has made a call, `isDone` holds or the pass has ended before its time is up. */
+  async awaitNextCall(minMs = 0, isDone = () => false): Promise<boolean> {
+    const { suspender, order, over } = this;
+    if (over.aborted) return true;
+    const calls = this.#calls;
+    const isOnItsWay = this.#isOutsideSteps && (this.gate.isBehind || this.collectsUndos);
+    const pause = new AbortController();
+    const unsubscribe = onAbort(over.signal, () => pause.abort());
+    void order.until(() => pause.signal.aborted || this.#calls > calls || isDone()).then(() => pause.abort());
+    await this.pace.pause(
+      Math.max(minMs, isOnItsWay ? suspender.limit(OUTSIDE_STEPS_MS) : suspender.idleMs),
+      pause.signal,
+    );
+    const isEarly = pause.signal.aborted || this.#calls > calls;
+    unsubscribe();
+    pause.abort();
+    return isEarly;
+  }
+
+  /** Resolves when the handler has received the recorded outcomes that it has reached, and `isDone` holds or it is stuck. */
+  async awaitReplayed(isDone: () => boolean): Promise<void> {
+    const { order, suspender } = this;
+    for (let isQuiet = false; !this.over.aborted;) {
+      const calls = this.#calls;
+      await order.until(() => order.isCaughtUp);
+      if (isDone() || (isQuiet && calls === this.#calls)) return;
+      isQuiet = !(await suspender.work(() => this.awaitNextCall(0, isDone)));
+    }
+  }
+
+  /** Gives an outcome that a manual retry has kept its place in this run. */
+  async place({ after }: Call, { kept: _, ...entry }: JournalEntry): Promise<JournalEntry> {
+    const { turn } = (await this.order.arrive({ at: entry.finishedAt ?? entry.startedAt })) as Admission;
+    const placed = { ...entry, after, order: turn.order };
+    await dropOnError(
+      turn,
+      this.suspender.work(() => this.entries.record(placed)),
+    );
+    await turn.wait();
+    return placed;
+  }
+
+  /** Call it when the handler receives a failure or a timeout, with the `error` that it gets. */
+  noteFailure(error?: unknown): void {
+    this.unfollowedFailure = this.order.lastDelivered;
+    this.failures.add(error, [this.order.lastDelivered]);
   }
 
   /** Claims a name for the rest of the pass. @throws MisuseError */
@@ -488,8 +457,13 @@ export class Replay {
         `The step name ${quoteValue(name)} is used twice. Give each step and wait its own name; in a loop, include the item's id.`,
       );
     }
-    this.#names.add(name);
+    this.reach(name);
     this.onCall?.(name);
+  }
+
+  reach(name: string): void {
+    this.#names.add(name);
+    this.gate.reachCall(name);
   }
 
   /** @throws MisuseError */
@@ -514,7 +488,8 @@ export class Replay {
 
   /** Ends the pass with an error that the handler does not get to catch. */
   fail(error: unknown): void {
-    if (error instanceof MisuseError) this.#finishAfterSearch({ kind: 'failed', error });
+    // Another branch may still reach a step to undo.
+    if (error instanceof MisuseError && this.collectsUndos) this.#hasWithheldOutcome = true;
     else this.#finish({ kind: 'failed', error });
   }
 
@@ -537,7 +512,6 @@ export class Replay {
 
   /** Ends the pass, and leaves the handler where it is. Another pass may continue at `until`. */
   stop(until = this.journal.now()): void {
-    if (this.#postponedEnd !== undefined) return this.#finish(this.#postponedEnd);
     this.#finish({ kind: 'suspended', conditions: { until } });
   }
 
@@ -545,9 +519,9 @@ export class Replay {
     return { kind: 'suspended', conditions: { until: this.journal.now() } };
   }
 
-  /** Ends the pass, because this code has deleted the task's branch of a change, or cannot read a recorded value. */
+  /** Ends the pass, because this code lacks a recorded call or the task's branch of a change, or cannot read a recorded value. */
   leaveToOtherCode(change: string): void {
-    this.#unsupportedChange = change;
+    this.unsupportedChange = change;
     this.stop();
   }
 
@@ -555,33 +529,16 @@ export class Replay {
     this.#handlerAbort.abort(toAbortReason(error));
   }
 
-  /**
-   * Call it after the pass has ended. The handler may be in a timer or I/O, and will then stop at its next call. So it is
-   * abandoned only if it misses the deadline for that call. The attempt does not wait for that.
-   */
-  leaveHandler(): void {
-    // An HTTP worker reports a hang itself, and the timer would only keep the pass in memory.
-    if (!this.#isOutsideSteps || this.pace.isHandlerCode === undefined) return;
-    const waitMs = Math.max(0, this.timers.leftMs) + this.host.graceMs;
-    this.#leaveTimer = setTimeout(() => this.#reportAbandoned(), waitMs).unref();
-  }
-
   get #isOutsideSteps(): boolean {
     return this.#handlerEnd === undefined && this.#openCalls === 0 && !this.#hasWithheldOutcome;
   }
 
-  /** Reports a handler that is still running outside its steps, so that its process is not used again. */
-  #reportAbandoned(): void {
-    if (this.#isAbandoned || !this.#isOutsideSteps) return;
-    this.#isAbandoned = true;
-    this.host.onAbandon();
-  }
-
   /** Ends the pass of a cancelled task whose handler hangs outside its steps. */
   abandonHandler(): void {
-    const end = this.#postponedEnd ?? this.#handlerEnd;
-    if (end !== undefined) return this.#finish(end);
-    this.#reportAbandoned();
+    if (this.collectsUndos) return;
+    if (this.#handlerEnd !== undefined) return this.#finish(this.#handlerEnd);
+    this.#isAbandoned = this.#isOutsideSteps;
+    if (this.#isAbandoned) this.host.onAbandon();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
 
@@ -607,20 +564,25 @@ export class Replay {
 
   /** Adds to the error of a timeout that fails the attempt, because the handler's further calls then never run. */
   explainTimeout(error: TaskError): TaskError {
-    const isUndoing = this.undoesFor !== undefined || this.#options.undoSearch !== undefined;
+    const isUndoing = this.undoesFor !== undefined || this.collectsUndos;
     if (isUndoing || this.#handlerEnd !== undefined) return error;
-    return { ...error, message: error.message + describeCleanUpCause(this.history) + ABANDONED_NOTE };
+    return { ...error, message: error.message + ABANDONED_NOTE };
   }
 
   /** Lets the branches that the handler has not awaited finish their work, or their clean-up. */
   async #onHandlerEnd(end: ReplayEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
-    clearTimeout(this.#leaveTimer);
-    if (end.kind === 'threw' && !this.#isCancelled && this.#options.wasCancelled !== true)
-      return this.#finishAfterSearch(end);
+    if (this.collectsUndos) return;
+    if (end.kind === 'threw' && !this.#isCancelled) {
+      if (this.#openCalls === 0 || !this.#options.isFinal(end.error)) return this.#finish(end);
+      this.#overOrHalted.abort();
+      this.interruption.begin();
+    }
+    const dropped = end.kind === 'returned' && !this.#isCancelled ? this.#findDroppedSleep() : undefined;
+    if (dropped !== undefined) return this.fail(dropped);
     this.#requiresWaits = !this.#hasRaced;
-    if (end.kind === 'returned' && this.gate?.isOpen === false) await this.gate.enter();
+    if (end.kind === 'returned' && !this.gate.isOpen) await this.gate.enter(this.over);
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
     // waits.
     const isInterrupted = () => end.kind === 'threw' || this.interruption.isNoticeable;
@@ -630,14 +592,20 @@ export class Replay {
       if (this.#rejections.hasAny) await this.suspender.work(() => journal.wait({ until: journal.now() }));
     } while (!isDone());
     const unobserved = end.kind === 'returned' ? this.#rejections.findUnobserved(isFailure) : undefined;
-    this.#finishAfterSearch(unobserved === undefined ? end : { kind: 'threw', error: unobserved.error });
+    this.#finish(unobserved === undefined ? end : { kind: 'threw', error: unobserved.error });
   }
 
-  /** Ends the pass. If another branch may still reach a step to undo, the gate does so when it has, or is stuck. */
-  #finishAfterSearch(end: ReplayEnd): void {
-    if (this.over.aborted || this.#options.undoSearch?.isOpen() !== true) return this.#finish(end);
-    this.#postponedEnd ??= end;
-    void this.gate?.enter();
+  /** A sleep that code awaits, and that no outcome can have beaten, belongs to a branch that the handler has forgotten. */
+  #findDroppedSleep(): MisuseError | undefined {
+    for (const [name, { promise, after }] of this.sleeps) {
+      if (!promise.isObserved || promise.isRaced || after < this.order.lastDelivered) continue;
+      const advice = 'Await that branch. If the sleep is a time limit, use context.race().';
+      return misuse(
+        'step_invalid',
+        `The handler has returned while a branch awaits the sleep ${quoteValue(name)}. ${advice}`,
+      );
+    }
+    return undefined;
   }
 
   #finish(end: ReplayEnd): void {
@@ -646,9 +614,8 @@ export class Replay {
       this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;
     this.#end.resolve(end);
     this.#over.abort();
-    this.#overOrCancelled.abort();
+    this.#overOrHalted.abort();
     this.order.close();
-    this.timers.close();
   }
 }
 

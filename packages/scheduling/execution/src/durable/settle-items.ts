@@ -18,8 +18,9 @@ export function settleItems(
     };
     if (open === 0) resolve(results);
     for (const [at, item] of items.entries()) {
-      // Promise.resolve() would wrap the promises of the context, which belong to a subclass.
-      (item instanceof Promise ? item : Promise.resolve(item)).then(
+      // The `then` of a call's promise would create a larger one, and there may be tens of thousands.
+      Promise.prototype.then.call(
+        item instanceof Promise ? item : Promise.resolve(item),
         (value) => settle(at, { status: 'fulfilled', value }),
         (reason) => settle(at, { status: 'rejected', reason }),
       );

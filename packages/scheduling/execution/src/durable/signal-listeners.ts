@@ -1,4 +1,7 @@
-import type { Interest } from './wait-promise.ts';
+import type { CallPromise } from './call-promise.ts';
+
+/** Reports when a wait has lost a race, and when the handler awaits it again. */
+export type Interest = Pick<CallPromise<unknown>, 'isLost' | 'onChange'>;
 
 /** A signal wait that a pass has reached and not decided. */
 export interface Listener {
@@ -13,8 +16,6 @@ export interface Listener {
 export interface Terms {
   /** The names of the signals without a `wait` that it takes. Undefined while it has lost a race. */
   readonly accepts: readonly string[] | undefined;
-  /** False if it has lost a race and no code follows it, so that its timeout need not resume the task. */
-  readonly timesOut: boolean;
   /** Aborted when these terms have changed. */
   readonly changed: AbortSignal;
 }
@@ -24,11 +25,7 @@ interface Watch {
   readonly controller: AbortController;
 }
 
-/**
- * Shares signals among the waits of a pass. A wait that has lost a race takes none. A loss cannot be detected for an
- * `async` function that has been in several races, so of two waits for the same signal, the one that the handler began
- * after a later outcome takes it.
- */
+/** Shares signals among the waits of a pass. The newest wait for a signal takes it, and one that has lost a race takes none. */
 export class SignalListeners {
   readonly #listeners = new Map<string, Listener>();
   readonly #watches = new Map<Listener, Watch>();
@@ -54,8 +51,7 @@ export class SignalListeners {
   watch(listener: Listener): Terms {
     const watch = { accepts: this.#listAccepted(listener), controller: new AbortController() };
     this.#watches.set(listener, watch);
-    const timesOut = watch.accepts !== undefined || listener.interest?.hasContinuation === true;
-    return { accepts: watch.accepts, timesOut, changed: watch.controller.signal };
+    return { accepts: watch.accepts, changed: watch.controller.signal };
   }
 
   #update(): void {

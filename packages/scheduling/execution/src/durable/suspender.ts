@@ -35,9 +35,7 @@ export interface SuspenderOptions {
    * once.
    */
   readonly runsUserCode?: boolean;
-  /** The handler's plain timers. The attempt lingers while one is pending, and for the usual time after it has fired. */
-  readonly timers?: { readonly isPending: boolean; readonly firedAt: number };
-  /** Frees the attempt's slot while it lingers beside a long wait or for a plain timer, until the returned function is called. */
+  /** Frees the attempt's slot while it lingers beside a long wait, until the returned function is called. */
   readonly onIdle?: (() => () => void) | undefined;
   /** Needed for waits with `permit`. See `Permits`. */
   readonly permits?: { pause(): Promise<readonly StepWait[] | undefined>; resume(): void };
@@ -159,13 +157,6 @@ export class Suspender {
     this.#endIdle = undefined;
   }
 
-  /** A pending timer is checked again after each pause, because the handler may clear it. */
-  #findEndOfTimers(): number {
-    const { journal, timers } = this.#options;
-    if (timers === undefined || this.#isHurried) return 0;
-    return (timers.isPending ? journal.now() : Math.min(journal.now(), timers.firedAt)) + this.idleMs;
-  }
-
   #setTimer(): void {
     this.#timer?.controller.abort();
     const timer = { at: this.#suspendAt, controller: new AbortController() };
@@ -173,12 +164,6 @@ export class Suspender {
     void this.#options.journal.wait({ until: timer.at }, timer.controller.signal).then(() => {
       if (this.#timer !== timer || this.#isPausing) return;
       if (this.#suspendAt > timer.at) return this.#setTimer();
-      this.#suspendAt = this.#findEndOfTimers();
-      if (this.#suspendAt > timer.at) {
-        // Nothing may be awaiting that timer, so it must not keep other tasks from the slot.
-        this.#endIdle ??= this.#options.onIdle?.();
-        return this.#setTimer();
-      }
       const conditions = toWakeConditions(this.#waits);
       if (conditions === undefined) this.#timer = undefined;
       else if ([...this.#waits].some(({ permit }) => permit !== undefined)) void this.#pauseAndSuspend(conditions);

@@ -1,14 +1,13 @@
-import type { JournalEntry } from '@reeve/tasks';
 import {
   beginUndo,
   concernsUndo,
   continueUndo,
   type FinalFailure,
   findFinalFailure,
-  isStepEntry,
   withFailedUndos,
-  withLeftovers,
-} from '@reeve/tasks/journal';
+} from '@reeve/run-log';
+import type { JournalEntry } from '@reeve/tasks';
+import { isStepEntry } from '@reeve/tasks/journal';
 import { type AttemptResult, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 
 interface AttemptEnd extends Pick<FinalFailure, 'isCancelled' | 'incompleteStep'> {
@@ -55,13 +54,12 @@ export class UndoTracker {
     const decision = isUndoing
       ? continueUndo(entries, { error: failure?.error, now })
       : final && beginUndo(entries, { failure: { ...pickFailure(final), ...facts }, now });
-    if (decision === undefined)
-      return { result: final ? { ...final, error: withLeftovers(final.error, entries) } : result };
+    if (decision === undefined) return { result: final ?? result };
     const started = result.startedAt !== undefined && { startedAt: result.startedAt };
     if (decision.kind === 'resume')
       return { result: { ...toSuspension({ until: decision.until }), ...started }, entry: decision.entry };
-    const error = withLeftovers(decision.failure.error, entries);
-    return { result: { ...toFailure(error, 'never'), ...pickFailure({ ...decision.failure, error }), ...started } };
+    const { error } = decision.failure;
+    return { result: { ...toFailure(error, 'never'), ...pickFailure(decision.failure), ...started } };
   }
 }
 

@@ -1,105 +1,97 @@
 import type { SignalWaitOptions } from '@reeve/sdk/handlers';
+import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
-import { isInterrupted, type WaitRequest } from './durable-waits.ts';
-import type { PastCall } from './past-call.ts';
+import type { CallPromise } from './call-promise.ts';
+import { isDiscardedWait, type WaitRequest } from './durable-waits.ts';
+import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
-import { Interest, WaitPromise } from './wait-promise.ts';
 
-interface WaitCall {
+interface Wait<T> {
   readonly name: string;
   /** For the error about an invalid name. */
   readonly example: string;
-  readonly interest?: Interest | undefined;
-}
-
-interface SleepCall extends WaitCall {
-  readonly call: PastCall;
-  readonly trace: Error;
-  /** Whether the handler has given a time instead of a duration. */
-  readonly isFixed: boolean;
+  /** A wait that has begun keeps its end, so this must not validate what a replay passes for it. */
+  readonly toRequest: (begun: JournalEntry | undefined) => WaitRequest;
+  readonly toValue: (entry: JournalEntry, isOvertaken: boolean) => T;
 }
 
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
 
 /** The members of a durable handler's context that wait. */
 export function createWaitMembers(replay: Replay): WaitMembers {
-  const { history } = replay;
-  /** A recorded wait keeps its end, so `toRequest` does not validate what a replay passes for it. */
-  const wait = (
-    { name, example, interest }: WaitCall,
-    toRequest: (recorded: JournalEntry | undefined) => WaitRequest,
-  ) => {
-    const run = async (call: Call) => {
-      checkName(name, example);
-      const recorded = replay.entries.find(name);
-      const request = toRequest(recorded);
-      replay.claim(name);
-      const isUnfinished = recorded === undefined || recorded.state === 'pending' || isInterrupted(recorded);
-      if (isUnfinished && call.isCancellable && replay.gate?.skipsCall !== undefined && (await replay.gate.skipsCall()))
-        return toSkippedWait(name, recorded?.signals ?? request.signals);
-      const isOpen = (recorded?.state ?? 'pending') === 'pending' && !replay.isCancelled;
-      if (isOpen && replay.gate?.isOpen === false) await replay.gate.enter(call);
-      const admit = replay.pendingChanges?.findAdmission(name, call);
-      if (admit !== undefined && !(await admit(call))) return replay.interruption.hold(call);
-      const entry = await replay.waits.run(request, replay.overOrCancelled.signal);
-      return entry.state === 'succeeded' ? entry : replay.interruption.hold(call, entry);
-    };
-    return replay.track('wait', run, interest);
-  };
-  const sleep = ({ name, example, call, trace, isFixed }: SleepCall, toRequest: () => WaitRequest) => {
-    const interest = new Interest();
-    const { timeoutSleeps, losers } = replay.waits;
-    const run = async () => {
-      timeoutSleeps.begin(name, { call, interest, trace, isFixed });
-      const entry = await wait({ name, example }, (recorded) =>
-        recorded === undefined ? toRequest() : { name, durationMs: undefined },
-      );
-      if (replay.over.aborted) return;
-      // The delay could change the winner of a race among outcomes that have no recorded order.
-      if ((losers.hasEndedRace || history.hasOpenWork) && 'order' in entry) await timeoutSleeps.classify(name, history);
-      timeoutSleeps.end(name);
-    };
-    return Object.assign(replay.expose(run(), call, WaitPromise), { interest });
-  };
-  const waitForSignal = async (name: string, options: SignalWaitOptions, interest: Interest) => {
-    const example = "waitForSignal('approve', { timeout: '3d' })";
-    const { signal } = await wait({ name, example, interest: options?.keepOpen ? undefined : interest }, (recorded) => {
-      if (recorded === undefined) return toSignalRequest(name, options, interest);
-      if (recorded.state === 'pending') return toSignalRequest(name, { ...options, timeout: undefined }, interest);
-      return { name, signals: [], durationMs: undefined };
-    });
-    return signal && { name: signal.name, payload: signal.payload };
+  const sleep = (name: string, example: string, toNewRequest: () => WaitRequest) => {
+    const toRequest = (begun: JournalEntry | undefined) => (begun ? { name, durationMs: undefined } : toNewRequest());
+    const promise = wait(replay, { name, example, toRequest, toValue: () => void replay.sleeps.delete(name) });
+    replay.sleeps.set(name, { promise, after: replay.order.lastDelivered });
+    return promise;
   };
   return {
-    sleep: (name, duration) => {
-      const call = history.begin({ isSleep: true });
-      const toRequest = () => toSleepRequest(name, duration);
-      return sleep({ name, example: "sleep('trial', '14d')", call, trace: new Error(), isFixed: false }, toRequest);
-    },
-    sleepUntil: (name, time) => {
-      const call = history.begin({ isSleep: true });
-      const toRequest = () => toSleepUntilRequest(name, time, replay.journal.now());
-      const example = "sleepUntil('reminder', appointment.startsAt)";
-      return sleep({ name, example, call, trace: new Error(), isFixed: true }, toRequest);
-    },
-    waitForSignal: (name, options: SignalWaitOptions = {}) => {
-      const interest = new Interest();
-      return Object.assign(
-        replay.expose(waitForSignal(name, options, interest), history.begin({ wait: name }), WaitPromise),
-        {
-          interest,
+    sleep: (name, duration) => sleep(name, "sleep('trial', '14d')", () => toSleepRequest(name, duration)),
+    sleepUntil: (name, time) =>
+      sleep(name, "sleepUntil('reminder', appointment.startsAt)", () =>
+        toSleepUntilRequest(name, time, replay.journal.now()),
+      ),
+    waitForSignal: (name, options: SignalWaitOptions = {}) =>
+      wait(replay, {
+        name,
+        example: "waitForSignal('approve', { timeout: '3d' })",
+        toRequest: (begun) => {
+          if (begun !== undefined && begun.state !== 'pending') return { name, signals: [], durationMs: undefined };
+          const given = begun === undefined ? options : { ...options, timeout: undefined, until: undefined };
+          const request = toSignalRequest(name, given, replay.journal.now());
+          if (begun === undefined) refuseUnheeded(replay, request);
+          return request;
         },
-      );
-    },
+        toValue: ({ signal, answered, order = 0 }, isOvertaken) => {
+          if (signal === undefined) return void replay.noteFailure();
+          if (isOvertaken && options?.keepOpen !== true) {
+            if (answered) replay.warn(describeOvertaken(name));
+            else replay.unheeded.set(signal.name, { wait: name, order });
+          }
+          return { name: signal.name, payload: signal.payload };
+        },
+      }),
   };
 }
 
-/**
- * The result of a new wait that the replay for an undo skips. It poses as a signal, not a timeout, because the task did
- * continue past this point.
- */
-function toSkippedWait(wait: string, signals: readonly string[] | undefined) {
-  return { signal: { name: signals?.[0] ?? wait, payload: undefined } };
+function wait<T>(replay: Replay, { name, example, toRequest, toValue }: Wait<T>): CallPromise<T> {
+  const { entries, gate, interruption, overOrHalted, order } = replay;
+  let awaitedAfter = Number.POSITIVE_INFINITY;
+  const outcome = Promise.withResolvers<T>();
+  const promise = replay.expose(outcome.promise, () => {
+    awaitedAfter = order.lastDelivered;
+  });
+  const run = async (call: Call) => {
+    checkName(name, example);
+    const recorded = entries.find(name);
+    const request = toRequest(recorded && isDiscardedWait(recorded) ? undefined : recorded);
+    replay.claim(name);
+    const isOpen = (recorded?.state ?? 'pending') === 'pending';
+    if (isOpen && !gate.isOpen) await gate.enter(overOrHalted);
+    const interest = request.keepOpen === true ? undefined : promise;
+    const isKept = recorded?.kept === true && recorded.kind === (request.signals ? 'signal' : 'sleep');
+    const entry = await (isKept
+      ? replay.place(call, recorded)
+      : replay.waits.run({ ...request, interest, after: call.after }, overOrHalted.signal));
+    if (entry.state !== 'succeeded') return interruption.hold(call, entry);
+    return toValue(entry, !promise.isRaced && replay.lastCallAfter > awaitedAfter);
+  };
+  replay.track('wait', run, promise).then(outcome.resolve, outcome.reject);
+  return promise;
+}
+
+/** A native race cannot close a wait that is hidden in an `async` function, so that wait may have taken this one's signal. */
+function refuseUnheeded({ unheeded }: Replay, { name, signals = [] }: WaitRequest): void {
+  const earlier = signals.map((signal) => unheeded.get(signal)).find(Boolean);
+  if (earlier !== undefined)
+    throw misuse(
+      'step_invalid',
+      `The wait ${quoteValue(name)} may have missed its signal. ${describeOvertaken(earlier.wait)}`,
+    );
+}
+
+function describeOvertaken(name: string): string {
+  return `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. If it had lost a race, use context.race(), which closes it. If it is meant to keep listening, pass keepOpen: true.`;
 }

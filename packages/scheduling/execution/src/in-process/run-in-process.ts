@@ -14,7 +14,7 @@ import {
   StepFailedError,
   type WorkerDefinition,
 } from '@reeve/sdk/handlers';
-import { isDurable, warnOnce } from '@reeve/sdk/in-handler';
+import { warnOnce } from '@reeve/sdk/in-handler';
 import { abortError } from '../attempt/attempt-result.ts';
 import { type HostedHandler, isThenable } from '../handler/run-handler.ts';
 import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
@@ -62,8 +62,6 @@ export async function runInProcess(
     throw error;
   });
   try {
-    // This can block the event loop, which is harmless as long as the worker has no session.
-    if ([...handlers.values()].some(isDurable)) (await import('../durable/code-lookup/index.ts')).preloadScripts();
     const worker = await startWorker({ ...settings, onAttempt: (attempt) => metrics.count(attempt) }, (events) =>
       createInProcessPool(
         { ...settings, handlers: observed, adjustResult: (result) => signals.adjustResult(result) },
@@ -174,8 +172,7 @@ function withErrorListener(
         return report(error, context);
       }
     };
-    // Copies `HANDLER_SOURCE`, which identifies the code of a durable handler.
-    return [name, { ...one, run: Object.assign(run, isDurable(one) && one.run), onFailure }] as const;
+    return [name, { ...one, run, onFailure }] as const;
   });
   return new Map(wrapped);
 }

@@ -1,8 +1,9 @@
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { childId } from '@reeve/sdk/child-id';
 import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { toHash } from '../durable/order-log.ts';
-import { hasPayload } from '../durable/redone-steps.ts';
+import { toHash } from '../durable/journal-table.ts';
 import type { CheckedJournal, CheckedLink, ChildState, ReadChild } from './checked-task.ts';
 import type { ChangedChild, NewCall } from './judge-replay.ts';
 
@@ -112,5 +113,10 @@ function findChange(spec: TaskSpec, task: Submit['task']): ChangedChild['what'] 
   if (work.handler !== task.handler) return 'handler';
   // A debounced submit and a restart replace the payload.
   if (spec.unique !== undefined || 'restarted' in spec) return undefined;
-  return hasPayload(work, JSON.stringify(task.payload ?? null)) ? undefined : 'payload';
+  const { payload = null, payloadBlob } = work;
+  const isSame =
+    payloadBlob === undefined
+      ? isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(JSON.stringify(task.payload ?? null)))
+      : payload !== null || payloadBlob.sha256 === hash('sha256', JSON.stringify(task.payload ?? null));
+  return isSame ? undefined : 'payload';
 }

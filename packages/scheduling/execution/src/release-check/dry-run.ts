@@ -2,9 +2,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
-import { sleep } from '@reeve/base/timers';
+import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
 import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
-import { findFinalFailure, listStepsToUndo, toChildEntryName, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
+import { toChildEntryName, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
 import type { HandlerMessage, RunMessage } from '../attempt/messages.ts';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
@@ -13,8 +13,6 @@ import type { DurableSteps } from '../durable/durable-steps.ts';
 import type { Journal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { Pace, Replay } from '../durable/replay.ts';
-import { listSkipped } from '../durable/skipped-outcomes.ts';
-import { CHECK_EVERY_MS } from '../durable/timer-pauses.ts';
 import { runAsAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
@@ -122,15 +120,6 @@ export class DryRun {
     return this.#progress.promise;
   }
 
-  /** Gives a moment to the handler's timers that have fired on a worker. Returns false if none is pending. */
-  async awaitRepeatedTimers(): Promise<boolean> {
-    const timers = this.#pass?.timers;
-    if (timers?.isRepeatPending !== true) return false;
-    timers.postponeOthers();
-    await sleep(CHECK_EVERY_MS);
-    return true;
-  }
-
   /** Makes the engine give up on the calls that it is waiting for. Returns false if it is waiting for none. */
   endPauses(): boolean {
     const pauses = [...this.#pauses];
@@ -179,14 +168,9 @@ export class DryRun {
     this.#pass = pass;
     if (!isFirst) return;
     this.#steps = steps;
-    void pass.gate?.confirmed?.then(() => this.#notify());
-    // Do not expect the outcomes that the journal marks as skipped, because the deployed code does not reach them
-    // either.
-    const skipped = new Set<number | undefined>(listSkipped(pass.entries));
-    const toUndo = new Set(listStepsToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
-    this.#recorded = this.#recorded.filter(
-      ({ id, order }) => !skipped.has(order) && (!this.#isUndoing || toUndo.has(id)),
-    );
+    void pass.gate.reached.then(() => this.#notify());
+    const toUndo = new Set(listEntriesToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
+    if (this.#isUndoing) this.#recorded = this.#recorded.filter(({ id }) => toUndo.has(id));
     for (const { id, isExpected } of this.#recorded) if (isExpected) this.#unreached.add(id);
     this.#notify();
   }
@@ -218,7 +202,6 @@ export class DryRun {
 
   #createPace(): Pace {
     return {
-      isHandlerCode: () => true,
       afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
       pause: (_, signal) =>
         new Promise((resolve) => {

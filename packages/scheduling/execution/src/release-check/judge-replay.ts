@@ -49,7 +49,6 @@ export interface ObservedReplay {
 
 /** The codes with which the engine refuses a handler's calls. A task that had got one would not be unfinished. */
 const MISUSE_CODES: ReadonlySet<string | undefined> = new Set([
-  'clean_up_skipped',
   'restart_refused',
   'step_changed',
   'step_duplicate',

@@ -1,3 +1,4 @@
+import { listChildren, parseRunKey, toChildRef } from '@reeve/run-log';
 import type { JournalEntry, TaskId } from '@reeve/tasks';
 import { parseChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
@@ -18,40 +19,31 @@ export interface RecordedCall {
   readonly isUndoable?: boolean | undefined;
 }
 
-/** An entry or a child. `isInherited`: it stems from the run before a manual retry, whose path the retry may leave. */
-export type StoredCall = { readonly isInherited: boolean } & (
-  | { readonly entry: JournalEntry }
-  | { readonly childKey: string }
-);
+/** An entry, or the key of a child's link. */
+export type StoredCall = JournalEntry | string;
 
-/** @param stored in the order in which they were first written */
-export function toRecordedCalls(stored: readonly StoredCall[]): readonly RecordedCall[] {
-  const calls = new Map<string, RecordedCall>();
-  for (const call of stored) {
-    const recorded = toRecordedCall(call);
-    if (recorded !== undefined && !calls.has(recorded.id)) calls.set(recorded.id, recorded);
-  }
-  return [...calls.values()];
-}
-
-function toRecordedCall(call: StoredCall): RecordedCall | undefined {
-  if ('childKey' in call)
-    return { kind: 'child', id: toChildLabel(call.childKey), name: call.childKey, isExpected: !call.isInherited };
-  const { kind, name, state, order, closed, undoable } = call.entry;
-  const isClosed = closed === true && state === 'pending';
-  const key = parseChildEntryName(name);
-  if (key !== undefined)
-    return {
-      kind: 'child',
-      id: toChildLabel(key),
-      name: key,
-      order,
-      isExpected: !call.isInherited,
-      isUndoable: undoable,
-    };
-  if (name.startsWith(RESERVED_PREFIX)) return undefined;
-  // A closed wait is not expected: it may have been closed because the deployed code no longer reaches it.
-  return { kind, id: name, name, order, isExpected: !call.isInherited && !isClosed, isUndoable: undoable };
+/** A manual retry may leave the path of the calls that it has kept or discarded. @param stored in the order of their writes */
+export function toRecordedCalls(
+  stored: readonly StoredCall[],
+  entries: readonly JournalEntry[],
+): readonly RecordedCall[] {
+  const children = listChildren(entries);
+  const toChild = (name: string, { order, undoable }: Partial<JournalEntry> = {}): RecordedCall => {
+    const mark = children.get(toChildRef(name));
+    const isExpected = mark === undefined || mark.after !== undefined;
+    return { kind: 'child', id: toChildLabel(name), name, order, isExpected, isUndoable: undoable };
+  };
+  const calls = stored.flatMap((call): RecordedCall | [] => {
+    if (typeof call === 'string') return toChild(children.has(toChildRef(call)) ? call : parseRunKey(call).key);
+    const { kind, name, state, order, after, closed, undoable } = call;
+    const key = parseChildEntryName(name);
+    if (key !== undefined) return toChild(key, call);
+    if (name.startsWith(RESERVED_PREFIX)) return [];
+    // A wait may have been closed because the deployed code no longer reaches it.
+    const isExpected = after !== undefined && !(closed === true && state === 'pending');
+    return { kind, id: name, name, order, isExpected, isUndoable: undoable };
+  });
+  return [...Map.groupBy(calls, ({ id }) => id).values()].map(([first]) => first as RecordedCall);
 }
 
 export function toResultId(taskId: TaskId): string {

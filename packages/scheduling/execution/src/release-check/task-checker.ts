@@ -91,7 +91,6 @@ export class TaskChecker {
       await run.settle();
       const observed = run.observe();
       if (run.isComplete) return observed;
-      if (await run.awaitRepeatedTimers()) continue;
       const { calls } = observed.position;
       const isBusy = observed.end === 'busy';
       const key = `${handler} ${isBusy} ${toGroupKey(judgeReplay(observed))}`;

@@ -16,7 +16,8 @@ import {
 import { type Failure, toFailure } from '../attempt/attempt-result.ts';
 import type { HandlerMessage } from '../attempt/messages.ts';
 import { claimRejections } from '../attempt/unhandled-rejections.ts';
-import { Rejections, WatchedPromise } from '../durable/rejections.ts';
+import { CallPromise } from '../durable/call-promise.ts';
+import { Rejections } from '../durable/rejections.ts';
 import { ChunkEncoder, encodeStreamValue } from './chunk-encoder.ts';
 
 /** After this much, `write()` waits until the chunks are stored. */
@@ -267,7 +268,7 @@ function refuse(source: Source, failure: StreamFailure): Promise<void> {
   source.refusals += 1;
   if (source.refusals > REFUSALS_MAX) return markHandled(Promise.reject(toSilentError(failure)));
   const error = toError(failure);
-  const promise = new WatchedPromise<void>((_, reject) => reject(error));
+  const promise = new CallPromise<void>((_, reject) => reject(error));
   source.refused ??= new Rejections();
   source.refused.add(promise, error);
   return promise;

@@ -1,4 +1,5 @@
 import { eachLimited, measureJson } from '@reeve/base';
+import { TABLES } from '@reeve/run-log';
 import { type BlobClient, BlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
 import {
@@ -8,7 +9,6 @@ import {
   JOURNAL_ENTRY_BYTES_MAX,
   PAYLOAD_ENTRY,
 } from '@reeve/tasks/journal';
-import { SUMMARY_LOG } from '../durable/failure-summaries.ts';
 
 const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
@@ -16,7 +16,7 @@ const STORED_BYTES_MAX = 2 * JOURNAL_BYTES_MAX;
 
 /** Tries and the summaries of failed children have limits of their own, so that they never take the room of a result. */
 function measureEntry(entry: JournalEntry): number {
-  if (entry.name.startsWith(SUMMARY_LOG.prefix)) return 0;
+  if (entry.name.startsWith(TABLES.summaries)) return 0;
   const hasTries = entry.failedTries !== undefined || entry.lastTry !== undefined;
   return measureJson(hasTries ? { ...entry, failedTries: undefined, lastTry: undefined } : entry);
 }

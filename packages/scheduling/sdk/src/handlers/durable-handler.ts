@@ -1,7 +1,7 @@
 import { ReeveError } from '../reeve-error.ts';
 import type { AsJson } from './as-json.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
-import { DURABLE_MARK, HANDLER_SOURCE } from './durable-mark.ts';
+import { DURABLE_MARK } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
 import type { Schema } from './schema.ts';
 
@@ -67,7 +67,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
     throw new ReeveError({ code: 'invalid_argument', advice }, '`pinned` must be true or false.');
   }
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
-  const members = { ...parts, run: Object.assign(parts.run.bind(parts), { [HANDLER_SOURCE]: parts.run }) };
+  const members = { ...parts, run: parts.run.bind(parts) };
   const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
   // Each enumerable function of a default export counts as a plain handler. Some schemas are functions too.
   for (const [key, value] of Object.entries(members)) {

@@ -4,9 +4,6 @@
  */
 export const DURABLE_MARK: unique symbol = Symbol.for('reeve.durable-handler');
 
-/** The key under which the bound `run` of a durable handler keeps the original function, whose text binding hides. */
-export const HANDLER_SOURCE: unique symbol = Symbol.for('reeve.durable-handler.source');
-
 /** Whether a handler was created by `durableHandler()`. */
 export function isDurable(handler: object): boolean {
   return DURABLE_MARK in handler;

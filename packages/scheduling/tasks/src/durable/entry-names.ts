@@ -24,6 +24,9 @@ export const UNDOING_ENTRY = `${ORDER_PREFIX}of the undo`;
 /** Exists if the run has failed because it passed another payload to a child that it keeps. Its value is a `ChangedChild`. */
 export const CHANGED_CHILD_ENTRY = `${ORDER_PREFIX}of the changed child`;
 
+/** By the hash of a step's name, the run that is part of its idempotency key. Only stored journals have it. */
+export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
+
 const UNDO_PREFIX = 'reeve:undo ';
 const CHILD_PREFIX = 'reeve:child ';
 

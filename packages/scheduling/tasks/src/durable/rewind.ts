@@ -10,6 +10,7 @@ import {
   ORDER_PREFIX,
   PAYLOAD_ENTRY,
   parseUndoName,
+  REWIND_ENTRY,
   RUN_END_ENTRY,
   toStepLabel,
   toUndoName,
@@ -17,9 +18,6 @@ import {
 } from './entry-names.ts';
 import { listEntryReleases, listReleaseWork } from './release-work.ts';
 import { LEFTOVERS_ENTRY, listLeftoverSteps, toLeftoverEntries } from './undo.ts';
-
-/** Its value is a `RewoundSteps`. */
-export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
 
 /** By the hash of a step's name, the latest run that has started it over. That run is part of its idempotency key. */
 export type RewoundSteps = Readonly<Record<string, number>>;

@@ -134,12 +134,23 @@ export function toUnreadableChange(subject: string): string {
   return UNREADABLE_PREFIX + subject;
 }
 
+const UNREACHED_PREFIX = 'reeve:call of ';
+
+/** Names the change of code that no longer makes a recorded call, such as `step "charge"`. */
+export function toUnreachedChange(call: string): string {
+  return UNREACHED_PREFIX + call;
+}
+
 export function parseUnreadable(change: string): string | undefined {
   return change.startsWith(UNREADABLE_PREFIX) ? change.slice(UNREADABLE_PREFIX.length) : undefined;
 }
 
 /** Explains the wait of a task that its last worker has handed back. */
 export function describeMissingChange(change: string): WaitingReason {
+  if (change.startsWith(UNREACHED_PREFIX)) {
+    const message = `the code of the last worker would skip the recorded ${change.slice(UNREACHED_PREFIX.length)}; deploy code that still makes that call, with the change behind changed()`;
+    return { code: 'change_not_deployed', message };
+  }
   const subject = parseUnreadable(change);
   if (subject !== undefined) {
     const message = `the code of the last worker could not read ${subject}; deploy code whose type accepts it, as that worker's log explains`;

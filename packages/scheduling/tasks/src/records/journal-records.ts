@@ -17,8 +17,6 @@ export interface ReceivedSignal {
 export interface CodeStamp {
   /** The release of the worker, if it has a name. */
   readonly release?: string;
-  /** Identifies the text of a handler that calls `changed()`. */
-  readonly sourceHash?: string;
 }
 
 /** One call of a step's function. Times are milliseconds since the epoch on the coordinators' clock. */
@@ -97,7 +95,7 @@ export interface JournalEntry extends CodeStamp {
   readonly cleanUp?: true;
   /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */
   readonly generation?: number;
-  /** Marks a wait or a step that other code began than the one that `release` and `sourceHash` name. */
+  /** Marks a wait or a step that other code began than the one that `release` names. */
   readonly takenOver?: true;
   /** The release that began it, if other code has taken it over or a cancellation has interrupted it. */
   readonly beganOn?: string;

@@ -399,7 +399,7 @@ const checkpoint = z.object({
   payload: z.object({ json: z.string().exactOptional(), deflated: z.string().exactOptional() }).exactOptional(),
 });
 
-const codeStamp = { release: z.string().exactOptional(), sourceHash: z.string().exactOptional() };
+const codeStamp = { release: z.string().exactOptional() };
 
 const journal = z.object({
   ...codeStamp,

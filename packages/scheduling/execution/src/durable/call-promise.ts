@@ -1,0 +1,106 @@
+/** The members of a race subscribe with the same function, which resolves it. */
+const races = new WeakMap<object, Race>();
+
+interface Race {
+  readonly members: CallPromise<unknown>[];
+  readonly onError: unknown;
+  /** False for `Promise.any`, which has a separate rejection callback for each member. */
+  endsOnError: boolean;
+}
+
+/** The promise of a call, or one that `then` has derived from it. It knows whether any code still needs its value. */
+export class CallPromise<T> extends Promise<T> {
+  isObserved = false;
+  /** Whether it has been in a race with another such promise. */
+  isRaced = false;
+  /** Called in the context of each subscriber. */
+  onObserve: (() => void) | undefined;
+  /** Called when `isLost` has changed. */
+  onChange: (() => void) | undefined;
+  #subscribers = 0;
+  #source: CallPromise<unknown> | undefined;
+  /** `resolved`: a call of `then` may follow for the same subscriber. */
+  #phase: 'idle' | 'resolved' | 'deriving' = 'idle';
+
+  static {
+    // `await` and the combinators read this property, and leave a promise unwrapped if it is `Promise`.
+    Object.defineProperty(CallPromise.prototype, 'constructor', {
+      get(this: CallPromise<unknown>) {
+        if (!(#phase in this) || this.#phase === 'deriving') return CallPromise;
+        this.#phase = 'resolved';
+        this.#subscribe();
+        return Promise;
+      },
+    });
+  }
+
+  /** Whether each subscriber was a race that has ended. A new subscriber makes it false again. */
+  get isLost(): boolean {
+    return this.isObserved && this.#subscribers === 0;
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: it is a promise.
+  override then<A = T, B = never>(
+    onValue?: ((value: T) => A | PromiseLike<A>) | null,
+    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
+  ): Promise<A | B> {
+    if (this.#phase !== 'resolved') this.#subscribe();
+    // The functions that resolve a promise are anonymous, unlike a callback that the handler passes twice.
+    if (onValue?.name === '' && onError?.name === '') this.#enterRace(onValue, onError);
+    const derived = this.#derive(onValue, onError);
+    derived.#source = this;
+    return derived;
+  }
+
+  /** Keeps Node.js from reporting a rejection: the handler may await the promise much later. */
+  silence(): void {
+    this.#derive(undefined, () => {});
+  }
+
+  #derive<A, B>(
+    onValue: ((value: T) => A | PromiseLike<A>) | null | undefined,
+    onError: ((error: unknown) => B | PromiseLike<B>) | null | undefined,
+  ): CallPromise<A | B> {
+    this.#phase = 'deriving';
+    const derived = super.then(onValue, onError);
+    this.#phase = 'idle';
+    return derived as CallPromise<A | B>;
+  }
+
+  #enterRace(onValue: object, onError: unknown): void {
+    const race = races.getOrInsertComputed(onValue, () => ({ members: [], onError, endsOnError: true }));
+    const { members } = race;
+    race.endsOnError &&= onError === race.onError;
+    if (members.push(this) > 1) for (const member of members.slice(-2)) member.#markRaced();
+    const end = () => {
+      if (members.length > 1) for (const member of members.splice(0)) member.#count(-1);
+    };
+    this.#derive(end, () => race.endsOnError && end());
+  }
+
+  #markRaced(): void {
+    this.isRaced = true;
+    if (this.#source !== undefined) this.#source.#markRaced();
+  }
+
+  #subscribe(): void {
+    this.onObserve?.();
+    this.#count(1);
+  }
+
+  #count(change: 1 | -1): void {
+    const wasLost = this.isLost;
+    this.isObserved = true;
+    this.#subscribers += change;
+    if (this.isLost === wasLost) return;
+    if (this.#source !== undefined) this.#source.#count(wasLost ? 1 : -1);
+    this.onChange?.();
+  }
+}
+
+/** Implements `context.race()`. Unlike in a native race, any promise can make a wait lose. */
+export function race(items: readonly unknown[]): Promise<unknown> {
+  return Promise.race(
+    items.map((item) => (item instanceof CallPromise ? item : new CallPromise((resolve) => resolve(item)))),
+  );
+}

@@ -1209,6 +1209,9 @@ importers:
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
 
   packages/scheduling/tasks:
     dependencies:

@@ -108,6 +108,7 @@ export class ChildAnswers {
     if (request.do === 'list_due_children') return [];
     if (request.do === 'read_activity') return {};
     if (request.do === 'has_open_undo' || request.do === 'was_interrupted') return false;
+    if (request.do === 'read_work') return { isInPlace: true, hasOpenUndo: false, wasInterrupted: false };
     if (request.do === 'find_rewound_run') return undefined;
     if (
       request.do === 'submit_step' ||

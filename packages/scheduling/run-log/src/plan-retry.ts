@@ -88,7 +88,7 @@ export function planRetry(family: Family, request: RetryRequest = {}): RetryPlan
   };
 }
 
-function hasWorkOf({ releases, task }: Call, release: string | undefined): boolean {
+export function hasWorkOf({ releases, task }: Call, release: string | undefined): boolean {
   if (release === undefined) return false;
   return releases?.includes(release) === true || task?.calls.some((call) => hasWorkOf(call, release)) === true;
 }

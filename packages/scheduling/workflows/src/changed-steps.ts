@@ -34,11 +34,12 @@ export function applyCorrection(before: Workflow, after: Workflow): Correction {
   return { workflow: { ...after, steps: Object.fromEntries(steps) }, changed };
 }
 
-/** Serializes a step for comparison. Omits `parallel` and `failuresMax`, which do not change what a task does. */
+/** Serializes a step for comparison. Omits the settings that do not change what a task does. */
 function toText(step: AnyStep): string {
   const sortKeys = (_: string, value: unknown) =>
     isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
-  return JSON.stringify({ ...toCanonical(step), parallel: undefined, failuresMax: undefined }, sortKeys);
+  const omitted = { parallel: undefined, failuresMax: undefined, repeatable: undefined };
+  return JSON.stringify({ ...toCanonical(step), ...omitted }, sortKeys);
 }
 
 /** Gives all spellings of a step one form. */

@@ -11,6 +11,7 @@ const MISPLACED_KEYS = {
   run: 'An undo step runs when the workflow fails or is cancelled.',
   each: 'An undo step runs once for each item of the step that it undoes.',
   failuresMax: 'An undo step runs all its items, and fails if one of them does.',
+  repeatable: 'An undo step runs once for each task that it undoes.',
 } as const;
 
 /** Rejects undo steps that could not run, or whose step a retry could not run again. @throws WorkflowError */

@@ -16,6 +16,8 @@ export * from './passed-clean-ups.ts';
 export * from './reference.ts';
 export { buildRerunTest, findKeptSteps, type KeptStep, listOutdatedTasks } from './reruns.ts';
 export { parseRun } from './schema.ts';
+export { readStepCalls, type StepTaskFacts, toRetryEntries } from './step-calls.ts';
+export { StepLinks } from './step-links.ts';
 export * from './step-outcome.ts';
 export { describeSkip, type Skip, StepRules } from './step-rules.ts';
 export { ANY_RUN, StepRuns } from './step-runs.ts';

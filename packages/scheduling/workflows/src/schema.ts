@@ -12,7 +12,7 @@ import {
   type WorkflowRun,
 } from './workflow.ts';
 
-const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes'] as const;
+const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes', 'repeatable'] as const;
 const PERCENTAGE = /^(100|\d{1,2})%$/;
 const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
 
@@ -53,6 +53,7 @@ const step = z.strictObject({
   after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
   afterAny: z.array(z.string(), 'must be a list of step names').min(1, 'requires a step name').exactOptional(),
   allowFailure: z.boolean('must be true or false').exactOptional(),
+  repeatable: z.boolean('must be true or false').exactOptional(),
   fallbackFor: z.string('must be the name of one step').exactOptional(),
   run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
   undoes: z.string('must be the name of one step').exactOptional(),

@@ -58,6 +58,8 @@ export interface Step {
    * and a retry then runs that step again. Its default payload is the result of that step, or null if there is none.
    */
   readonly undoes?: StepName;
+  /** Says that running the step again does no harm, as for a read or an alert. It then never stops a retry or a fallback. */
+  readonly repeatable?: boolean;
   /**
    * Skips the step unless the condition holds. With `version: 3`, the steps that need it are skipped too. A condition on `item`
    * filters the items of `each`.

@@ -42,6 +42,8 @@ export type ChildRequest =
   | { readonly do: 'record'; readonly entries: readonly FamilyEntry[] }
   /** Answers a `StepTask`, or nothing for a deleted task. */
   | { readonly do: 'read_step'; readonly taskId: TaskId }
+  /** Answers the `LeftWork` of a finished task. */
+  | { readonly do: 'read_work'; readonly taskId: TaskId }
   /** Answers whether a finished task has had, or may have had, an effect that it has not reversed itself. */
   | { readonly do: 'may_have_effect'; readonly taskId: TaskId }
   /** Answers whether resuming the task may repeat work that was interrupted in it. */

@@ -1,7 +1,15 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { type BlobWaits, existAll, FamilyStore, readFamilyTask, withPredecessorsOf } from '@reeve/task-store';
+import {
+  type BlobWaits,
+  existAll,
+  FamilyStore,
+  type LeftWork,
+  readFamilyTask,
+  readLeftWork,
+  withPredecessorsOf,
+} from '@reeve/task-store';
 import {
   type AttemptHolder,
   type ChildLink,
@@ -59,7 +67,7 @@ import { SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
 
 export { childId } from './child-id.ts';
-export type { StepPlacement, StepTask };
+export type { LeftWork, StepPlacement, StepTask };
 
 /** The timeout of requests other than waits. */
 const TIMEOUT_MS = 30_000;
@@ -187,6 +195,8 @@ export class ChildTasks {
         return this.#openRecord(parent, signal).then((record) => record.write(record.toPages(request.entries)));
       case 'read_step':
         return this.#readStep(parent, request.taskId, signal);
+      case 'read_work':
+        return this.#readWork(request.taskId, signal);
       case 'was_interrupted':
         return this.#wasInterrupted(request.taskId, signal);
       case 'may_have_effect':
@@ -247,6 +257,12 @@ export class ChildTasks {
     const { kind, run, spec, wasHarmless } = task;
     const status = task.status && (await this.#withResult(parent, task.status, signal));
     return { kind, run, wasHarmless, status, keyHash: spec.unique?.hash };
+  }
+
+  #readWork(taskId: TaskId, signal: AbortSignal): Promise<LeftWork> {
+    const { layout } = this.#handles;
+    const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+    return this.#connection.run((client, request) => readLeftWork({ client, layout }, taskId, request), limits);
   }
 
   #mayHaveEffect(taskId: TaskId, signal: AbortSignal): Promise<boolean> {

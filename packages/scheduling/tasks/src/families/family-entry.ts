@@ -76,7 +76,14 @@ export interface StepTolerance {
   readonly run: number;
 }
 
-/** The step starts over in this run, at the request of an operator. */
+/** The retry that began this run has left the failures of the step or its items as they are. */
+export interface KeptFailures {
+  readonly kind: 'kept';
+  readonly step: string;
+  readonly run: number;
+}
+
+/** The step, or the item with this key, starts over in this run. */
 export interface StepReset {
   readonly kind: 'reset';
   readonly step: string;
@@ -145,7 +152,15 @@ export interface DueChild {
 }
 
 export type StepEntry =
-  StepEnd | StepList | StepFailure | StepTolerance | StepReset | StepLeftover | SignalScope | ForeignWait;
+  | StepEnd
+  | StepList
+  | StepFailure
+  | StepTolerance
+  | KeptFailures
+  | StepReset
+  | StepLeftover
+  | SignalScope
+  | ForeignWait;
 export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
 
 const run = z.int();
@@ -160,7 +175,7 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end'), run, step, state: z.string() }),
   z.object({ kind: z.literal('list'), run, step }),
   z.object({ kind: z.literal('failure'), run, step, key: z.string(), message: z.string() }),
-  z.object({ kind: z.literal(['tolerated', 'reset', 'leftover', 'signals']), run, step }),
+  z.object({ kind: z.literal(['tolerated', 'kept', 'reset', 'leftover', 'signals']), run, step }),
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),

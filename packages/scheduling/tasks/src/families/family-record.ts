@@ -18,6 +18,7 @@ export class FamilyRecord {
   readonly firstRun: number;
   readonly #entries: FamilyEntry[] = [];
   readonly #byKey = new Map<string, ChildLink[]>();
+  readonly #keysByStep = new Map<string, string[]>();
   readonly #byTask = new Map<TaskId, ChildLink[]>();
   /** By kind and step. */
   readonly #byStep = new Map<string, StepEntry[]>();
@@ -57,6 +58,7 @@ export class FamilyRecord {
     this.#entries.push(entry);
     this.#hasEarlierRuns ||= entry.run < this.run;
     if (entry.kind === 'child') {
+      if (!this.#byKey.has(entry.key)) append(this.#keysByStep, entry.key.replace(/\[.*/s, ''), entry.key);
       append(this.#byKey, entry.key, entry);
       append(this.#byTask, entry.taskId, entry);
     } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
@@ -92,6 +94,11 @@ export class FamilyRecord {
   listTasks(key: string, sinceRun = Number.NEGATIVE_INFINITY): readonly ChildLink[] {
     const links = (this.#byKey.get(key) ?? NONE).filter((link) => readSubmitRun(link) >= sinceRun).reverse();
     return links.filter((link, at) => links.findIndex(({ taskId }) => taskId === link.taskId) === at);
+  }
+
+  /** Returns the keys under which a step of a workflow, or its items, have had tasks. */
+  listKeys(step: string): readonly string[] {
+    return this.#keysByStep.get(step) ?? NONE;
   }
 
   /** Returns the links of all keys to a task, oldest first. */

@@ -27,6 +27,10 @@ export interface Retried {
   readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
   /** The cuts that a worker may not have applied yet, oldest first, each with the run that its retry began. */
   readonly cuts?: readonly (Cut & { readonly run: number })[];
+  /** The flags of the retry that the descendants inherit when they resume. */
+  readonly flags?: { readonly keep?: true; readonly force?: true; readonly fromRelease?: string };
+  /** For a plain handler: the run from which the ids of its children derive. Default: the current run. */
+  readonly childRun?: number;
   /** The run that the last retry with `repeatCaught` began. */
   readonly repeatCaughtRun?: number;
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
@@ -59,6 +63,10 @@ const record = z.object({
     freshRun: z.int().exactOptional(),
     from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
     cuts: z.array(cut).exactOptional(),
+    flags: z
+      .object({ keep: cut.shape.keep, force: cut.shape.force, fromRelease: z.string().exactOptional() })
+      .exactOptional(),
+    childRun: z.int().exactOptional(),
     repeatCaughtRun: z.int().exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     discarded: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),

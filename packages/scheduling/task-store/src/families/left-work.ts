@@ -1,0 +1,77 @@
+/* What a task that has not succeeded leaves behind. */
+
+import type { RequestOptions } from '@reeve/client';
+import { isInPlace, planUndo } from '@reeve/run-log';
+import type { TaskId, TaskStatus } from '@reeve/tasks';
+import { FamilyLog, hasBegun, type TaskLog } from './family-log.ts';
+import { readFamilyOutlines, type Target } from './family-task.ts';
+
+export interface LeftWork {
+  /** Whether it may have had an effect that nothing has reversed. */
+  readonly isInPlace: boolean;
+  /** Whether an undo in it, or in a descendant that has not succeeded, has failed or never ran. */
+  readonly hasOpenUndo: boolean;
+  /** Whether work in place was cut off, by a timeout, a cancellation or the loss of its worker, and did not end by itself. */
+  readonly wasInterrupted: boolean;
+}
+
+/** The codes of attempts that have ended with their own error. */
+const THROWN_CODES = new Set<string | undefined>([
+  'handler_failed',
+  'handler_unknown',
+  'payload_invalid',
+  'deferred_too_often',
+]);
+
+/** A deleted task may have left anything. */
+export async function readLeftWork(target: Target, taskId: TaskId, options: RequestOptions): Promise<LeftWork> {
+  const [task] = await readFamilyOutlines(target, [taskId], options);
+  if (task === undefined) return { isInPlace: true, hasOpenUndo: false, wasInterrupted: true };
+  if (task.status?.outcome === 'succeeded') return { isInPlace: true, hasOpenUndo: false, wasInterrupted: false };
+  const log = await new FamilyLog(target, options).read(task);
+  return {
+    isInPlace: isInPlace({ name: '', kind: 'child', state: 'failed', began: hasBegun(task), task: log }),
+    hasOpenUndo: task.status !== undefined && (task.status.error?.undoFailed === true || listOpenUndos(log).length > 0),
+    wasInterrupted: wasInterrupted(log),
+  };
+}
+
+/** For a task that has not succeeded: lists the calls whose undo has failed or never ran, also in its descendants. */
+export function listOpenUndos({ taskId, calls, stored }: TaskLog): readonly { taskId: TaskId; name: string }[] {
+  const isForced = stored.status?.cancellation?.force === true;
+  const inside = calls.flatMap(({ state, undo, task }) => {
+    if (task === undefined || state === 'succeeded' || state === 'open' || undo === 'done') return [];
+    // A child that is still stopping runs its own undos.
+    return task.stored.status !== undefined || isForced ? listOpenUndos(task) : [];
+  });
+  return [...planUndo(calls).map(({ name }) => ({ taskId, name })), ...inside];
+}
+
+function wasInterrupted({ kind, calls, stored: { status }, timedOut }: TaskLog): boolean {
+  if (kind === 'plain') return status === undefined || !hasOnlyThrown(status);
+  return calls.some((call) => {
+    if (call.state === 'succeeded' || !isInPlace(call)) return false;
+    return call.task ? wasInterrupted(call.task) : call.state !== 'failed' || timedOut?.has(call.name) === true;
+  });
+}
+
+/** An attempt that the bounded history has dropped may have been interrupted. So was a command without an exit code. */
+function hasOnlyThrown({
+  outcome,
+  attempts,
+  deferrals = 0,
+  resumptions = 0,
+  history = [],
+  error,
+}: TaskStatus): boolean {
+  const ends: readonly { attempt: number; code?: string; exitCode?: number }[] = [
+    ...history,
+    { attempt: attempts, ...error },
+  ];
+  const thrown = ends.filter(
+    ({ code, exitCode }) => THROWN_CODES.has(code) || (code === 'command_failed' && exitCode !== undefined),
+  );
+  return (
+    outcome === 'succeeded' || new Set(thrown.map(({ attempt }) => attempt)).size + deferrals + resumptions >= attempts
+  );
+}

@@ -51,7 +51,7 @@ describe.each([
   });
 
   test('does not keep a cancelled task from cleaning up', async () => {
-    const flow: Flow = ({ step }) => step('pay', hang).finally(() => step('release', noop));
+    const flow: Flow = ({ step }) => step('pay', hang).finally(() => step('release', noop, { cancellable: false }));
     const ended = await run(flow, { cancelAfter: 10 });
     expect([ended.outcome, ...states(ended)]).toEqual(['cancelled', 'pay failed', 'release succeeded']);
   });

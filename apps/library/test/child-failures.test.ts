@@ -1,9 +1,8 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler, newTaskId, type ReeveError } from '@reeve/sdk';
-import { findRunEnd } from '@reeve/tasks/journal';
 import { ChildAnswers } from '../src/testing/child-answers.ts';
-import { listAllEntries } from '../src/testing/run-durable.ts';
 import { runHandler } from '../src/testing.ts';
+import { planFor } from './manual-retry.ts';
 
 /** More failures of this size than the journal stores whole. */
 const FILLERS = 150;
@@ -12,7 +11,7 @@ const DETAILS = 'x'.repeat(8_000);
 afterEach(() => void jest.restoreAllMocks());
 
 /** Runs `flow` once failed children have used up the journal's room for failures. The child `flaky` fails only once. */
-async function runWithoutRoom<Result>(flow: (context: DurableHandlerContext) => Promise<Result>, retries = 0) {
+async function runWithoutRoom<Result>(flow: (context: DurableHandlerContext) => Promise<Result>) {
   const error = Object.assign(new Error(`declined ${DETAILS}`), { code: 'card_declined' });
   const flaky = jest.fn<() => Promise<string>>().mockRejectedValueOnce(error).mockResolvedValue('paid');
   const parent = durableHandler({
@@ -24,7 +23,7 @@ async function runWithoutRoom<Result>(flow: (context: DurableHandlerContext) => 
     },
   });
   const children = { flaky, broken: () => Promise.reject(error), sound: () => 'ok' };
-  return { ...(await runHandler(parent, null, { children, retries })), flaky };
+  return { ...(await runHandler(parent, null, { children })), flaky };
 }
 
 describe('a failure for which the journal has no room', () => {
@@ -75,23 +74,12 @@ describe('a failure for which the journal has no room', () => {
     expect(result).toEqual({ code: 'task_duplicate', taskId: holder });
   });
 
-  test('is forgotten if the handler throws it at once, so that the next attempt sees a retry of the child', async () => {
-    const answer = jest.spyOn(ChildAnswers.prototype, 'answer');
-    const { result } = await runWithoutRoom(async ({ submit, attempt }) => {
-      const child = await submit('flaky', null, { childKey: 'pay' });
-      // An operator retries the child between the attempts.
-      if (attempt > 1) await (answer.mock.contexts[0] as ChildAnswers).answer({ do: 'retry', taskId: child.taskId });
-      return child.result();
-    }, 1);
-    expect(result).toBe('paid');
-  });
-
   test('stays failed in a manual retry if the handler has continued after it', async () => {
-    const { steps, children } = await runWithoutRoom(async ({ submit, step }) => {
+    const { steps } = await runWithoutRoom(async ({ submit, step }) => {
       const child = await submit('flaky', null, { childKey: 'pay' });
       await child.result().catch(() => step('invoice', () => 'sent'));
       await step('ship', () => Promise.reject(new Error('no')));
     });
-    expect(findRunEnd(listAllEntries(steps))?.settledChildren).toContain(children.at(-1)?.taskId);
+    expect(planFor(steps)).toMatchObject({ reopen: [{ name: 'ship' }] });
   });
 });

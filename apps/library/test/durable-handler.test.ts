@@ -363,7 +363,7 @@ describe('a cancellation', () => {
           seen.push([(error as { code: string }).code, signal.aborted]);
           const release = ({ attempt, signal }: { attempt: number; signal: AbortSignal }) =>
             attempt === 1 || signal.aborted ? Promise.reject(attempt) : 'released';
-          await step('release', release, { retries: 1, backoff: '4d' });
+          await step('release', release, { retries: 1, backoff: '4d', cancellable: false });
         }
       },
       { cancelAfter: '2h' },
@@ -398,7 +398,7 @@ describe('a cancellation', () => {
         await step('work', () => controller.abort(), { cancellable });
         await step('next', noop);
       } finally {
-        await step('release', noop);
+        await step('release', noop, { cancellable: false });
       }
     };
     expect(states(await run(flow, { signal: controller.signal }))).toEqual(expected);
@@ -409,7 +409,7 @@ describe('a cancellation', () => {
     const children = { hang: () => new Promise(() => void nextTurn().then(() => controller.abort())) };
     const flow: Flow = async ({ submit, step }) => {
       const child = await submit('hang', null, { childKey: 'hang' });
-      await child.result().catch((error: { code: string }) => step('undo', () => error.code));
+      await child.result().catch((error: { code: string }) => step('undo', () => error.code, { cancellable: false }));
     };
     const ended = await run(flow, { children, signal: controller.signal });
     expect(ended.steps).toMatchObject([{ name: 'undo', value: 'aborted' }]);
@@ -442,11 +442,11 @@ describe('after a code change', () => {
     const { steps } = await run(before, { stopAfter: '1d' });
     const after: Flow = async ({ step, sleep }) => {
       const results = [];
-      for (const name of ['added', 'b', 'a']) results.push(await step(name, () => `new ${name}`));
+      for (const name of ['b', 'a', 'added']) results.push(await step(name, () => `new ${name}`));
       await sleep('wait', '30d');
       return results;
     };
-    expect(await run(after, { steps })).toMatchObject({ result: ['new added', 'old b', 'old a'], elapsedMs: 3 * DAY });
+    expect(await run(after, { steps })).toMatchObject({ result: ['old b', 'old a', 'new added'], elapsedMs: 3 * DAY });
   });
 
   test('a name of another kind fails the task', async () => {

@@ -76,9 +76,10 @@ class Pass {
     const name = this.#name();
     if ('ms' in program) {
       const { kind, ms } = program;
-      if (kind === 'sleep') return sleep(name, ms);
-      const wait = waitForSignal(name, { signals: ['go'], timeout: ms });
-      if (this.#calls % 2 === 0) return wait;
+      if (kind === 'sleep') return sleep(name, ms).then(this.#context.now);
+      const keepOpen = this.#calls % 2 === 0;
+      const wait = waitForSignal(name, { signals: ['go'], timeout: ms, keepOpen });
+      if (keepOpen) return wait;
       // The wait closes if it loses, and opens again after the step.
       const first = await Promise.race([wait, sleep(this.#name(), 400)]);
       return first ?? step(this.#name(), () => {}).then(() => wait);
@@ -89,7 +90,8 @@ class Pass {
       await passTurns(this.#random);
       return fails ? Promise.reject(new Error(name)) : this.#random();
     };
-    return step(name, run, { cancellable: !isProtected, retries: 1, backoff: pick(this.#random, [0, 60_000]) });
+    const undo = this.#calls % 3 === 0 ? () => passTurns(this.#random) : undefined;
+    return step(name, run, { cancellable: !isProtected, undo, retries: 1, backoff: pick(this.#random, [0, 60_000]) });
   }
 
   #name(): string {

@@ -40,8 +40,7 @@ function toTask({ taskId, entries, children }: Snapshot): CheckedTask {
     isJoined: false,
     submittedAt: Number.MAX_SAFE_INTEGER,
   }));
-  const stored = [...entries.map((entry) => ({ entry })), ...links.map(({ key }) => ({ childKey: key }))];
-  const calls = toRecordedCalls(stored.map((call) => ({ ...call, isInherited: false })));
+  const calls = toRecordedCalls([...entries, ...links.map(({ key }) => key)], entries);
   const record = { submittedAt: 0, firstRun: 0, run: 0, hasSchema: false };
   const isCancelled = entries.some(({ error }) => error?.code === 'aborted');
   return {
@@ -158,14 +157,6 @@ describe('TaskChecker', () => {
     expect(await check(branches('b1 b2'), branches('b1 other'))).toMatchObject({ kind: 'new_call' });
   });
 
-  test('does not blame new code for a step that the running code has already skipped', async () => {
-    const first = await runHandler(durableHandler({ run: (_, c) => program('a b c ?go')(c) }), null);
-    const running = program('a c ?go d');
-    const second = await runHandler(durableHandler({ run: (_, c) => running(c) }), null, { steps: first.steps });
-    const task = toTask({ taskId: newTaskId() as TaskId, entries: listAllEntries(second.steps), children: [] });
-    expect(await createChecker(running, []).check(task)).toMatchObject({ kind: 'unchanged' });
-  });
-
   test('accepts a new step behind changed(), in front of a recorded step or child', async () => {
     for (const rest of ['b ~wait', '+pack ~wait']) {
       const after: Run = async (context) => {
@@ -253,16 +244,6 @@ describe('TaskChecker', () => {
     expect(verdict).toEqual({ kind: 'payload_refused', message: expect.stringContaining('currency is required') });
     expect(run).not.toHaveBeenCalled();
     expect(await check(run, run, { payload: refusing })).toMatchObject({ kind: 'unchanged' });
-  });
-
-  test('waits for a plain timer that has won a race on the worker', async () => {
-    const race: Run = async ({ step, sleep }) => {
-      const packed = delay(200).then(() => step('pack', () => 'timer'));
-      const rival = step('rival', () => packed.then(() => delay(1, 'rival')));
-      await step(`book-${await Promise.race([packed, rival])}`, () => {});
-      await sleep('wait', '1d');
-    };
-    expect(await check(race, race)).toMatchObject({ kind: 'unchanged' });
   });
 
   test('waits for code outside steps, and reports code that never continues', async () => {

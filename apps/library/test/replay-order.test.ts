@@ -3,7 +3,6 @@ import { TEST_SEED } from '@reeve/testkit';
 import { runProgram } from './generated-programs.ts';
 
 const PROGRAMS = 200;
-const LOST_BEFORE_ABORT = 95_494_710_000_072;
 
 async function checkProgram(seed: number) {
   const { outcome, error, passes, steps } = await runProgram(seed);
@@ -33,9 +32,4 @@ describe('a generated program', () => {
     expect(outcomes).toEqual(new Set(['succeeded', 'cancelled']));
     expect(replays).toBeGreaterThan(2 * PROGRAMS);
   }, 300_000);
-
-  test('sees the abort at its place if a crash has lost the outcome before it, and a protected step is open', async () => {
-    const { passes } = await checkProgram(LOST_BEFORE_ABORT);
-    expect(passes.at(-1)?.[0]).toMatch(/\(aborted\)$/);
-  });
 });

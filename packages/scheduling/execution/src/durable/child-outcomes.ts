@@ -77,8 +77,8 @@ export class ChildOutcomes {
   readonly #counts = new Map<string, number>();
   readonly #summaries: JournalTable<FailureSummary | null>;
   #storedBytes = 0;
-  /** The last outcome that has no record, and when it occurred if it is the end of a child. */
-  lastInferred: { readonly order: number; readonly value: unknown; readonly at: number | undefined } | undefined;
+  /** The last outcome that had no record, and when it occurred if it is the end of a child. */
+  lastPlaced: { readonly order: number; readonly value: unknown; readonly at: number | undefined } | undefined;
 
   constructor(replay: Replay) {
     this.#replay = replay;
@@ -185,7 +185,7 @@ export class ChildOutcomes {
     if (replay.over.aborted) return undefined;
     const marking = child.onPlaced?.(turn.order, outcome.failure !== undefined);
     if (marking !== undefined) await suspender.work(() => marking);
-    if (isInferred && 'value' in stored) this.lastInferred = { order: turn.order, value: stored.value, at };
+    if ('value' in stored) this.lastPlaced = { order: turn.order, value: stored.value, at };
     const isNewFailure = outcome.failure !== undefined && !outcome.isRestored;
     if (child.entry !== undefined && outcome.failure === undefined) return turn;
     const bytes = isNewFailure ? measureJson(stored) : 0;

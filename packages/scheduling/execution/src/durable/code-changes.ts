@@ -13,8 +13,8 @@ export interface CodeChangesOptions {
   readonly replay: Replay;
   readonly loaded: LoadedJournal;
   readonly release: string | undefined;
-  /** Whether no earlier pass can have received the last outcome, if that is about a child and has no record. */
-  readonly isNewChildOutcome: () => Promise<boolean>;
+  /** Whether no earlier pass can have received the latest outcome. Undefined unless that is about a child. */
+  readonly isNewChildOutcome: () => Promise<boolean | undefined>;
 }
 
 /** The value of an answer's entry. Only code with the call may continue a task on the `new` branch. */
@@ -71,7 +71,7 @@ export class CodeChanges {
     if (over.aborted) return undefined;
     return suspender.work(async () => {
       // A task that a later release has begun without the call has no answer, and must not get a retired old branch.
-      const kind = recorded ?? (retired ? 'retired' : (await this.#mayHavePassed(call)) ? 'old' : 'new');
+      const kind = recorded ?? (retired ? 'retired' : (await this.#mayHavePassed()) ? 'old' : 'new');
       const entry = { name, kind: 'step', state: 'succeeded', value: { kind } satisfies Answer } as const;
       await entries.record({ ...entry, ...(release && { release }), after: call.after, startedAt: journal.now() });
       return kind !== 'old';
@@ -82,15 +82,16 @@ export class CodeChanges {
    * Whether the task may have passed this point on code without the call. A step that was running at a crash has left no
    * record, so a task counts as having passed it if it gets here with old outcomes alone.
    */
-  async #mayHavePassed({ after }: Call): Promise<boolean> {
+  async #mayHavePassed(): Promise<boolean> {
     const { replay, loaded, release, isNewChildOutcome } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
     if (loaded.isNew === true || (loaded.hasSchema === true && loaded.entries.length === 0)) return false;
-    if (this.#hasRecordSince(after)) return true;
+    const { latest } = replay.order;
+    if (this.#hasRecordSince(latest.order)) return true;
     const end = findRunEnd(loaded.entries);
     if (end !== undefined && end.wasCutOff !== true) return false;
-    if (replay.order.isNew(after) || (release !== undefined && loaded.author?.release === release)) return false;
-    return !(await isNewChildOutcome());
+    if (release !== undefined && loaded.author?.release === release) return false;
+    return !((await isNewChildOutcome()) ?? latest.isNew);
   }
 
   /** Whether a call that this pass has not reached may have begun at this position or later. */
@@ -98,8 +99,8 @@ export class CodeChanges {
     const { replay, loaded } = this.#options;
     const isAhead = (entry: JournalEntry) => {
       const record = classifyRecord(entry);
-      // A manual retry leaves no position for a kept outcome, or for a failed step that is to run again with its key.
-      const isUnplaced = entry.kept === true || (entry.failedTries !== undefined && entry.generation === undefined);
+      // A manual retry leaves no position for a kept outcome, or for a call that is to run again with its key.
+      const isUnplaced = entry.kept === true || entry.undoable === true || entry.generation === undefined;
       if (entry.after === undefined ? !isUnplaced : entry.after < position) return false;
       if (record.type === 'change') return (entry.value as Answer).kind === 'new' && !this.#answers.has(record.name);
       return record.type === 'call' && !replay.hasClaimed(entry.name);
@@ -107,7 +108,10 @@ export class CodeChanges {
     const children = [...listChildren(loaded.entries).values()];
     return (
       loaded.entries.some(isAhead) ||
-      children.some(({ key, after = -1 }) => after >= position && !replay.hasClaimed(toChildEntryName(toChildRef(key))))
+      children.some(
+        ({ key, generation, after = generation === 0 ? position : -1 }) =>
+          after >= position && !replay.hasClaimed(toChildEntryName(toChildRef(key))),
+      )
     );
   }
 }

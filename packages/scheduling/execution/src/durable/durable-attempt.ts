@@ -297,7 +297,7 @@ export class DurableAttempt {
       replay,
       loaded: this.#loaded,
       release: this.#attempt.message.release,
-      isNewChildOutcome: async () => (await children?.isNewOutcome(this.#loadedAt)) === true,
+      isNewChildOutcome: async () => children?.isNewOutcome(this.#loadedAt),
     });
     const work = <T>(run: (call: Call) => Promise<T>) => replay.expose(replay.track('work', run));
     const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {

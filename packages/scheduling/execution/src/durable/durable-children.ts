@@ -80,11 +80,11 @@ export class DurableChildren {
     this.#parent = { ...options, log, outcomes, waits, failedUndos, hasOverdueWait };
   }
 
-  /** Whether the last outcome is one without a record that no earlier attempt can have received. */
-  async isNewOutcome(loadedAt: number): Promise<boolean> {
+  /** Whether no earlier attempt can have received the latest outcome, if that is about a child and had no record. */
+  async isNewOutcome(loadedAt: number): Promise<boolean | undefined> {
     const { outcomes, replay, submitter } = this.#parent;
-    const { order, value, at } = outcomes.lastInferred ?? {};
-    if (order !== replay.order.lastDelivered) return false;
+    const { order, value, at } = outcomes.lastPlaced ?? {};
+    if (order !== replay.order.latest.order) return undefined;
     const placement = value as ChildPlacement | undefined;
     if (at === undefined) return placement?.how === 'submitted' && placement.isReplayed !== true;
     const activity = (await submitter.call({ do: 'read_activity', knownKeys: [...this.#keys] })) as ChildActivity;

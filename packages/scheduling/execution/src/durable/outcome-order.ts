@@ -69,13 +69,14 @@ export class OutcomeOrder {
   /** The recorded numbers that the handler has not reached, ascending. */
   readonly #unreached: Set<number>;
   readonly #lastRecorded: number;
-  /** The numbers that this pass has given to outcomes which no earlier pass can have received. */
+  /** The numbers that this pass has given to outcomes without a record. */
   readonly #reserved = new Set<number>();
   readonly #arrivals = new Map<Arrival, Deferred<Admission | undefined>>();
   readonly #conditions = new Map<() => boolean, () => void>();
   #firstUnreached = 1;
   #lastTaken: number;
   #lastDelivered = 0;
+  #latest = 0;
   #ready = 0;
   #requests = 0;
   #pause: AbortController | undefined;
@@ -115,8 +116,9 @@ export class OutcomeOrder {
     return this.#requests === 0 && this.#firstHeld > this.#lastRecorded;
   }
 
-  isNew(order: number): boolean {
-    return this.#reserved.has(order);
+  /** The outcome that was delivered last. After an added call, it may be an older one than `lastDelivered`. */
+  get latest(): { readonly order: number; readonly isNew: boolean } {
+    return { order: this.#latest, isNew: this.#reserved.has(this.#latest) };
   }
 
   /** Whether an outcome with a higher number is recorded, or about to be. */
@@ -266,6 +268,7 @@ export class OutcomeOrder {
     this.#places.pop();
     this.#endPause();
     this.#ready -= 1;
+    if (place.order !== UNNUMBERED) this.#latest = place.order;
     this.#lastDelivered = Math.max(this.#lastDelivered, place.order);
     place.deliver?.();
   }

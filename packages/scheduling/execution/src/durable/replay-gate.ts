@@ -1,6 +1,6 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { CHANGE_PREFIX, classifyRecord, findRunEnd, isInPlace, readCalls, toChildRef } from '@reeve/run-log';
+import { type Call, CHANGE_PREFIX, findRunEnd, isInPlace, readCalls, toChildRef } from '@reeve/run-log';
 import { type JournalEntry, toUnreachedChange } from '@reeve/tasks';
 import { describeStep, RUN_END_ENTRY, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
@@ -13,6 +13,7 @@ export class ReplayGate {
   /** By the name of their entry. A child has the name of its ref. */
   readonly #calls = new Set<string>();
   readonly #changes = new Set<string>();
+  readonly #optional = new Set<string>();
   readonly #reached = deferred<void>();
   /** Whether the journal says that the last pass has thrown, or that a manual retry has begun. */
   #isRetry: boolean;
@@ -25,14 +26,17 @@ export class ReplayGate {
     this.#replay = replay;
     this.#isRetry = findRunEnd(all) !== undefined;
     if (all.length === 0) return;
-    for (const { kind, name } of readCalls(all).filter((call) => call.after !== undefined && isInPlace(call))) {
+    const calls = readCalls(all);
+    for (const { kind, name } of calls.filter((call) => call.after !== undefined && isInPlace(call))) {
       if (kind === 'step') this.#calls.add(name);
       if (kind === 'child') this.#calls.add(toChildEntryName(toChildRef(name.slice(toChildLabel('').length))));
     }
-    // The error that has led to a last answer may not recur.
-    const last = this.#isRetry ? all.findLastIndex(isWork) : all.length;
-    for (const entry of all.slice(0, Math.max(0, last)).filter(isBinding))
-      this.#changes.add(entry.name.slice(CHANGE_PREFIX.length));
+    // An error outside steps may not recur, so a retry need not come to an answer that no call follows.
+    const last = this.#isRetry
+      ? calls.reduce((latest, call) => Math.max(latest, toPosition(call)), -1)
+      : Number.POSITIVE_INFINITY;
+    for (const { name, after = 0 } of all.filter(isBinding))
+      (after <= last ? this.#changes : this.#optional).add(name.slice(CHANGE_PREFIX.length));
   }
 
   get isBehind(): boolean {
@@ -57,7 +61,13 @@ export class ReplayGate {
     if (this.#calls.delete(name) && !this.isBehind) this.#reached.resolve();
   }
 
+  /** For a release check, which reports what the handler would do past the calls that it misses. */
+  ignoreCalls(): void {
+    for (const name of this.#calls) this.reachCall(name);
+  }
+
   reachChange(name: string): void {
+    this.#optional.delete(name);
     if (this.#changes.delete(name) && !this.isBehind) this.#reached.resolve();
   }
 
@@ -76,6 +86,9 @@ export class ReplayGate {
     }
     if (!this.#isRetry || stop.aborted) return;
     this.#endingRetry ??= suspender.work(async () => {
+      // The answers that the retry has left behind bind no later pass.
+      for (const name of this.#optional)
+        await entries.record(toKept(entries.find(CHANGE_PREFIX + name) as JournalEntry));
       await entries.record({ name: RUN_END_ENTRY, kind: 'step', state: 'succeeded', startedAt: journal.now() });
       this.#isRetry = false;
     });
@@ -94,14 +107,18 @@ export class ReplayGate {
     const call = describeStep(name);
     if (!this.#isRetry && !replay.isCancelled) return replay.leaveToOtherCode(toUnreachedChange(call));
     const advice =
-      'Restore that call, or put the change behind changed(). If the work may be skipped, retry the task with --keep --from and its name, or with --fresh.';
+      'Restore that call, or put the change behind changed(). If the work may be skipped, retry the task with --from and its name, or with --fresh.';
     replay.fail(misuse('step_changed', `The handler would continue without the recorded ${call}. ${advice}`));
   }
 }
 
-function isWork(entry: JournalEntry): boolean {
-  const record = classifyRecord(entry);
-  return record.type === 'call' || record.type === 'child' || (record.type === 'page' && record.table === 'children');
+/** A call that a manual retry has reopened lies behind all answers that have kept their place. */
+function toPosition({ after, state }: Call): number {
+  return after ?? (state === 'open' ? Number.POSITIVE_INFINITY : -1);
+}
+
+function toKept({ after: _, ...answer }: JournalEntry): JournalEntry {
+  return { ...answer, kept: true };
 }
 
 function isBinding({ name, value, kept }: JournalEntry): boolean {

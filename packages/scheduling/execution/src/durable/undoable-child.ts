@@ -1,6 +1,6 @@
 /** The `undo` option of a submit. The child gets a journal entry, so that the rules for steps with an `undo` apply to it. */
 import { childId } from '@reeve/sdk/child-id';
-import type { StepTask } from '@reeve/sdk/child-tasks';
+import type { LeftWork, StepTask } from '@reeve/sdk/child-tasks';
 import type { DurableChildOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
@@ -61,7 +61,7 @@ export async function undoChild(pass: ParentPass, { entry, taskId, undo }: Child
   const recorded = entries.find(toUndoName(entry.name));
   if (recorded !== undefined && recorded.state !== 'pending') return recorded;
   const ask = <T>(verb: 'read_step' | 'read_work') =>
-    suspender.work(() => submitter.call({ do: verb as 'read_step', taskId }) as Promise<T>);
+    suspender.work(() => submitter.call({ do: verb, taskId }) as Promise<T>);
   const child = await ask<StepTask | undefined>('read_step');
   const awaitEnd = () =>
     submitter.callUntilAborted({ do: 'finished', taskId, how: 'submitted' }) as Promise<TaskStatus>;
@@ -71,7 +71,7 @@ export async function undoChild(pass: ParentPass, { entry, taskId, undo }: Child
   if (status?.outcome === 'succeeded' || recorded !== undefined) return run();
   // Without a task, the submit has failed, or the child has been deleted.
   if (status === undefined) return entry.state === 'succeeded' ? run() : recordNoUndo(replay, entry);
-  const work = await ask<{ readonly isInPlace: boolean; readonly hasOpenUndo: boolean }>('read_work');
+  const work = await ask<LeftWork>('read_work');
   if (work.hasOpenUndo || status.error?.undoFailed === true)
     return recordNoUndo(replay, entry, `task ${taskId} has an undo that has failed or not run`);
   return work.isInPlace ? run() : recordNoUndo(replay, entry);

@@ -168,6 +168,7 @@ export class DryRun {
     this.#pass = pass;
     if (!isFirst) return;
     this.#steps = steps;
+    pass.gate.ignoreCalls();
     void pass.gate.reached.then(() => this.#notify());
     const toUndo = new Set(listEntriesToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
     if (this.#isUndoing) this.#recorded = this.#recorded.filter(({ id }) => toUndo.has(id));

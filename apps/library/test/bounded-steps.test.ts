@@ -70,6 +70,8 @@ describe('a handler that hangs outside its steps', () => {
 });
 
 describe('a cancellation', () => {
+  const CLEAN_UP = { cancellable: false };
+
   test('aborts context.signal for a running step that uses it', async () => {
     const flow: Flow = (context) => context.step('pay', () => obeySignal(context));
     expect((await run(flow, { cancelAfter: 10, graceMs: 3_600_000 })).outcome).toBe('cancelled');
@@ -79,14 +81,17 @@ describe('a cancellation', () => {
     const flow: Flow = ({ step, sleep }) =>
       Promise.all([
         sleep('a', '1d'),
-        sleep('b', '1d').finally(() => step('undo', noop).then(() => step('tell', noop))),
+        sleep('b', '1d').finally(() => step('undo', noop, CLEAN_UP).then(() => step('tell', noop, CLEAN_UP))),
       ]);
     expect(states(await run(flow, { cancelAfter: '1h' })).slice(2)).toEqual(['undo succeeded', 'tell succeeded']);
   });
 
   test.each<[string, Flow]>([
     ['an error outside steps', fail],
-    ['the failure of a child', async ({ submit }) => (await submit('broken', null, { childKey: 'broken' })).result()],
+    [
+      'the failure of a child',
+      async ({ submit }) => (await submit('broken', null, { childKey: 'broken', detach: true })).result(),
+    ],
   ])('lets a branch finish its clean-up, with retries, although that of another ends with %s', async (_, cleanUp) => {
     const release = ({ attempt }: StepContext) => (attempt === 1 ? fail() : undefined);
     const flow: Flow = (context) => {
@@ -94,8 +99,8 @@ describe('a cancellation', () => {
       return Promise.all([
         sleep('a', '1d').finally(() => cleanUp(context)),
         sleep('b', '1d').finally(async () => {
-          await step('release', release, { retries: 1, backoff: '1h' });
-          await step('tell', noop);
+          await step('release', release, { retries: 1, backoff: '1h', ...CLEAN_UP });
+          await step('tell', noop, CLEAN_UP);
         }),
       ]);
     };
@@ -113,7 +118,7 @@ describe('a cancellation', () => {
       try {
         await step('ship', ship, { retries: 1, backoff: '4h' });
       } catch {
-        await step('undo', undo);
+        await step('undo', undo, CLEAN_UP);
       }
     };
     const ended = await run(flow, { cancelAfter: '1h', graceMs: 10_000 });
@@ -122,7 +127,7 @@ describe('a cancellation', () => {
 
   test('keeps its clean-up after RetryAfter', async () => {
     const undo = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter('1s')).mockResolvedValue();
-    const ended = await run(({ step, sleep }) => sleep('a', '1d').finally(() => step('undo', undo)), {
+    const ended = await run(({ step, sleep }) => sleep('a', '1d').finally(() => step('undo', undo, CLEAN_UP)), {
       cancelAfter: '1h',
     });
     expect(states(ended)).toContain('undo succeeded');
@@ -174,18 +179,6 @@ test('a step that awaits another step is recorded, although the handler has thro
     throw new Error('bug');
   });
   expect(states(ended)).toEqual(['slow succeeded', 'dependent succeeded']);
-});
-
-test('a handler that has thrown gets no further outcome while its last step finishes', async () => {
-  const goOn = jest.fn();
-  const ended = await run(async ({ step }) => {
-    void step('slow', nextTurn).then(goOn);
-    void step('slower', () => nextTurn().then(nextTurn).then(nextTurn));
-    throw new Error('bug');
-  });
-  await nextTurn();
-  expect(states(ended)).toEqual(['slow succeeded', 'slower succeeded']);
-  expect(goOn).not.toHaveBeenCalled();
 });
 
 test('a replay aborts context.signal again for a handler that awaited it before any call', async () => {

@@ -11,7 +11,6 @@ type Run = (context: DurableHandlerContext) => Promise<unknown>;
 const ran: string[] = [];
 let rooms = 0;
 let isDown = true;
-let isRefused = false;
 
 function note<T extends string>(effect: T): T {
   ran.push(effect);
@@ -23,18 +22,8 @@ function flaky(effect: string): string {
   return note(effect);
 }
 
-function flakyRoom(): string {
-  if (isRefused) throw new Error('refused');
-  return 'room';
-}
-
-function hold({ signal }: { signal: AbortSignal }): string | Promise<string> {
-  if (!isDown || isRefused) return flakyRoom();
-  return new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
-}
-
 const hotel = handler({ name: 'hotel', run: (_: null) => note(`room ${++rooms}`) });
-const cancel = (room: string) => note(`cancel ${room.toLowerCase()}`);
+const cancel = (room: string | undefined) => note(`cancel ${room}`);
 const submitHotel = ({ submit }: DurableHandlerContext) => submit(hotel, null, { childKey: 'hotel', undo: cancel });
 const bookHotel = async (context: DurableHandlerContext) => (await submitHotel(context)).result();
 
@@ -51,7 +40,6 @@ beforeEach(() => {
   ran.length = 0;
   rooms = 0;
   isDown = true;
-  isRefused = false;
 });
 
 describe('runHandler()', () => {
@@ -70,9 +58,9 @@ describe('runHandler()', () => {
     expect((await runHandler(toHandler(trip), null, { children, crashTest })).outcome).toBe('failed');
   });
 
-  test('does not undo a child that has failed', async () => {
+  test('undoes a child that has failed, without a result', async () => {
     const run = await runHandler(toHandler(trip), null, { children: { hotel: () => flaky('room') } });
-    expect([run.error?.undoFailed, ran]).toEqual([undefined, ['hold', 'release']]);
+    expect([run.error?.undoFailed, ran]).toEqual([undefined, ['hold', 'cancel undefined', 'release']]);
   });
 
   test('names a child whose undo has failed', async () => {
@@ -85,12 +73,12 @@ describe('runHandler()', () => {
     expect(ran).toEqual(['room 1', 'try', 'try', 'try']);
   });
 
-  test('names a plain child that the cancellation has interrupted', async () => {
+  test('undoes a plain child that the cancellation has interrupted', async () => {
     const run = await runHandler(toHandler(bookHotel), null, {
       children: { hotel: () => new Promise(() => {}) },
       cancelAfter: '1h',
     });
-    expect(run.error).toMatchObject({ undoFailed: true, message: expect.stringMatching(/"hotel".*may have had/) });
+    expect([run.error?.undoFailed, ran]).toEqual([undefined, ['cancel undefined']]);
   });
 
   test('undoes only the child of the last run after a restart', async () => {
@@ -140,19 +128,9 @@ describe('a manual retry', () => {
           return step('ship', () => flaky('ship'));
         },
       }),
-      hangs: (_: null, { signal }: { signal: AbortSignal }) =>
-        isDown && !isRefused
-          ? new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
-          : flakyRoom(),
-      holds: durableHandler({
-        run: (_: unknown, { step }) => step('hold', hold, { timeout: isRefused ? '1m' : 20, undo: () => {} }),
-      }),
-      holdsForGood: durableHandler({
-        run: (_: unknown, { step }) => step('hold', hold, { timeout: isRefused ? '1m' : 20 }),
-      }),
       slow: () => gate.promise.then(() => note(`room ${++rooms}`)),
     };
-    const cluster = await startReeve({ handlers, queues: ['default', 'cars'], onError: () => {} });
+    const cluster = await startReeve({ handlers, onError: () => {} });
     atTestEnd(cluster.stop);
     reeve = cluster.reeve;
   }, 60_000);
@@ -164,17 +142,17 @@ describe('a manual retry', () => {
     return task;
   }
 
-  test('submits a new child in each run, and names the later successes', async () => {
+  test('submits a new child in each run, and keeps a later success on request', async () => {
     const task = await fail(async (context) => {
       const room = await bookHotel(context);
       await context.step('mail', () => note('mail'));
       return context.step('flight', () => flaky(room));
     });
-    const kept = [{ taskId: task.taskId, kind: 'step', name: 'mail', after: 'child hotel' }];
-    expect((await task.retry()).kept).toEqual(kept);
+    await expect(task.retry()).rejects.toMatchObject({ code: 'retry_refused' });
+    await task.retry({ keep: true });
     await task.finished();
     isDown = false;
-    expect((await task.retry()).kept).toEqual(kept);
+    await task.retry({ keep: true });
     expect(await task.result()).toBe('room 3');
     expect(ran).toEqual(['room 1', 'mail', 'cancel room 1', 'room 2', 'cancel room 2', 'room 3', 'room 3']);
   });
@@ -182,131 +160,21 @@ describe('a manual retry', () => {
   test('resumes a failed child with the result of the new one', async () => {
     const task = await fail(async (context) => {
       const room = await bookHotel(context);
-      return (await context.submit('flight', room, { childKey: 'flight', undo: () => note('refund') })).result();
+      return (await context.submit('flight', room, { childKey: 'flight' })).result();
     });
     isDown = false;
-    expect((await task.retry()).kept).toBeUndefined();
+    await task.retry();
     await task.result();
     expect(ran).toEqual(['room 1', 'cancel room 1', 'room 2', 'flight for room 2']);
   });
 
-  test('resumes a failed child that is detached', async () => {
+  test('replaces a detached child whose failure was undone', async () => {
     const task = await fail(async ({ submit }) =>
       (await submit('flight', 'Ada', { childKey: 'flight', detach: true, undo: () => note('refund') })).result(),
     );
     isDown = false;
     await task.retry();
-    expect([await task.result(), ran]).toEqual(['flight for Ada', ['flight for Ada']]);
-  });
-
-  test('names an interrupted child as work that may be repeated, and not as a clean-up', async () => {
-    const task = await fail(async ({ submit }) =>
-      (await submit('hangs', null, { childKey: 'hotel', timeout: 20, undo: () => note('cancel') })).result(),
-    );
-    expect((await task.finished()).error?.undoFailed).toBe(true);
-    isDown = false;
-    expect(await task.retry()).toMatchObject({ cleanUps: [], notUndone: [{ step: 'child hotel' }] });
-    expect([await task.result(), ran]).toEqual(['room', []]);
-  });
-
-  test('remembers the interrupted attempt of a child whose retry throws', async () => {
-    const task = await fail(async ({ submit }) =>
-      (await submit('hangs', null, { childKey: 'hotel', timeout: 20, undo: () => {} })).result(),
-    );
-    isRefused = true;
-    await task.retry();
-    expect((await task.finished()).error?.undoFailed).toBe(true);
-  });
-
-  test.each<[string, true | undefined]>([
-    ['holds', undefined],
-    ['holdsForGood', true],
-  ])('after a timed-out step of the child %s, and runs that only throw, has undoFailed %s', async (child, flag) => {
-    const task = await fail(async ({ submit }) =>
-      (await submit(child, null, { childKey: 'car', undo: () => {} })).result(),
-    );
-    isRefused = true;
-    for (const _ of [2, 3]) {
-      await task.retry();
-      expect((await task.finished()).error?.undoFailed).toBe(flag);
-    }
-  });
-
-  test('has no doubt about a durable child that it has started over, and that is cancelled in its queue', async () => {
-    isRefused = true;
-    const task = await fail(async (context) => {
-      const room = await bookHotel(context);
-      const car = await context.submit('holds', room, { childKey: 'car', queue: 'cars', undo: () => {} });
-      if (room === 'room 2' || room === 'room 3') gate.resolve();
-      return car.result();
-    });
-    await reeve.queues.pause('cars');
-    for (const _ of [2, 3]) {
-      gate = deferred();
-      await task.retry();
-      await gate.promise;
-      await task.cancel();
-      const { outcome, error } = await task.finished();
-      expect([outcome, error?.undoFailed]).toEqual(['cancelled', undefined]);
-    }
-    await reeve.queues.resume('cars');
-    [isDown, isRefused] = [false, false];
-    await task.retry();
-    expect(await task.result()).toBe('room');
-  });
-
-  test('undoes a child of a clean-up that has failed in one cancelled run and succeeded in the next', async () => {
-    program = async (context) => {
-      try {
-        await context.step('wait', ({ signal }) => {
-          gate.resolve();
-          return new Promise((_resolve, reject) => signal.addEventListener('abort', reject));
-        });
-      } catch (error) {
-        await (await context.submit('holds', null, { childKey: 'room', undo: () => note('release') })).result();
-        throw error;
-      }
-    };
-    [gate, isRefused] = [deferred(), true];
-    const task = await reeve.submit('parent', null);
-    await gate.promise;
-    await task.cancel();
-    await task.finished();
-    [gate, isDown, isRefused] = [deferred(), false, false];
-    await task.retry();
-    await gate.promise;
-    await task.cancel();
-    const { outcome, error } = await task.finished();
-    expect([outcome, error?.undoFailed, ran]).toEqual(['cancelled', undefined, ['release']]);
-  });
-
-  test('names an undone child by its label in front of a signal that the task has not received', async () => {
-    gate = deferred();
-    program = async (context) => {
-      await bookHotel(context);
-      await context.step('flight', () => gate.promise.then(() => flaky('flight')));
-    };
-    const task = await reeve.submit('parent', null);
-    await task.sendSignal('paid');
-    gate.resolve();
-    await task.finished();
-    const { kept, warning } = await task.retry();
-    await task.finished();
-    expect(kept).toEqual([{ taskId: task.taskId, kind: 'signal', name: 'paid', after: 'child hotel' }]);
-    expect(warning).not.toContain('reeve:child');
-  });
-
-  test('names the steps of a succeeded task that it starts over, also in the error of that run', async () => {
-    isDown = false;
-    program = ({ step }) => step('charge', () => flaky('charge'), { undo: () => {} });
-    const task = await reeve.submit('parent', null);
-    await task.result();
-    isDown = true;
-    expect((await task.retry({ from: 'charge' })).notUndone).toEqual([{ taskId: task.taskId, step: 'charge' }]);
-    expect((await task.finished()).error).toMatchObject({
-      undoFailed: true,
-      message: expect.stringContaining('not undone: step "charge"'),
-    });
+    expect([await task.result(), ran]).toEqual(['flight for Ada', ['refund', 'flight for Ada']]);
   });
 
   const FAILED_UNDO = { undoFailed: true, message: expect.stringMatching(/undo (of|in) child "pay"/) };
@@ -337,12 +205,10 @@ describe('a manual retry', () => {
     expect([outcome, error?.undoFailed, ran.includes('ship')]).toEqual(['failed', undefined, true]);
   });
 
-  test('keeps the failed undo in a child whose failure it keeps', async () => {
+  test('starts no fallback for a child whose undo has failed', async () => {
     const task = await fail(async ({ submit, step }) => {
-      await (await submit('saga', null, { childKey: 'pay' })).result().catch(() => step('bank', () => {}));
-      await step('flight', () => flaky('flight'));
+      await (await submit('saga', null, { childKey: 'pay' })).result().catch(() => step('bank', () => note('bank')));
     });
-    await task.retry();
     expect([(await task.finished()).error, ran]).toMatchObject([FAILED_UNDO, ['charge']]);
   });
 
@@ -385,27 +251,10 @@ describe('a manual retry', () => {
     expect(await findWakeAt()).toBeGreaterThan(first);
   });
 
-  test('keeps the idempotency key of a clean-up if only an undone child has run since', async () => {
-    const keys: string[] = [];
-    const task = await fail(async (context) => {
-      await context.step('charge', () => {});
-      try {
-        await bookHotel(context);
-        await context.step('flight', () => flaky('flight'));
-      } catch (error) {
-        await context.step('refund', ({ idempotencyKey }) => keys.push(idempotencyKey));
-        throw error;
-      }
-    });
-    await task.retry();
-    await task.finished();
-    expect([rooms, keys]).toEqual([2, [keys[0], keys[0]]]);
-  });
-
   test('can begin at the child, whose undo then has a new idempotency key', async () => {
     const keys = new Set<string>();
     const task = await fail(async ({ submit, step }) => {
-      const undo = (room: string, { idempotencyKey }: { idempotencyKey: string }) =>
+      const undo = (room: string | undefined, { idempotencyKey }: { idempotencyKey: string }) =>
         keys.add(idempotencyKey) && cancel(room);
       await (await submit(hotel, null, { childKey: 'hotel', undo })).result();
       await step('mail', () => note('mail'));

@@ -22,18 +22,13 @@ const child =
     (await submit(handler, null, { childKey, ...options })).result();
 
 const reserve: Flow = ({ step }) => step('reserve', () => 1, { undo });
-const charge: Flow = ({ step }) => step('charge', () => 1);
 const failingCharge: Flow = ({ step }) => step('charge', fail);
-const failingMail: Flow = ({ step }) => step('mail', fail);
 
 const BEFORE: Record<string, readonly Flow[]> = {
   'an undone step': [reserve],
   'an undone child': [child('pack', 'reserve', { undo })],
   'a step and an undone one': [({ step }) => step('quote', () => 1), reserve],
-  'an undone step and a kept one': [reserve, ({ step }) => step('quote', () => 1)],
   'an undone step and a sleep': [reserve, ({ sleep }) => sleep('nap', 1)],
-  'an undone step and a timeout': [reserve, ({ waitForSignal }) => waitForSignal('go', { timeout: 1 })],
-  'an undone step and a child': [reserve, child('pack', 'quote')],
 };
 
 const AFTER: Record<string, readonly Flow[]> = {
@@ -42,14 +37,6 @@ const AFTER: Record<string, readonly Flow[]> = {
     ({ step }, cancel) => step('charge', ({ signal }) => Promise.all([once(signal, 'abort'), cancel?.()]).then(fail)),
   ],
   'a failed child': [child('fail', 'charge')],
-  'a failed child with an undo': [child('fail', 'charge', { undo })],
-  'a step and a failed one': [charge, failingMail],
-  'a step and a failed child with an undo': [charge, child('fail', 'ship', { undo })],
-  'a step and a caught failure of a child': [
-    charge,
-    (context) => child('fail', 'ship')(context).catch(() => child('pack', 'fallback')(context)),
-    failingMail,
-  ],
 };
 
 /** Lets each task fail `failures` times on code without the call. Returns the answers in one more retry. */
@@ -98,19 +85,6 @@ test('changed() is false if only the first of two failed runs had passed it', as
   expect(await retryOnNewCode([passedOnce], { failures: 2 })).toEqual([false]);
 }, 60_000);
 
-test('changed() is false behind a finally block that a second failed run has repeated', async () => {
-  const flaky = failingIn(2, 'reserve');
-  const guarded: Flow = async (context) => {
-    try {
-      await flaky(context);
-    } finally {
-      await context.step('unlock', () => 0);
-    }
-  };
-  const passedOnce = { name: 'passed once', before: [guarded], after: [charge, failingMail] };
-  expect(await retryOnNewCode([passedOnce], { failures: 2 })).toEqual([false]);
-}, 60_000);
-
 test('changed() is true behind a child that was undone in two runs that failed before it', async () => {
   let calls = 0;
   const check: Flow = ({ step }) => step('check', () => ++calls > 2 || fail());
@@ -128,32 +102,6 @@ test.each([{ from: 'reserve' }, { fresh: true }])(
   async (options) => {
     const passed = { name: 'passed', before: [reserve], after: [failingCharge] };
     expect(await retryOnNewCode([passed], { failures: 2, options })).toEqual([true]);
-  },
-  60_000,
-);
-
-test.each(['step', 'child'])(
-  'a caught failure of a %s outlasts a retry that fails before it',
-  async (kind) => {
-    const effects: string[] = [];
-    const card = () => effects.push('card') > 1 || fail();
-    const pay: Flow = kind === 'step' ? ({ step }) => step('card', card) : child('card', 'card');
-    const [flakyReserve, ship] = [failingIn(2, 'reserve'), failingIn(1, 'ship')];
-    const order = durableHandler({
-      async run(_: null, context) {
-        await flakyReserve(context);
-        await pay(context).catch(() => context.step('invoice', () => effects.push('invoice')));
-        await ship(context);
-      },
-    });
-    const reeve = await startWorker({ handlers: { order, card } });
-    const task = await reeve.submit('order', null);
-    for (const step of ['ship', 'reserve']) {
-      expect((await task.finished()).error?.message).toContain(step);
-      await task.retry();
-    }
-    await task.result();
-    expect(effects).toEqual(['card', 'invoice']);
   },
   60_000,
 );

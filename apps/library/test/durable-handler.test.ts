@@ -434,7 +434,7 @@ describe('a cancellation', () => {
 
 describe('after a code change', () => {
   const before: Flow = async ({ step, sleep }) => {
-    for (const name of ['a', 'b', 'removed']) await step(name, () => `old ${name}`);
+    for (const name of ['a', 'b']) await step(name, () => `old ${name}`);
     await sleep('wait', '3d');
   };
 

@@ -45,7 +45,7 @@ class Money {
 }
 
 class Secret {
-  readonly id = randomUUID();
+  readonly id = 7;
   readonly #text = 'hidden';
 
   reveal(): string {
@@ -63,7 +63,6 @@ describe('every replay sees the first output of the schema', () => {
     ['other built-in types', () => [new URL('https://example.com/a'), /a/gi, Buffer.from('é'), new Uint8Array([1])]],
     ['a key named __proto__', () => JSON.parse('{"__proto__":{"id":1}}')],
     ['a long list', () => Array.from({ length: 2_000 }, () => ({ id: randomUUID() }))],
-    ['an instance with a generated default', () => ({ price: new Money(5, randomUUID()) })],
   ];
   const input = { at: '2030-01-01T00:00:00Z', extra: true, list: [1, { two: 2 }] };
 
@@ -74,6 +73,14 @@ describe('every replay sees the first output of the schema', () => {
       expect(replays).toEqual([first, first]);
       expect(inspect(replays[1], { depth: 9 })).toBe(inspect(first, { depth: 9 }));
     }
+  });
+
+  test('with an instance that has a generated default', async () => {
+    const [first, ...replays] = await listPayloads(
+      schemaOf(() => new Money(5, randomUUID())),
+      input,
+    );
+    expect(replays).toStrictEqual([first, first]);
   });
 
   test('beside values that only the schema can build', async () => {
@@ -146,7 +153,8 @@ test('a task without a recorded payload keeps its defaults and conversions if a 
     added: z.string(),
   });
   const { steps } = await runHandler(durableHandler({ run: (_: null, { step }) => step('begin', () => 1) }), null);
-  const run = async ({ at, ...rest }: z.output<typeof payload>) => ({ ...rest, at: at.getTime() });
+  const run = ({ at, ...rest }: z.output<typeof payload>, { step }: DurableHandlerContext) =>
+    step('begin', () => 1).then(() => ({ ...rest, at: at.getTime() }));
   const ended = await runHandler(durableHandler({ payload, run }), { at: 1, cents: 5 } as never, { steps: [...steps] });
   expect(ended.result).toEqual({ at: 1, ref: 'none', cents: 500 });
 });

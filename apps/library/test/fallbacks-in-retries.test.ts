@@ -111,32 +111,3 @@ test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card
   },
   60_000,
 );
-
-test.each([
-  { later: 'invoice', tries: ['card', 'invoice'] },
-  { later: 'report', tries: ['card', 'report', 'card'] },
-])(
-  'after an error of the handler, a retry repeats a failed child only if it has no alternative: $later',
-  async ({ later, tries }) => {
-    const tried: string[] = [];
-    const pay = (name: string) => {
-      if (tried.push(name) === 1) throw new Error('declined');
-    };
-    const order = durableHandler({
-      async run(_: null, { step, submit }): Promise<void> {
-        const { outcome } = await (await submit('pay', 'card', { childKey: 'card' })).finished();
-        if (later === 'invoice' && outcome !== 'succeeded') await step('invoice', () => pay(later));
-        await step('report', () => later === 'report' && pay(later));
-        throw new Error('no address');
-      },
-    });
-    const reeve = await startWorker({ handlers: { order, pay } });
-    const task = await reeve.submit('order', null);
-    await task.finished();
-    const { warning = '' } = await task.retry();
-    expect(warning.includes('keeps the failure of a child')).toBe(later === 'invoice');
-    await task.finished();
-    expect(tried).toEqual(tries);
-  },
-  60_000,
-);

@@ -24,7 +24,7 @@ test('onError receives each failed try of a step once, and steps() lists them ev
     const own = events.filter(({ taskId }) => taskId === task.taskId);
     expect(own.map(({ event }) => event)).toEqual(['step_retrying', 'handler_failed']);
     const failedTries = [1, 2].map((attempt) => ({ attempt, fields: { responseBody: 'no credit' } }));
-    expect((await task.steps()).entries).toMatchObject([{ failedTries }]);
+    expect((await task.steps()).entries[0]).toMatchObject({ failedTries });
   }
   const [task] = tasks;
   const fixed = durableHandler({ run: (_, { step }) => step('model', () => 'answer') });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
+import { encodeStep, type JournalEntry, type TaskId, SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
 import { failed } from '../src/attempt/attempt-result.ts';
 import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
@@ -61,41 +61,41 @@ describe('judgeReplay()', () => {
 
   test('expects neither closed waits, nor the calls of an earlier run, nor the entries of the engine', () => {
     const entry = { kind: 'signal', state: 'pending', startedAt: 0 } as const;
-    const recorded = toRecordedCalls([
-      { entry: { ...entry, name: 'closed', closed: true }, isInherited: false },
-      { entry: { ...entry, name: 'reeve:order 0' }, isInherited: false },
-      { entry: { ...entry, name: 'old' }, isInherited: true },
-      { childKey: 'refund', isInherited: true },
-    ]);
+    const entries = [
+      { ...entry, name: 'closed', closed: true, after: 0 },
+      { ...entry, name: 'old' },
+      { ...entry, name: 'reeve:order of children 0', value: { refund: [null] } },
+    ] as const;
+    const recorded = toRecordedCalls([...entries, 'refund'], entries);
     expect(judge(recorded, 'other', { next: 'new' })).toBe('unchanged');
   });
 });
 
 describe('toCheckedJournal()', () => {
-  /** The spec was last written between the second entry and the third. */
   const listExpected = (
     { run, loadedRun, retried }: Pick<JournalHead, 'run'> & { loadedRun: number; retried?: JournalHead['retried'] },
     states: JournalEntry['state'][],
   ) => {
     const znodes = states.map((state, at) => ({
       isEntry: true,
-      data: Buffer.from(encodeStep({ name: `s${at + 1}`, kind: 'step', state, order: at + 1, startedAt: 0 })),
+      data: Buffer.from(
+        encodeStep({ name: `s${at + 1}`, kind: 'step', state, after: at, order: at + 1, startedAt: 0 }),
+      ),
       stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
     }));
     const journal = { record: { submittedAt: 0, firstRun: 0, run: loadedRun }, czxid: 1 };
-    const head = { journal, run, specZxid: 25, retried, lastAttemptEndedAt: 0 };
+    const head = { taskId: 'task' as TaskId, journal, run, specZxid: 25, retried, lastAttemptEndedAt: 0 };
     const { calls = [] } = toCheckedJournal(head, { znodes, awaited: undefined }) ?? {};
     return calls.filter(({ isExpected }) => isExpected).map(({ name }) => name);
   };
 
-  test('expects every call of a first run, and after a manual retry those of the new run', () => {
+  test('expects every call of a first run', () => {
     expect(listExpected({ run: 0, loadedRun: 0 }, ['succeeded', 'succeeded', 'succeeded'])).toEqual(['s1', 's2', 's3']);
-    expect(listExpected({ run: 1, loadedRun: 1 }, ['succeeded', 'succeeded', 'succeeded'])).toEqual(['s3']);
   });
 
   test('expects of a retry that has not begun the calls before the failure', () => {
-    expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed', 'succeeded'])).toEqual(['s1']);
-    const retried = { from: { step: 's3', run: 1 } };
+    expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed'])).toEqual(['s1']);
+    const retried = { cuts: [{ run: 1, at: 3, failuresFrom: 3, repeat: ['s3'] }] };
     expect(listExpected({ run: 1, loadedRun: 0, retried }, Array(3).fill('succeeded'))).toEqual(['s1', 's2']);
   });
 });

@@ -6,7 +6,7 @@ import { Suspender, type SuspenderOptions, type Wait } from '../src/durable/susp
 const ids = Array.from({ length: 1_500 }, (_, index) => newTaskId(index + 1, new Uint8Array(16)));
 const [first, second, third] = ids as [TaskId, TaskId, TaskId];
 
-type Setting = Pick<SuspenderOptions, 'onIdle' | 'timers'> & { readonly work?: Promise<void> };
+type Setting = Pick<SuspenderOptions, 'onIdle'> & { readonly work?: Promise<void> };
 
 /** Starts the waits at time 0, and reports the time and the conditions of the suspension. */
 async function suspend(waits: readonly Wait[], { work, ...options }: Setting = {}) {
@@ -48,13 +48,6 @@ describe('Suspender', () => {
     const onIdle = jest.fn(() => () => {});
     await suspend([wait], { onIdle });
     expect(onIdle).toHaveBeenCalledTimes(calls);
-  });
-
-  test('frees the slot while it lingers for a plain timer', async () => {
-    const onIdle = jest.fn(() => () => {});
-    const suspension = await suspend([{ signals: ['a'] }], { onIdle, timers: { isPending: false, firedAt: 1_500 } });
-    expect(suspension?.at).toBe(3_500);
-    expect(onIdle).toHaveBeenCalledTimes(1);
   });
 
   test('does not suspend during work', async () => {

@@ -38,13 +38,6 @@ export type Recipe =
 
 type InstanceRecipe = Extract<Recipe, readonly ['instance', ...unknown[]]>;
 
-const PROTOTYPES_MAX = 1_000;
-/**
- * The prototypes of the instances that schemas have produced in this process. They restore an instance's class when the
- * schema now rejects the recorded payload.
- */
-const prototypes = new Map<string, object>();
-
 const SAME = 0;
 const OPAQUE = ['opaque'] as const;
 
@@ -152,14 +145,7 @@ function toInstanceRecipe(instance: object, toProperty: (key: string) => Propert
     if (has(property[1], ['opaque'])) return OPAQUE;
     properties.push(property);
   }
-  const recipe = ['instance', properties, nameClass(instance)] as const;
-  if (prototypes.size < PROTOTYPES_MAX) prototypes.set(toClassKey(recipe), Object.getPrototypeOf(instance));
-  return recipe;
-}
-
-/** Identifies a class by its name and property names, because a bundler may give several classes the same name. */
-function toClassKey([, properties, className]: InstanceRecipe): string {
-  return JSON.stringify([className, ...properties.map(([key]) => key)]);
+  return ['instance', properties, nameClass(instance)];
 }
 
 /** Whether `build` needs the output of the schema. */
@@ -182,7 +168,7 @@ export interface Sources {
   readonly output: unknown;
 }
 
-/** Builds the value that a recipe describes. Without an `output`, an instance may lack its class, and an opaque value is its input. */
+/** Builds the value that a recipe describes. Without an `output`, an instance lacks its class, and an opaque value is its input. */
 export function build(recipe: Recipe, sources: Sources): unknown {
   if (recipe === SAME) return sources.input;
   switch (recipe[0]) {
@@ -243,23 +229,10 @@ function buildProperties(properties: readonly Property[], { input, output }: Sou
  */
 function buildInstance(recipe: InstanceRecipe, sources: Sources): object {
   const { input, output } = sources;
-  if (typeof output !== 'object' || output === null)
-    return Object.setPrototypeOf(
-      buildProperties(recipe[1], sources),
-      prototypes.get(toClassKey(recipe)) ?? Object.prototype,
-    );
-  if (JSON.stringify(toRecipe(output, input)) === JSON.stringify(recipe) || hasPrivateFields(output)) return output;
+  if (typeof output !== 'object' || output === null) return buildProperties(recipe[1], sources);
+  if (JSON.stringify(toRecipe(output, input)) === JSON.stringify(recipe)) return output;
   const descriptors = Object.getOwnPropertyDescriptors(buildProperties(recipe[1], sources));
   return Object.create(Object.getPrototypeOf(output), { ...Object.getOwnPropertyDescriptors(output), ...descriptors });
-}
-
-/**
- * Whether the class uses `#private` fields, so that its methods would throw on a copy. Only its source text shows that.
- */
-function hasPrivateFields(instance: object): boolean {
-  for (let type: unknown = instance.constructor; typeof type === 'function'; type = Object.getPrototypeOf(type))
-    if (/\bthis\.#/.test(String(type))) return true;
-  return false;
 }
 
 function nameClass(value: object): string {

@@ -9,7 +9,7 @@ import types
 from collections.abc import Callable, Sequence
 from typing import Any
 
-_PADDING = ("RESUME", "COPY_FREE_VARS", "MAKE_CELL", "EXTENDED_ARG", "NOP", "PUSH_NULL")
+_PADDING = ("RESUME", "COPY_FREE_VARS", "MAKE_CELL", "EXTENDED_ARG", "NOP", "NOT_TAKEN", "PUSH_NULL")
 _JUMPS_ALWAYS = ("JUMP_FORWARD", "JUMP_BACKWARD", "JUMP_ABSOLUTE")
 
 
@@ -58,7 +58,9 @@ def _returns_call(instructions: Sequence[dis.Instruction], start: int) -> bool:
             targets.append((indexes[one.argval], True))
         for target, jump in targets:
             height = heights[at] + dis.stack_effect(one.opcode, one.arg, jump=jump)
-            if one.opname == "RETURN_VALUE" or (height <= 0 and one.opname not in _PADDING):
+            # An instruction that leaves a result at height 0 has replaced the value.
+            has_result = one.opname not in _PADDING and "POP" not in one.opname
+            if one.opname == "RETURN_VALUE" or height < 0 or (height == 0 and has_result):
                 return False
             if target not in heights:
                 heights[target] = height

@@ -235,7 +235,7 @@ const RESUMPTIONS: readonly Resumption[] = [
   ['mailbox', go, ['mailbox/first old 1', 'late', 'small', large('signal')], []],
   [
     'earlySignal',
-    (name) => task(name).sendSignal('letter', 'late'),
+    (name) => task(name).sendSignal('letter', 'late', { id: 'late' }),
     ['earlySignal/first new 1', 'early', 'over HTTP', 'late'],
     ['first'],
   ],

@@ -165,7 +165,7 @@ describe('sleep() and waitForSignal()', () => {
     const votes: Flow = async ({ waitForSignal }) => {
       for (const index of [0, 1, 2]) await waitForSignal(`vote-${index}`, { signals: ['vote'] });
     };
-    const ended = await run(votes, { signals: [1, 2].map((payload) => ({ name: 'vote', payload })) });
+    const ended = await run(votes, { signals: [1, 2].map((payload) => ({ name: 'vote', payload, id: `${payload}` })) });
     expect(ended).toMatchObject({ outcome: 'suspended', waitingFor: { signals: ['vote'] } });
     expect(ended.steps.map(({ signal }) => signal?.payload)).toEqual([1, 2, undefined]);
   });

@@ -153,7 +153,7 @@ export async function runProgram(seed: number, onWrite?: OnWrite) {
   const childAnswers = new ChildAnswers({ child }, taskId);
   const signals = [0, 500, 120_000]
     .filter(() => random() < 0.5)
-    .map((after) => ({ name: 'go', payload: after, after }));
+    .map((after) => ({ name: 'go', payload: after, after, id: `${after}` }));
   const cancelAfter = pick(random, [undefined, undefined, 30_000]);
   const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
   const options = { taskId, childAnswers, retry, signals, cancelAfter, startedAt: Date.now() };

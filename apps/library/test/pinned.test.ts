@@ -79,7 +79,7 @@ test('a pinned task stays on its release until it is moved or starts over', asyn
   expect(await retried.result()).toEqual(['v2', 'v2', 'v2']);
 
   await kept.retry({ fromRelease: 'v1' });
-  await kept.sendSignal('pay');
+  await kept.sendSignal('pay', null, { id: 'again' });
   expect(await kept.result()).toEqual(['v2', 'v2', 'v2']);
 
   const last = await beginOrder();

@@ -37,7 +37,7 @@ describe('context.restart() in runHandler()', () => {
         return restart(turn + 1);
       },
     });
-    const signals = [1, 2].map((payload) => ({ name: 'message', payload }));
+    const signals = [1, 2].map((payload) => ({ name: 'message', payload, id: `${payload}` }));
     const run = await runHandler(echo, 0, { signals, children: { log: () => {} } });
     expect(run).toMatchObject({ outcome: 'suspended', streams: { out: [1, 2] }, published: ['begun'] });
     expect(run.children.map(({ payload }) => payload)).toEqual([0, 1]);

@@ -123,7 +123,7 @@ test('retry({ from }) repeats what has built on an undone step, and undoes the n
 
 test('retry({ from }) delivers the signals of discarded waits again, ahead of the pending ones', async () => {
   const task = await reeve.submit('inbox', null, { delayMs: 60_000 });
-  for (const payload of [1, 2, 3, 4]) await task.sendSignal('message', payload);
+  for (const payload of [1, 2, 3, 4]) await task.sendSignal('message', payload, { id: `${payload}` });
   await task.start();
   expect(await task.result()).toEqual([1, 2]);
   const { kept } = await task.retry({ from: 'count' });

@@ -61,13 +61,13 @@ test.each([
   await awaitWaits(run, [wait]);
   expect((await reeve.workflows.get(run.taskId)).steps.at(-1)?.message).toContain('does not count');
   expect(await run.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
-  await run.sendSignal('approve', 'current');
+  await run.sendSignal('approve', 'current', { id: 'new click' });
   expect(await run.result()).toBe('current');
   for (const options of [{ from: 'build' }, { fresh: true }]) {
     const { awaitedAgain } = await reeve.workflows.retry(run.taskId, options);
     expect(awaitedAgain?.map(({ step }) => step)).toEqual(options.fresh ? ['gate', 'review'] : ['review']);
     if (options.fresh) await run.sendSignal('go');
-    await run.sendSignal('approve', 'again');
+    await run.sendSignal('approve', 'again', { id: JSON.stringify(options) });
     expect(await run.result()).toBe('again');
   }
 });
@@ -97,7 +97,7 @@ test('a retry keeps a signal if it reruns nothing in front of its step', async (
   await run.finished();
   await reeve.queues.pause('paused');
   await run.retry();
-  await run.sendSignal('approve', 'early');
+  await run.sendSignal('approve', 'early', { id: 'click' });
   await run.cancel({ force: true });
   await run.finished();
   expect((await run.retry()).awaitedAgain).toBeUndefined();
@@ -155,7 +155,7 @@ test('each signal approves one item, and wait names the item', async () => {
   expect(await refuse(run, 'reject', { wait: 'review[0]/approve' })).toBe('invalid_argument');
   expect(await awaitCount(2)).toHaveLength(2);
   await events.return();
-  await Promise.all([1, 2].map(() => run.sendSignal('approve', 'any')));
+  await Promise.all([1, 2].map((id) => run.sendSignal('approve', 'any', { id: `${id}` })));
   expect(await run.result()).toEqual(['any', 'named', 'any']);
 });
 

@@ -184,7 +184,7 @@ def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Calla
     task = reeve.submit(app.order, str(path), queue=queue)
     on_submit(task)
     for bid in (1, 2, 3):
-        task.send_signal("bid", bid)
+        task.send_signal("bid", bid, id=str(bid))
     error = task.finished(WAIT)["error"]
     assert (error["message"], error.get("undoFailed")) == ("ValueError: ('seat', [1, 2], 'ship')", None)
     assert trap.sprung.wait(60)

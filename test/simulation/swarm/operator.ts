@@ -134,7 +134,7 @@ export const OPERATOR_ACTIONS = {
     operator.withTask(client, task, (handle) =>
       client.reeve
         .task(handle.taskId)
-        .sendSignal(name === 0 ? 'afar' : 'gone', 0)
+        .sendSignal(name === 0 ? 'afar' : 'gone', 0, { id: crypto.randomUUID() })
         .catch((error: unknown) => {
           if (!isTaskOver(error)) throw error;
         }),

@@ -83,7 +83,8 @@ export const loopStory = story(
       for (let message = 0; message < runs; message += 1) {
         await sleep(message === 1 ? gapMs : Math.min(gapMs, 40));
         // The task is finished while it waits for its retry.
-        const trySend = () => task.sendSignal('message', message).catch(ignoreCodes('task_finished'));
+        const trySend = () =>
+          task.sendSignal('message', message, { id: `${message}` }).catch(ignoreCodes('task_finished'));
         while ((await trySend()) === undefined) {
           if (isOver) return;
           await sleep(50);

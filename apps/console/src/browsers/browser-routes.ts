@@ -10,7 +10,7 @@ import type { RouteDescription } from '../api/route.ts';
 import { changed } from '../api/schemas/responses.ts';
 import { sentSignal } from '../api/schemas/step-responses.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas/stream-query.ts';
-import { waitField } from '../api/schemas/wait-field.ts';
+import { requestIdField, waitField } from '../api/schemas/wait-field.ts';
 import { type Actor, toSignalSender } from '../audit/audit.ts';
 import { auditChange } from '../audit/audit-request.ts';
 import { hasRight } from '../auth/caller.ts';
@@ -48,6 +48,7 @@ const signalBody = z.strictObject({
   payload: z.unknown().optional().describe('Any JSON value. The request can have 64 KiB.'),
   id: z.string().min(1).max(256).optional().describe('Deduplication key: a task accepts one signal per name and id.'),
   wait: waitField,
+  requestId: requestIdField,
 });
 
 const cancelBody = z.strictObject({
@@ -93,10 +94,10 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
       if (!claims.signals.includes(name)) throw notAllowed(`send the signal "${excerpt(name)}"`);
       const { task } = await openTask(context, 'task_unknown');
       rejectMask(body.payload);
-      const { id, wait } = body;
+      const { id, wait, requestId } = body;
       const options = { signal, by: formatHolder(context), ...(id && { id }), ...(wait !== undefined && { wait }) };
       const sender = toSignalSender(context.caller);
-      const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
+      const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender, requestId));
       state.shared.forget('audit');
       return { taskId: task.taskId, name, duplicate };
     },

@@ -14,9 +14,13 @@ export interface TaskToken {
 
 /** How the application sends signals and cancels, typically two server actions. */
 export interface TaskActions {
-  /** Pass `wait` on to `task.sendSignal()`. Return `false` if that rejects with `wait_closed`. */
+  /** Pass `options` on to `task.sendSignal()`. Return `false` if that rejects with `wait_closed`. */
   readonly sendSignal?:
-    | ((name: string, payload: unknown, options: { readonly wait?: OpenWait }) => Promise<unknown>)
+    | ((
+        name: string,
+        payload: unknown,
+        options: { readonly wait?: OpenWait; readonly id?: string },
+      ) => Promise<unknown>)
     | undefined;
   readonly cancel?: (() => Promise<unknown>) | undefined;
 }
@@ -33,7 +37,11 @@ export interface TaskRoute extends TaskActions {
 export type TaskSource = TaskToken | TaskRoute;
 
 export interface SourceTask extends Pick<BrowserTask, 'follow'> {
-  sendSignal(name: string, payload: unknown, options: { readonly wait?: OpenWait }): Promise<unknown>;
+  sendSignal(
+    name: string,
+    payload: unknown,
+    options: { readonly wait?: OpenWait; readonly id?: string },
+  ): Promise<unknown>;
   cancel(): Promise<unknown>;
 }
 

@@ -74,7 +74,7 @@ export class TaskStore {
   /** @param seen the waits that the user saw, so that a late click cannot answer a later one */
   async sendSignal({ name, payload, wait }: SignalRequest, seen: readonly OpenWait[]): Promise<boolean> {
     const task = this.#open();
-    if (wait === null) return task.sendSignal(name, payload, {}).then(() => true);
+    if (wait === null) return task.sendSignal(name, payload, { id: createSignalId() }).then(() => true);
     const [found, other] = seen.filter((open) =>
       wait === undefined ? open.signals.includes(name) : open.name === wait,
     );
@@ -153,4 +153,9 @@ export class TaskStore {
     this.#snapshot = { ...this.#fields, streams: this.#chunks.values, waits: this.#waits.shown };
     for (const listener of this.#listeners) listener();
   }
+}
+
+/** `crypto.randomUUID()` is missing on a page without TLS. */
+function createSignalId(): string {
+  return crypto.getRandomValues(new Uint32Array(4)).join('-');
 }

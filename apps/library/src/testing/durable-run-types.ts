@@ -7,14 +7,16 @@ export interface ScriptedSignal {
   readonly payload?: unknown;
   /** The one wait that the signal answers, as in `sendSignal`. */
   readonly wait?: string | undefined;
+  /** Identifies a message or event, as in `sendSignal`. Without it and `wait`, a repeated or late signal is rejected. */
+  readonly id?: string | undefined;
   /** The virtual time since the start of the run. Default: before the handler starts or, with `wait`, when that wait opens. */
   readonly after?: Duration | undefined;
 }
 
-/** A scripted signal whose wait was not open, so that `sendSignal` would have rejected it. */
+/** A scripted signal that `sendSignal` would have rejected with `wait_closed`. */
 export interface RejectedSignal {
   readonly name: string;
-  readonly wait: string;
+  readonly wait?: string;
 }
 
 /** What one try of a step with `keys` would have taken from their limits. */
@@ -64,7 +66,7 @@ export interface DurableRun<Result = unknown> extends Omit<HandlerRun<Result>, '
   readonly elapsedMs: number;
   /** The conditions that a suspended task waits for. */
   readonly waitingFor?: WakeConditions;
-  /** The signals with `wait` that were not delivered. Absent if there is none. */
+  /** The signals that were rejected, and those with `wait` that were not delivered. Absent if there is none. */
   readonly rejectedSignals?: readonly RejectedSignal[];
   /** The number of crashes that `crashTest` tried. */
   readonly crashes?: number;

@@ -42,6 +42,6 @@ export function takeRunOptions(options: RunOptions): RunOptions {
   requireKnownOptions(context ?? {}, { of: '"context"', known: CONTEXT_FIELDS });
   if (typeof crashTest === 'object') requireKnownOptions(crashTest, { of: '"crashTest"', known: ['setup', 'verify'] });
   for (const signal of signals ?? [])
-    requireKnownOptions(signal, { of: 'a scripted signal', known: ['name', 'payload', 'wait', 'after'] });
+    requireKnownOptions(signal, { of: 'a scripted signal', known: ['name', 'payload', 'wait', 'id', 'after'] });
   return { ...options, ...copyArgument({ context, signals, saved }) };
 }

@@ -68,7 +68,8 @@ export class VirtualTask implements ReplayHooks {
     const isRunning = () => this.#outside !== undefined;
     const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#outside?.isBusy === true;
     const findOpenWait = (name: string) => this.#findOpenWait(name);
-    this.#time = new VirtualTime({ ...options, isBusy, isRunning, findOpenWait, onCancel: () => this.cancel() });
+    const hooks = { isBusy, isRunning, findOpenWait, listEntries: () => this.#entries.values() };
+    this.#time = new VirtualTime({ ...options, ...hooks, onCancel: () => this.cancel() });
     childAnswers.onIdle = () => this.#time.tick();
   }
 

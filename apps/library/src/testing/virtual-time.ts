@@ -3,8 +3,9 @@ import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { deferred, findDurationAdvice, toDurationMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { WaitConditions } from '@reeve/execution/runtime';
-import { type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
+import { type JournalEntry, type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
 import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk/in-handler';
+import { findBareRefusal } from '@reeve/tasks/waits';
 import type { RejectedSignal, RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
 import { runUntracked } from './outside-work.ts';
 
@@ -20,6 +21,7 @@ export interface SentSignal {
   readonly name: string;
   readonly payload: unknown;
   readonly wait: string | undefined;
+  readonly id: string | undefined;
   /** Undefined for an answer that is sent as soon as its wait is open. */
   readonly at: number | undefined;
 }
@@ -47,12 +49,18 @@ export interface VirtualTimeOptions extends Pick<RunDurableOptions, 'signals' | 
   readonly onCancel: () => void;
   /** Returns the wait with this name if it is open. Its `startedAt` is when it was last opened. */
   readonly findOpenWait: (name: string) => OpenWait | undefined;
+  readonly listEntries: () => Iterable<JournalEntry>;
 }
 
 /** The clock of a durable handler under test, and the events that the test has scheduled on it. */
 export class VirtualTime {
   readonly #options: VirtualTimeOptions;
   readonly #signals: SentSignal[];
+  /** The signals without `wait` whose time has not come, earliest first. */
+  readonly #unsent: SentSignal[];
+  /** The name and id of each of the others that was accepted. */
+  readonly #receipts = new Set<string>();
+  readonly #refused: RejectedSignal[] = [];
   readonly #stopAt: number;
   readonly #waiters = new Set<Waiter>();
   readonly #callbacks: (() => void)[] = [];
@@ -72,6 +80,8 @@ export class VirtualTime {
     this.#signals = signals.map((signal) => toSentSignal(signal, startedAt));
     this.#cancelAt = startedAt + toMs(cancelAfter, 'cancelAfter');
     this.#stopAt = startedAt + toMs(stopAfter, 'stopAfter');
+    this.#unsent = this.#signals.filter(({ wait }) => wait === undefined).sort((a, b) => (a.at ?? 0) - (b.at ?? 0));
+    this.#sendDue();
   }
 
   get now(): number {
@@ -95,9 +105,12 @@ export class VirtualTime {
     };
   }
 
-  /** The answers that no wait has received, except those that are scheduled after `until`. */
+  /** The refused signals, and the answers that no wait has received, except those that are scheduled after `until`. */
   listRejected(until: number): readonly RejectedSignal[] {
-    return this.#signals.flatMap(({ name, wait, at = 0 }) => (wait === undefined || at > until ? [] : { name, wait }));
+    const answers = this.#signals.flatMap(({ name, wait, at = 0 }) =>
+      wait === undefined || at > until ? [] : { name, wait },
+    );
+    return [...this.#refused, ...answers];
   }
 
   consume(signal: SentSignal): void {
@@ -219,8 +232,33 @@ export class VirtualTime {
     return startedAt <= sentAt && sentAt < timeoutAt ? sentAt : undefined;
   }
 
+  /** The journal does not change while the clock advances, so it shows what each sender would have found. */
+  #sendDue(): void {
+    while ((this.#unsent[0]?.at ?? Number.POSITIVE_INFINITY) <= this.#now) {
+      const signal = this.#unsent[0] as SentSignal;
+      const { name, id } = signal;
+      const receipt = JSON.stringify([name, id]);
+      const isAccepted = !this.#receipts.has(receipt) && (id !== undefined || !this.#isLate(signal));
+      this.#unsent.shift();
+      if (isAccepted) this.#receipts.add(receipt);
+      else this.consume(signal);
+      if (!isAccepted && id === undefined) this.#refused.push({ name });
+    }
+  }
+
+  #isLate({ name, at = 0 }: SentSignal): boolean {
+    const isAnswered = ({ name: wait }: JournalEntry) => (this.readInbox(wait, []).answer?.sentAt ?? at + 1) <= at;
+    const requests = [...this.#options.listEntries()]
+      .filter(({ kind }) => kind === 'signal')
+      .map((entry) => ({ entry, isOver: entry.state !== 'pending' || isAnswered(entry) }));
+    const unsent = new Set(this.#unsent);
+    const pending = this.#signals.flatMap((one) => (one.wait === undefined && !unsent.has(one) ? one.name : []));
+    return findBareRefusal(name, { requests, pending }) !== undefined;
+  }
+
   #advance(to: number): void {
     this.#now = Math.max(this.#now, to);
+    this.#sendDue();
     if (this.#cancelAt > this.#now) return;
     this.#cancelAt = Number.POSITIVE_INFINITY;
     this.#options.onCancel();
@@ -239,6 +277,7 @@ function toSentSignal(signal: ScriptedSignal, startedAt: number): SentSignal {
     name,
     payload,
     wait,
+    id,
     after = wait === undefined ? 0 : undefined,
     ...others
   } = typeof signal === 'object' ? { ...signal } : { name: undefined };
@@ -250,8 +289,10 @@ function toSentSignal(signal: ScriptedSignal, startedAt: number): SentSignal {
     throw invalid(`Unknown key ${quoteValue(unknown)} in signal "${name}". ${SIGNALS_EXAMPLE}`);
   if (wait !== undefined && (typeof wait !== 'string' || wait === ''))
     throw invalid(`Invalid wait ${quoteValue(wait)} in signal "${name}". Use the name of a waitForSignal() call.`);
+  if (id !== undefined && (typeof id !== 'string' || id === ''))
+    throw invalid(`Invalid id ${quoteValue(id)} in signal "${name}". Use a non-empty string.`);
   const at = after === undefined ? undefined : startedAt + toMs(after, `"after" of signal "${name}"`);
-  return { name, payload, wait, at };
+  return { name, payload, wait, id, at };
 }
 
 function toMs(duration: unknown, name: string): number {

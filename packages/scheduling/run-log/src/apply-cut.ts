@@ -120,7 +120,7 @@ function cutCall(entry: JournalEntry, { fate, renewed }: { fate: Fate; renewed: 
     const { after: _, order: __, ...outcome } = entry;
     return { ...outcome, kept: true };
   }
-  const { name, kind, startedAt, undoable, failedTries } = entry;
+  const { name, kind, startedAt, undoable, failedTries, signals } = entry;
   const generation = fate === 'renew' ? renewed : entry.generation;
   if (kind === 'sleep' || (kind === 'signal' && generation === undefined)) return undefined;
   return {
@@ -128,6 +128,7 @@ function cutCall(entry: JournalEntry, { fate, renewed }: { fate: Fate; renewed: 
     kind,
     state: 'pending',
     ...(kind === 'signal' && { closed: true }),
+    ...(signals && { signals }),
     ...(generation !== undefined && { generation }),
     ...(fate === 'reset' && undoable && { undoable }),
     ...(failedTries && { failedTries: failedTries.slice(-PAST_TRIES_MAX) }),

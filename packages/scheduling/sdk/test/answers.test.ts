@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { JournalStore, readBlobReferences, readOpenWaits } from '@reeve/task-store';
 import { type JournalEntry, toClosed } from '@reeve/tasks';
+import { withSender } from '../src/following.ts';
 import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -148,4 +149,51 @@ describe('sendSignal() with wait', () => {
   test('refuses a signal that the wait does not accept', async () => {
     expect(await (await beginWait()).answer('maybe')).toBe('invalid_argument');
   });
+});
+
+describe('sendSignal() with neither wait nor id', () => {
+  const send = (task: ShareableTaskHandle, name = 'yes', options = {}) =>
+    task.sendSignal(name, 1, options).then(() => 'sent', codeOf);
+
+  test('accepts one of several concurrent decisions', async () => {
+    const { task } = await beginWait();
+    const results = await Promise.all(['yes', 'no', 'yes'].map((name) => send(task, name)));
+    expect(results.toSorted()).toEqual(['sent', 'wait_closed', 'wait_closed']);
+  });
+
+  test('refuses a second click even if the next request is open, which a wait or an id can answer', async () => {
+    const { task, store } = await beginWait();
+    await send(task);
+    await store.receive(WAIT, 1);
+    await store.record({ ...WAIT, name: 'next' });
+    expect([await send(task), (await task.steps()).signals]).toEqual(['wait_closed', []]);
+    expect([await send(task, 'yes', { wait: 'next' }), await send(task, 'yes', { id: '2' })]).toEqual(['sent', 'sent']);
+  });
+
+  test('keeps a signal before the first request, and refuses one between two', async () => {
+    const { task, store, answer } = await beginWait();
+    await answer();
+    expect(await send(task, 'no')).toBe('wait_closed');
+    await store.receive(WAIT, 1);
+    expect([await send(task, 'no'), await send(task, 'paid')]).toEqual(['wait_closed', 'sent']);
+  });
+
+  test('tells the repetition of an HTTP request from a second click', async () => {
+    const task = await reeve.submit('flow');
+    const post = (requestId: string) => task.sendSignal('yes', 1, withSender({}, { source: 'cli' }, requestId));
+    expect([await post('a'), await post('a'), await post('b').catch(codeOf)]).toEqual([
+      { duplicate: false },
+      { duplicate: true },
+      'wait_closed',
+    ]);
+  });
+});
+
+test('a wait whose request a retry has discarded takes only its own item, or a signal with an id', async () => {
+  const { task, answer } = await beginWait({ ...WAIT, generation: 1, startedAt: 5 });
+  const send = (options: object) => task.sendSignal('yes', 1, options).then(() => 'sent', codeOf);
+  const refused = [await answer(), await send({}), await send({ wait: { name: 'draft', startedAt: 0 } })];
+  expect(refused).toEqual(['wait_closed', 'wait_closed', 'wait_closed']);
+  const wait = (await task.describe()).waits?.[0];
+  expect([await send({ wait }), await send({ id: 'event' })]).toEqual(['sent', 'sent']);
 });

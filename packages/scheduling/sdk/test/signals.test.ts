@@ -68,9 +68,10 @@ describe('sendSignal()', () => {
 
   test('keeps the limit on pending signals among concurrent senders', async () => {
     const task = await reeve.submit('flow');
-    for (let sent = 0; sent < SIGNALS_PENDING_MAX - 3; sent += 1) await task.sendSignal('yes');
+    for (let sent = 0; sent < SIGNALS_PENDING_MAX - 3; sent += 1)
+      await task.sendSignal('yes', null, { id: `a${sent}` });
     const results = await Promise.all(
-      Array.from({ length: 5 }, () => task.sendSignal('yes').then(() => 'sent', codeOf)),
+      Array.from({ length: 5 }, (_, at) => task.sendSignal('yes', null, { id: `b${at}` }).then(() => 'sent', codeOf)),
     );
     expect(results.toSorted()).toEqual(['sent', 'sent', 'sent', 'signals_full', 'signals_full']);
   });

@@ -11,6 +11,7 @@ import {
   type OpenWait,
   parseAnswerName,
   type SignalReceiver,
+  type SignalRequest,
   type TaskId,
   type TaskSpec,
   WAIT_PATH_SEPARATOR,
@@ -57,6 +58,8 @@ export interface FoundWaits {
   readonly ahead: readonly SignalReceiver[];
   /** The names of its own waits that have lost a race. */
   readonly closed: readonly string[];
+  /** Every signal wait that has begun in the tasks that were searched. */
+  readonly requests: readonly SignalRequest[];
 }
 
 /** Searches a task, and the workflows that its steps run, for signal waits. */
@@ -76,12 +79,12 @@ export class WaitFinder {
     const { signal, wait, limit = WAITS_LISTED_MAX } = query;
     const own = await this.#readOwn(taskId, query);
     if (own === undefined) return undefined;
-    const { task, closed, decided, now } = own;
+    const { task, closed, requests, decided, now } = own;
     const open = own.open.filter((one) => signal === undefined || one.wait.signals.includes(signal));
     const receivers = listSignalReceivers(task.spec.work).filter(
       (receiver) => !decided.has(receiver.step) && (signal === undefined || acceptsSignal(receiver, signal)),
     );
-    if (receivers.length === 0) return { open, ahead: [], closed };
+    if (receivers.length === 0) return { open, ahead: [], closed, requests };
     const record = await this.#readRecord(task);
     const hasEnded = ({ step }: SignalReceiver) => record.list('end', step).at(-1)?.run === task.run;
     const ahead = new Map(receivers.filter((one) => !hasEnded(one)).map((one) => [one.step, one]));
@@ -98,10 +101,11 @@ export class WaitFinder {
       for (const [at, found] of results.entries()) {
         const { key, run } = some[at] as ChildLink;
         open.push(...(found?.open ?? []).map((target) => withPrefix(target, key)));
+        requests.push(...(found?.requests ?? []));
         if (found?.ahead.length === 0 && run === task.run && ahead.get(key)?.isFanOut === false) ahead.delete(key);
       }
     }
-    return { open, ahead: [...ahead.values()], closed };
+    return { open, ahead: [...ahead.values()], closed, requests };
   }
 
   async #readOwn(taskId: TaskId, query: WaitQuery) {
@@ -124,7 +128,8 @@ export class WaitFinder {
     ]);
     if (task === undefined || task.finishedZxid !== undefined) return undefined;
     const { spec, run } = task;
-    const znodes = journal?.record.submittedAt === spec.submittedAt && journal.record.run === run ? journal.znodes : [];
+    const all = journal?.record.submittedAt === spec.submittedAt ? journal.znodes : [];
+    const znodes = journal?.record.run === run ? all : [];
     const children = toChildren(listing as ReadResult) ?? [];
     const folder = { version: findStat(stored)?.version, children };
     // The sender of an answer writes the folder to learn the time, so a wait that has refused one is not listed.
@@ -146,7 +151,11 @@ export class WaitFinder {
     const ended = znodes.filter(({ entry, czxid }) => entry.state !== 'pending' && czxid > runZxid);
     const decided = new Set(ended.map(({ entry }) => toWaitName(entry.name, spec)));
     const closed = znodes.flatMap(({ entry }) => (entry.closed ? entry.name : []));
-    return { task, open, decided, closed, now };
+    const requests = all.flatMap(({ entry }): SignalRequest[] => {
+      const isOver = znodes !== all || entry.state !== 'pending' || answered.has(hashEntryName(entry.name));
+      return entry.kind === 'signal' ? [{ entry, isOver }] : [];
+    });
+    return { task, open, decided, closed, requests, now };
   }
 
   async #readRecord(task: FamilyTask): Promise<FamilyRecord> {

@@ -3,13 +3,16 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   acceptsSignal,
+  type BareRefusal,
   compareReturned,
   decodeRetried,
   decodeSignal,
   encodeSignal,
   encodeSignalAuditRequest,
+  findBareRefusal,
   findFanOutKind,
   findValue,
+  isRenewedWait,
   isWorkflow,
   type Layout,
   listSignalReceivers,
@@ -50,7 +53,7 @@ const ANY_VERSION = -1;
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
  * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal.
  * `accepted`: the steps of the workflow wait only for these other signals.
- * `steps_ended`: the steps that wait for this one are over.
+ * `steps_ended`: the steps that wait for this one are over. `renewed` also refuses an answer that has only the name of its wait.
  */
 export type SendResult =
   | 'sent'
@@ -60,6 +63,7 @@ export type SendResult =
   | 'audit_full'
   | 'fan_out'
   | 'steps_ended'
+  | BareRefusal
   | { readonly accepted: readonly string[] }
   | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true };
 
@@ -68,6 +72,8 @@ export type SignalSender = Pick<SignalAuditRequest, 'source' | 'by' | 'address'>
 
 interface OutgoingSignal extends ReceivedSignal {
   readonly id: string;
+  /** Set if the sender has given neither a wait nor an id, so that `id` only identifies this call. */
+  readonly isBare?: boolean | undefined;
   readonly sender: SignalSender;
   /** Makes the signal an answer. Pass the same object to every repetition of one call. */
   readonly to?: Addressee | undefined;
@@ -98,6 +104,8 @@ interface Recipient {
   readonly run: number;
   /** The `mtime` of its folder of signals. */
   readonly now: number;
+  /** The names in that folder. */
+  readonly children: readonly string[];
 }
 
 /** Where a signal goes: to one wait, or without a target into the folder of its task. */
@@ -181,7 +189,7 @@ export class SignalStore {
     sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
-    const { id, sender, inbox, to: _, hasClock, submittedAt: wanted, ...signal } = sending;
+    const { id, sender, inbox, to: _, isBare, hasClock, submittedAt: wanted, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
@@ -210,10 +218,12 @@ export class SignalStore {
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
+    const bareReceipts = isBare ? [toReceiptName([submittedAt, signal.name, run])] : [];
+    if (bareReceipts.some((name) => children.includes(name))) return 'repeated';
     // The record of a workflow decides where the signal goes.
     if (isWorkflow(spec)) requireMigrated(layout, toDataRecord(layout, dataVersion));
     const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
-    const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0 }, sending, options);
+    const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0, children }, sending, options);
     if (isRefusal(route)) {
       // A concurrent call with the same id may have ended the wait during the search.
       const [isSent] = await existAll(this.#client, [`${folder}/${receipt}`], options);
@@ -245,19 +255,43 @@ export class SignalStore {
     else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
     const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
     parts.push(
-      { op: 'create', path: `${folder}/${receipt}`, data: null },
+      ...[receipt, ...bareReceipts].map((name) => ({ op: 'create', path: `${folder}/${name}`, data: null }) as const),
       { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
     );
     return (await this.#write(taskId, parts, options)) ? 'sent' : undefined;
   }
 
-  #route(
+  async #route(
     recipient: Recipient,
-    { name, to }: Sending,
+    { name, to, isBare }: Sending,
     options: RequestOptions | undefined,
   ): Promise<Route | SendResult> {
     if (to !== undefined) return this.#routeAnswer(recipient, { name, to }, options);
-    return isWorkflow(recipient.spec) ? this.#routeToStep(recipient, name, options) : Promise.resolve({});
+    const { taskId, spec, now } = recipient;
+    const hasSteps = isWorkflow(spec);
+    if (!hasSteps && !isBare) return {};
+    const receivers = listSignalReceivers(spec.work);
+    if (hasSteps && !receivers.some((receiver) => acceptsSignal(receiver, name)))
+      return { accepted: [...new Set(receivers.flatMap(({ signals }) => signals))] };
+    // Read before the journal, so that a signal which a wait takes meanwhile is in one of them.
+    const pending = isBare ? await this.#listUntaken(recipient, options) : [];
+    const finder = new WaitFinder(this.#client, this.#layout, options);
+    const found = await finder.find(taskId, { now, signal: name, limit: 1 });
+    if (found === undefined) return 'finished';
+    const { open, ahead, requests } = found;
+    if (hasSteps && ahead.length === 0) return 'steps_ended';
+    const refusal = isBare ? findBareRefusal(name, { requests, pending }) : undefined;
+    if (refusal !== undefined) return refusal;
+    // A nested step that is suspended does not look into the root's folder, so the signal becomes its answer.
+    const [target] = ahead.some(({ isNested }) => isNested) ? open : [];
+    return target === undefined ? {} : { target };
+  }
+
+  /** Names the pending signals without a wait. A workflow may never take those of an earlier run. */
+  async #listUntaken({ taskId, run, children }: Recipient, options?: RequestOptions): Promise<readonly string[]> {
+    const paths = children.filter(isPlainSignal).map((child) => `${this.#layout.signalsOf(taskId)}/${child}`);
+    const signals = paths.length === 0 ? [] : await this.#readSignals(paths, options);
+    return signals.flatMap(({ record }) => (record && (record.sentIn ?? run) === run ? record.name : []));
   }
 
   async #routeAnswer(
@@ -273,29 +307,12 @@ export class SignalStore {
     const target = found.open.find(({ wait }) => wait.name === to.wait);
     if (target !== undefined && to.startedAt !== undefined && target.wait.startedAt !== to.startedAt)
       return { open: [], isReopened: true };
+    if (target !== undefined && to.startedAt === undefined && isRenewedWait(target.znode.entry)) return 'renewed';
     if (target?.wait.signals.includes(name)) return { target };
     const open = target ? [target] : ((await finder.find(taskId, { now }))?.open ?? []);
     // The wait may have opened between the two searches.
     const others = target ? open : open.filter(({ wait }) => wait.name !== to.wait);
     return { open: others.map(({ wait }) => wait), ...(found.closed.includes(to.wait) && { hasLostRace: true }) };
-  }
-
-  /** A nested step that is suspended does not look into the root's folder, so the signal becomes its answer. */
-  async #routeToStep(
-    { taskId, spec, now }: Recipient,
-    signal: string,
-    options: RequestOptions | undefined,
-  ): Promise<Route | SendResult> {
-    const receivers = listSignalReceivers(spec.work);
-    if (!receivers.some((receiver) => acceptsSignal(receiver, signal)))
-      return { accepted: [...new Set(receivers.flatMap(({ signals }) => signals))] };
-    const found = await new WaitFinder(this.#client, this.#layout, options).find(taskId, { now, signal, limit: 1 });
-    if (found === undefined) return 'finished';
-    const { open, ahead } = found;
-    if (ahead.length === 0) return 'steps_ended';
-    if (!ahead.some(({ isNested }) => isNested)) return {};
-    const [target] = open;
-    return target === undefined ? {} : { target };
   }
 
   #planAnswer(

@@ -183,12 +183,12 @@ function addStart(tasks: Command, act: Act): void {
 function addSignal(tasks: Command, act: Act): void {
   const command = tasks
     .command('signal')
-    .description('Send a signal to a durable task or workflow. Without --wait, it is kept until the task waits for it.')
+    .description('Send a signal to a durable task or workflow. A repeated name requires --wait or --id.')
     .addArgument(nameArgument('task', '<id>', 'Task id'))
     .argument('<name>', 'Signal name, such as approve')
     .option('-p, --payload <json>', 'JSON payload: inline, @file, or - for standard input')
     .option('--wait <name>', 'The one wait or workflow step to answer; fails with wait_closed unless it is open')
-    .option('--id <key>', 'Deduplication key: a task accepts one signal per name and key');
+    .option('--id <key>', 'Id of a message or event, which is kept until a wait takes it; a task accepts each id once');
   withSettings(command)
     .addHelpText(
       'after',

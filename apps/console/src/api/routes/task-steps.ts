@@ -13,7 +13,7 @@ import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { taskCleanUps } from '../schemas/clean-ups.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
-import { waitField } from '../schemas/wait-field.ts';
+import { requestIdField, waitField } from '../schemas/wait-field.ts';
 import { openRequestedTask, parseTaskId, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
@@ -73,11 +73,12 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     summary: 'Send a signal to a durable task or workflow',
     description:
-      'Without `wait`, the signal is kept until the task waits for it. A signal to a workflow also reaches the steps of its nested workflows, and is refused if no step can receive it.',
+      'Without `wait`, the signal is kept until the task waits for it. With neither `wait` nor `id`, a repeated or late signal is refused with `wait_closed`. A signal to a workflow also reaches the steps of its nested workflows, and is refused if no step can receive it.',
     body: z.strictObject({
       payload: z.unknown().optional().describe('Any JSON value of up to 32 MiB.'),
       id: z.string().optional().describe('Deduplication key: a task accepts one signal per name and id.'),
       wait: waitField,
+      requestId: requestIdField,
       by: authorField,
     }),
     headers: KEY_HEADER,
@@ -90,12 +91,11 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
       rejectMask(body.payload);
       const task = await openRequestedTask(context);
       return runOnce(context, async (derivedId) => {
-        const id = body.id ?? derivedId;
-        const { wait } = body;
+        const { id, wait, requestId = derivedId } = body;
         const by = formatAuthor(caller, body.by);
         const options = { signal, by, ...(id !== undefined && { id }), ...(wait !== undefined && { wait }) };
         const sender = toSignalSender(caller);
-        const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender));
+        const { duplicate } = await task.sendSignal(name, body.payload, withSender(options, sender, requestId));
         state.shared.forget('audit');
         return { taskId: task.taskId, name, duplicate };
       });

@@ -107,7 +107,7 @@ class TaskCalls:
     def send_signal(
         self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None
     ) -> Coroutine[Any, Any, bool]:
-        fields = {"payload": payload, **without_none(id=new_task_id() if id is None else id, wait=wait, by=by)}
+        fields = {"payload": payload, "requestId": new_task_id(), **without_none(id=id, wait=wait, by=by)}
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
         request = Request("POST", path, dumps(to_value(fields, "signal")), is_write=True)
 

@@ -32,6 +32,7 @@ export interface WaitRequest {
   readonly interest?: Interest | undefined;
   /** See `JournalEntry`. */
   readonly after?: number;
+  readonly generation?: number;
 }
 
 export interface DurableWaitsOptions {
@@ -62,7 +63,7 @@ export class DurableWaits {
    * @throws MisuseError
    */
   async run(request: WaitRequest, stop: AbortSignal): Promise<JournalEntry> {
-    const { name, signals, durationMs, wakeAt, interest, after } = request;
+    const { name, signals, durationMs, wakeAt, interest, after, generation } = request;
     const { journal, entries, order } = this.#options;
     const kind = signals === undefined ? 'sleep' : 'signal';
     const recorded = entries.open(name, kind);
@@ -70,7 +71,13 @@ export class DurableWaits {
     if (recorded !== undefined && recorded.state !== 'pending') return recorded;
     const startedAt = journal.now();
     const endAt = durationMs === undefined ? wakeAt : startedAt + durationMs;
-    const { closed: _, ...stored }: JournalEntry = recorded ?? { name, kind, state: 'pending', startedAt };
+    const { closed: _, ...stored }: JournalEntry = recorded ?? {
+      name,
+      kind,
+      state: 'pending',
+      startedAt,
+      ...(generation && { generation }),
+    };
     const start = { startedAt, ...(after !== undefined && { after }), ...(endAt !== undefined && { wakeAt: endAt }) };
     const entry = recorded === undefined || isDiscardedWait(recorded) ? { ...stored, ...start } : stored;
     if (signals === undefined) return this.#sleep(entry, stop);
@@ -209,9 +216,13 @@ export class DurableWaits {
   }
 }
 
-/** A wait that a manual retry has discarded leaves only its generation. */
-export function isDiscardedWait({ state, closed, signals }: JournalEntry): boolean {
-  return state === 'pending' && closed === true && signals === undefined;
+/** A wait that a manual retry has discarded has no position until the handler reaches it again. */
+export function isDiscardedWait({ state, closed, signals, after, generation }: JournalEntry): boolean {
+  return (
+    state === 'pending' &&
+    closed === true &&
+    (signals === undefined || (after === undefined && generation !== undefined))
+  );
 }
 
 function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {

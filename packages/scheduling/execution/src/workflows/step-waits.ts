@@ -66,7 +66,9 @@ export class StepWaits {
     const earlier = await this.#findLatest(entries, name);
     const stands = (entry: JournalEntry) => hasPassed(entry) || (keepsFailure && entry.state === 'succeeded');
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
-    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs };
+    const generation =
+      earlier === undefined ? 0 : toGeneration(earlier.entry, { isOutdated: earlier.run < signalsSinceRun });
+    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs, generation };
     if (earlier?.run !== redriven && !stop.aborted) onWait();
     const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(-1, signalsSinceRun) });
     const entry = await waits.run(request, stop);
@@ -89,4 +91,14 @@ export class StepWaits {
     const entry = (await entries).find((one) => one.name === name);
     return entry && { entry, run };
   }
+}
+
+/**
+ * A wait behind a step that has run again refuses the answers to its earlier request. If a signal without `wait` has ended that
+ * request, the operator has asked for that signal again.
+ */
+function toGeneration(earlier: JournalEntry, { isOutdated }: { readonly isOutdated: boolean }): number {
+  const { kind, generation = 0, signal, answered } = earlier;
+  const isDiscarded = kind === 'signal' && isOutdated && (signal === undefined || answered === true);
+  return generation + (isDiscarded ? 1 : 0);
 }

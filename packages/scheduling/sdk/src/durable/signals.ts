@@ -3,6 +3,7 @@ import { isNestedDeeper, messageOf, NESTING_MAX } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { readJournal, type SendResult, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
 import {
+  type BareRefusal,
   isSignalName,
   type Layout,
   type ReceivedSignal,
@@ -23,17 +24,30 @@ import { warnIfEmptied } from '../values/emptied-values.ts';
 const ID_LENGTH_MAX = 256;
 const WAITS_QUOTED_MAX = 5;
 
-/** A symbol, because it must survive the copy of the options, and is no option. */
+/** Symbols, because they must survive the copy of the options, and are no options. */
 const SENDER = Symbol('sender of the signal');
+const REQUEST_ID = Symbol('id of the request that sends the signal');
 
-/** Marks the options of a `sendSignal()` call, or the signal of a submit, that the CLI or the console makes, for the audit log. */
-export function withSender<Options extends SignalOptions>(options: Options, sender: SignalSender): Options {
-  return { ...options, [SENDER]: sender };
+/**
+ * Marks the options of a `sendSignal()` call, or the signal of a submit, that the CLI or the console makes, for the audit log.
+ *
+ * @param requestId makes a repetition of the call harmless. Unlike `id`, it does not show that the signal differs from others.
+ */
+export function withSender<Options extends SignalOptions>(
+  options: Options,
+  sender: SignalSender,
+  requestId?: string,
+): Options {
+  return { ...options, [SENDER]: sender, [REQUEST_ID]: requestId };
 }
 
 /** Returns the sender that `withSender` has set. */
 export function findSender(options: SignalOptions): SignalSender | undefined {
   return (options as { readonly [SENDER]?: SignalSender })[SENDER];
+}
+
+export function findRequestId(options: SignalOptions): string | undefined {
+  return (options as { readonly [REQUEST_ID]?: string })[REQUEST_ID];
 }
 
 /** Validates a signal, and gives it an id if it has none. @throws ReeveError `invalid_argument` */
@@ -94,6 +108,7 @@ export function toRefusal(
     const message = `No step of workflow ${taskId} can still receive the signal "${name}".`;
     return new ReeveError({ code: 'wait_closed', taskId, advice }, message);
   }
+  if (typeof result === 'string') return toAmbiguityError(result, signal);
   if ('accepted' in result) {
     const steps = result.accepted.length === 0 ? 'It has no signal step.' : `Send ${quoteSome(result.accepted)}.`;
     const advice = `${steps} To signal the durable handler of a step, use the id of that step's task.`;
@@ -101,6 +116,20 @@ export function toRefusal(
     return new ReeveError({ code: 'invalid_argument', taskId, advice }, message);
   }
   return toWaitError(result, signal);
+}
+
+function toAmbiguityError(refusal: BareRefusal, { taskId, name }: RefusedSignal): ReeveError {
+  const messages: Record<BareRefusal, string> = {
+    repeated: `Task ${taskId} has already had the signal "${name}", so this one may be a duplicate.`,
+    late: `No request of task ${taskId} is waiting for the signal "${name}": the last one has been answered or has ended.`,
+    renewed: `A retry of task ${taskId} has replaced its request for the signal "${name}", and this one may answer the earlier request.`,
+  };
+  const answer =
+    refusal === 'renewed'
+      ? "To answer the new request, pass its item of the task's `waits` as `wait`."
+      : 'To answer another request, name it in `wait`.';
+  const advice = `${answer} To send a new message or event, give it an \`id\` and no \`wait\`.`;
+  return new ReeveError({ code: 'wait_closed', taskId, advice }, messages[refusal]);
 }
 
 function toWaitError(

@@ -25,7 +25,7 @@ export async function postSignal(
   const { id, wait, by, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
   requireSignalName(name);
   warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
-  const body = toJson({ payload, id: id ?? newTaskId(), wait, by }, 'invalid_argument');
+  const body = toJson({ payload, id, requestId: newTaskId(), wait, by }, 'invalid_argument');
   const request = { method: 'POST', path: `${path}/signals/${name}`, body, isWrite: true } as const;
   const { duplicate } = await transport.call<SignalReceipt>(request, options);
   // Without an `id`, only this call's own try can have sent it, before a lost response.

@@ -24,7 +24,7 @@ import { describeKeptOutcomes } from '@reeve/tasks/journal';
 import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
+import { findRequestId, findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
 import { describeFailedCleanUps } from '../families/failed-clean-ups.ts';
 import { describeCleanUps } from '../families/retry-inspector.ts';
 import { describeAwaited } from '../families/retry-signals.ts';
@@ -360,7 +360,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const sender = findSender(given) ?? { source: 'sdk', ...author };
     const to = parseWait(reference);
     const wait = to?.wait;
-    const inline = { ...parseSignal(name, payload, id), ...author, sender, to, submittedAt: this.#submittedAt };
+    const key = id ?? findRequestId(given);
+    const address = { to, isBare: id === undefined && to === undefined, submittedAt: this.#submittedAt };
+    const inline = { ...parseSignal(name, payload, key), ...author, sender, ...address };
     const values = LargeValues.of(this.#context);
     const send = (signal: Parameters<SignalStore['send']>[1], limits: CallOptions) =>
       connection.run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), limits);
@@ -378,7 +380,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       this.#findArchived(error, options).then(() => 'finished' as const),
     );
     // Without an `id`, only this call's own try can have sent it, before a lost reply.
-    if (result === 'sent' || result === 'duplicate') return { duplicate: result === 'duplicate' && id !== undefined };
+    if (result === 'sent' || result === 'duplicate') return { duplicate: result === 'duplicate' && key !== undefined };
     if (result !== 'finished') throw toRefusal(result, { taskId, name, wait });
     const { status } = await this.#describe(options);
     if (wait !== undefined) throw toRefusal({ open: [] }, { taskId, name, wait, status });

@@ -153,12 +153,15 @@ export interface TaskHandle<Result = unknown> {
 
 /** Options for sending a signal. */
 export interface SignalOptions extends CallOptions {
-  /** A deduplication key of up to 256 characters. A task accepts one signal per name and id. */
+  /**
+   * Identifies a message or event, in up to 256 characters. A task accepts one signal per name and id, and keeps it until a
+   * wait takes it.
+   */
   readonly id?: string;
   /**
    * The one wait, or workflow step, that the signal answers. Only the first such signal is delivered, and only while that
-   * wait is open. Any other rejects with `wait_closed`. A name also answers a wait that has opened again under that name;
-   * an item of `waits` does not.
+   * wait is open. Any other rejects with `wait_closed`. An item of `waits` never answers a later wait with its name. A wait
+   * whose request a manual retry has discarded requires the item.
    */
   readonly wait?: WaitReference;
   /** Who sends it. Recorded with the signal. */
@@ -189,8 +192,9 @@ export interface TaskSteps {
 /** A handle from a connection, which can also signal the task, and read its steps and streams. */
 export interface ShareableTaskHandle<Result = unknown> extends TaskHandle<Result> {
   /**
-   * Sends a signal with a JSON payload of up to 32 MiB. Without `wait`, it is kept until the task waits for it. Rejects
-   * with `wait_closed`, `task_finished`, `task_unknown`, or `signals_full` if 100 signals are pending.
+   * Sends a signal with a JSON payload of up to 32 MiB. Without `wait`, it is kept until the task waits for it. With neither
+   * `wait` nor `id`, a repeated or late signal rejects with `wait_closed`. Also rejects with `task_finished`, `task_unknown`, or
+   * `signals_full` if 100 signals are pending.
    */
   sendSignal(name: string, payload?: unknown, options?: SignalOptions): Promise<SignalReceipt>;
 

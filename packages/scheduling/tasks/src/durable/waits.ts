@@ -12,7 +12,7 @@ export interface OpenWait {
 
 /**
  * The wait that a signal answers: its name, or an `OpenWait`. A restart or a manual retry can open another wait under the
- * same name, which only the name would answer too.
+ * same name. The name answers that one too, unless a retry has discarded the earlier request.
  */
 export type WaitReference = string | Pick<OpenWait, 'name' | 'startedAt'>;
 
@@ -43,6 +43,38 @@ interface WaitFacts<Signal> extends Pick<WaitTerms, 'otherwise'> {
 /** Whether the entry is a signal wait that its handler still listens to. */
 export function isOpenWait({ kind, state, closed }: JournalEntry): boolean {
   return kind === 'signal' && state === 'pending' && closed === undefined;
+}
+
+/** Whether a manual retry has discarded an earlier request of this wait. */
+export function isRenewedWait({ generation = 0 }: JournalEntry): boolean {
+  return generation > 0;
+}
+
+/** A signal wait that a task has begun. */
+export interface SignalRequest {
+  readonly entry: JournalEntry;
+  /** Whether it has ended, has an answer, or belongs to an earlier run. */
+  readonly isOver: boolean;
+}
+
+/** Why a signal with neither `wait` nor `id` is refused. `repeated`: the run has had such a signal with its name. */
+export type BareRefusal = 'repeated' | 'late' | 'renewed';
+
+/**
+ * A signal with neither `wait` nor `id` does not say which request it answers. So it is accepted only before the first wait
+ * for its name, or while one lacks a signal. Returns undefined if it is.
+ *
+ * @param pending the names of the signals that no wait has taken
+ */
+export function findBareRefusal(
+  name: string,
+  { requests, pending }: { readonly requests: readonly SignalRequest[]; readonly pending: readonly string[] },
+): BareRefusal | undefined {
+  const accepting = requests.filter(({ entry }) => entry.signals?.includes(name));
+  if (accepting.some(({ entry }) => entry.state === 'pending' && isRenewedWait(entry))) return 'renewed';
+  const lacksSignal = ({ entry, isOver }: SignalRequest) =>
+    !isOver && !pending.some((other) => entry.signals?.includes(other));
+  return accepting.length === 0 || accepting.some(lacksSignal) ? undefined : 'late';
 }
 
 export function toClosed({ order: _, ...entry }: JournalEntry): JournalEntry {

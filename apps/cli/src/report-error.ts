@@ -15,6 +15,9 @@ export interface Report {
   readonly advice?: string;
   /** The affected task, if any. */
   readonly taskId?: string;
+  /** Only a refused retry has these two. */
+  readonly reason?: unknown;
+  readonly inPlace?: unknown;
 }
 
 const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
@@ -37,6 +40,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   key_taken: EXIT_CODES.refused,
   task_finished: EXIT_CODES.refused,
   task_not_finished: EXIT_CODES.refused,
+  retry_refused: EXIT_CODES.refused,
   task_not_resumable: EXIT_CODES.refused,
   task_deadlock: EXIT_CODES.refused,
   task_failed: EXIT_CODES.failed,
@@ -150,8 +154,9 @@ export function formatReport(report: Report, colors: Colors): string {
 }
 
 /** Extracts the advice and task id from the facts of an error. */
-export function errorDetails(facts: object): Pick<Report, 'advice' | 'taskId'> {
+export function errorDetails(facts: object): Pick<Report, 'advice' | 'taskId' | 'reason' | 'inPlace'> {
   return {
+    ...('inPlace' in facts && 'reason' in facts ? { reason: facts.reason, inPlace: facts.inPlace } : {}),
     ...('advice' in facts && typeof facts.advice === 'string' ? { advice: facts.advice } : {}),
     ...('taskId' in facts && typeof facts.taskId === 'string' ? { taskId: facts.taskId } : {}),
   };

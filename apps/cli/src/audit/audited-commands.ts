@@ -15,7 +15,7 @@ export interface AuditedCommand {
   readonly isClusterWide?: true;
 }
 
-const RETRY = ['fresh', 'from', 'fromRelease', 'repeatCaught', 'includeOnce', 'includeCleanedUp'];
+const RETRY = ['fresh', 'from', 'fromRelease', 'keep', 'repeatCaught', 'force', 'includeOnce'];
 const RATE = ['rate', 'burst'];
 
 /** Records a digest identity by its user name only, because the rest is a password or its hash. */

@@ -28,23 +28,14 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 
 /** Summarizes the tasks that a bulk change would affect. */
 export function countsText(
-  { tasks, leftOut: { once, children, rerun, cleanedUp, handled, orphaned, superseded }, by }: ChangeCounts,
+  { tasks, leftOut: { once, children, rerun, refused, orphaned, superseded }, by }: ChangeCounts,
   { colors, width }: Output,
 ): string {
   const left = [
     ...(once === 0
       ? []
       : [`Skipped ${count(once, 'task')} that would repeat at-most-once work; pass --include-once to include them`]),
-    ...(cleanedUp === 0
-      ? []
-      : [
-          `Skipped ${count(cleanedUp, 'task')} whose clean-up, or a parent's, has run and may have reversed kept steps or what a kept signal approved, or whose retry would repeat work that was not undone, or discard a signal; pass --include-cleaned-up to retry them anyway, or retry the task that cleaned up by its id with --fresh, which discards its steps and signals`,
-        ]),
-    ...(handled === 0
-      ? []
-      : [
-          `Skipped ${count(handled, 'child task')} whose parent depends on them, or has used a fallback, continued without them or undone its work; retry the parent, or pass an id to retry one anyway`,
-        ]),
+    ...(refused === 0 ? [] : [`Refused ${count(refused, 'task')}; retry one by its id with --dry-run to see why`]),
     ...(orphaned === 0
       ? []
       : [
@@ -111,7 +102,9 @@ export function outcomeText(what: Change, { done, skipped, failed, tasks }: Chan
     `${DONE[what]} ${isComplete ? '' : `${withThousands(done)} of `}${count(isComplete ? done : tasks, 'task')}`,
     ...(skipped > 0 ? [`${withThousands(skipped)} skipped because ${SKIPPED[what]}`] : []),
     ...(failed > 0
-      ? [`${withThousands(failed)} failed because another task holds their deduplication key, or they need --fresh`]
+      ? [
+          `${withThousands(failed)} failed because another task holds their deduplication key, or they need a flag such as --keep or --fresh`,
+        ]
       : []),
     ...(isComplete ? [] : [describeContinuation(upTo)]),
   ].join('; ');

@@ -87,8 +87,8 @@ function describeFailedTry({ error, fields }: FailedTry): string {
     .join(' ');
 }
 
-function toKind({ kind, undoes, cleanUp }: JournalEntry): string {
-  return undoes === undefined ? (cleanUp ? 'clean-up' : kind) : 'undo';
+function toKind({ kind, undoes }: JournalEntry): string {
+  return undoes === undefined ? kind : 'undo';
 }
 
 function toState({ name, kind, state, signal, error, closed }: JournalEntry, { isFinished }: StepsView): string {

@@ -263,7 +263,7 @@ function describeTries(failures: number, tries: readonly Try[]): string | undefi
 /** @param taskFinishedAt when the task finished, which ends the waits that were still pending */
 export function toStepEvent(entry: JournalEntry, taskFinishedAt: number | undefined, now = 0): RunEvent {
   const { name, kind, state, startedAt, finishedAt, error, signal, failures = 0 } = entry;
-  const label = entry.cleanUp && entry.undoes === undefined ? `${toStepLabel(name)} (clean-up)` : toStepLabel(name);
+  const label = toStepLabel(name);
   const tries = listTries(entry);
   const releases = listEntryReleases(entry);
   // A step that was suspended for its limits began to wait before `startedAt`. Tries of earlier runs do not count.

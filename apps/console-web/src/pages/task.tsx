@@ -14,13 +14,14 @@ import { LargeValue } from '../components/text/large-value.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
 import { Empty, TerminalText } from '../components/text/text.tsx';
+import { post } from '../data/api.ts';
 import { toMaskQuery } from '../data/revealed.ts';
 import { type Run, runStart, toStatusFields } from '../data/run-events.ts';
 import { findFailingItem, listItems, type RunItem } from '../data/run-items.ts';
 import { toBadgeStatus } from '../data/task-status.ts';
 import { useRun } from '../data/use-run.ts';
 import { type Finder, useFinder } from '../run/folded-rows.tsx';
-import { RetryStepDialog } from '../run/retry-step-dialog.tsx';
+import { RetryDialog } from '../run/retry-dialog.tsx';
 import { RevealButton, useMaskOnLeave } from '../run/reveal-button.tsx';
 import { RunActions } from '../run/run-actions.tsx';
 import { RunFacts } from '../run/run-facts.tsx';
@@ -180,7 +181,17 @@ function RunTimeline({ run, reload, items, finder }: TimelineProps) {
         />
       </Timeline>
       {workflow && from !== undefined && (
-        <RetryStepDialog workflow={workflow} from={from} onRetried={reload} onClose={() => setFrom(undefined)} />
+        <RetryDialog
+          taskId={task.taskId}
+          initial={{ from }}
+          steps={workflow.steps.filter(({ undoes }) => undoes === undefined)}
+          onSubmit={(flags) =>
+            post(`/tasks/${task.taskId}/retry`, flags)
+              .then(() => setFrom(undefined))
+              .then(reload)
+          }
+          onClose={() => setFrom(undefined)}
+        />
       )}
     </Section>
   );

@@ -4,7 +4,6 @@ import { type PendingChange, pendingChange } from '../components/dialogs/change-
 import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { type CleanUps, readCleanUps } from '../data/clean-ups.ts';
 import { listQueues } from '../data/operable.ts';
 import { findLimit } from '../data/session.ts';
 
@@ -26,33 +25,11 @@ interface Props {
   readonly onDone: () => void;
 }
 
-/** Says why a retry of several tasks leaves this one out. */
-function describeRisk({
-  cleanUps: [cleanUp],
-  kept = [],
-  repeated: [open] = [],
-  awaitedAgain: [awaited] = [],
-}: CleanUps): string | undefined {
-  if (open !== undefined) return `The step "${open.step}" was not undone, and may run again.`;
-  if (cleanUp?.incomplete) return `The step "${cleanUp.step}" did not complete.`;
-  if (cleanUp !== undefined) return `The clean-up step "${cleanUp.step}" has run.`;
-  if (awaited?.kind === 'reopened') return `Earlier links would answer the step "${awaited.step}" for a new result.`;
-  if (awaited !== undefined)
-    return `The step "${awaited.step}" ${awaited.kind ? 'may' : 'would'} lose its signal, and wait again.`;
-  const signal = kept.find(({ kind }) => kind === 'signal');
-  return signal && `The signal "${signal.name}" may have approved the step "${signal.after}", which runs again.`;
-}
-
 /** Actions on the selected tasks, or on all tasks that match a filter. The unfiltered list offers none. */
 export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
   const [notice, setNotice] = useState('');
   const each = async (what: 'retry' | 'cancel') => {
-    const change = async (taskId: string) => {
-      const risk = what === 'retry' ? describeRisk(await readCleanUps(taskId)) : undefined;
-      if (risk === undefined) return post(`/tasks/${taskId}/${what}`);
-      return Promise.reject({ message: `${risk} Open the task to retry it.` });
-    };
-    const results = await Promise.allSettled([...selected].map(change));
+    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
     const skipped = results.filter(({ status }) => status === 'rejected').length;
     const done = results.length - skipped;
     const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;

@@ -26,7 +26,13 @@ export function toProblemDetails(error: unknown): ProblemDetails {
   const status = code === 'internal_error' ? 500 : STATUS[code];
   const { advice: ownAdvice } = isCoded && 'advice' in error.facts ? error.facts : {};
   const { detail, advice = ownAdvice } = findOutageTexts(error) ?? {};
-  const { taskId, index, reason, status: final } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
+  const {
+    taskId,
+    index,
+    reason,
+    inPlace,
+    status: final,
+  } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
   return {
     type: `/problems/${code}`,
     title: TITLES[status] ?? 'Internal server error',
@@ -41,6 +47,7 @@ export function toProblemDetails(error: unknown): ProblemDetails {
     ...(taskId !== undefined && { taskId }),
     ...(index !== undefined && { index }),
     ...(reason !== undefined && { reason }),
+    ...(inPlace !== undefined && { inPlace: [...inPlace] }),
     ...(final !== undefined && { outcome: final.outcome }),
   };
 }

@@ -41,6 +41,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   task_deadlock: 409,
   key_taken: 409,
   task_not_resumable: 409,
+  retry_refused: 409,
   signals_full: 409,
   wait_closed: 409,
   stream_expired: 410,

@@ -104,10 +104,8 @@ export class ChildAnswers {
 
   async #do(request: ChildRequest): Promise<unknown> {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
-    if (request.do === 'is_blocking' || request.do === 'retry_due_child') return false;
-    if (request.do === 'list_due_children') return [];
+    if (request.do === 'is_blocking') return false;
     if (request.do === 'read_activity') return {};
-    if (request.do === 'has_open_undo' || request.do === 'was_interrupted') return false;
     if (request.do === 'read_work') return { isInPlace: true, hasOpenUndo: false, wasInterrupted: false };
     if (request.do === 'find_rewound_run') return undefined;
     if (

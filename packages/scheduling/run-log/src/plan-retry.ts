@@ -60,8 +60,11 @@ export function planRetry(family: Family, request: RetryRequest = {}): RetryPlan
   const failuresFrom = findFailuresFrom(calls, request);
   const seeds = new Set([...starts, ...listReopened(calls, { failuresFrom, repeatCaught: request.repeatCaught })]);
   const followers = listFollowers(calls, [...seeds]);
-  // A signal such as `paid` never comes twice, so only its own name makes a wait start again.
-  const isKeptSignal = (call: Call) => call.kind === 'signal' && isInPlace(call) && !fresh && !names.has(call.name);
+  // A signal such as `paid` never comes twice, so only its own name makes a wait start again. A signal step declares
+  // that it depends on the repeated work, which its signal may have approved.
+  const keepsSignals = !fresh && (keep || family.kind !== 'workflow');
+  const isKeptSignal = (call: Call) =>
+    keepsSignals && call.kind === 'signal' && isInPlace(call) && !names.has(call.name);
   const isRepeated = (call: Call) => repeated.has(call) && !isKeptSignal(call);
   const isDiscarded = (call: Call) => (fresh || followers.has(call)) && (repeated.has(call) ? isRepeated(call) : !keep);
   const discard = calls.filter(isDiscarded);

@@ -1,4 +1,5 @@
 /** The SDK for submitting, tracking and handling tasks. */
+export type { PlannedCall } from '@reeve/run-log';
 export { type Schedule, type TickCounts, type TickOutcome, type TicksRequest, ticksBetween } from '@reeve/schedules';
 export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {
@@ -72,11 +73,9 @@ export * from './reeve.ts';
 export * from './reeve-error.ts';
 export type { TaskFate } from './results/task-fates.ts';
 export type {
-  AwaitedSignal,
   CancelOptions,
-  CleanUpStep,
-  KeptResult,
   PendingSignal,
+  RetryFlags,
   RetryOptions,
   RetryPromise,
   RetryResult,
@@ -86,7 +85,6 @@ export type {
   TaskHandle,
   TaskReport,
   TaskSteps,
-  UnreversedStep,
 } from './results/task-handle.ts';
 export { type ApplyOptions, type ApplyReport, checkSchedules, type PutOptions } from './schedules/schedule-apply.ts';
 export type { ScheduleReport } from './schedules/schedule-report.ts';

@@ -1,4 +1,5 @@
 import { CodedError } from '@reeve/base';
+import type { PlannedCall } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 
 /** The `code` of a `ReeveError`. */
@@ -25,6 +26,8 @@ export type ReeveErrorCode =
   | 'task_not_finished'
   /** A retry would repeat recorded work, because a child was deleted or the task is archived. Retry it with `fresh`. */
   | 'task_not_resumable'
+  /** A retry would discard or repeat work that is in place, or the task has to be retried from its root. See `facts.inPlace`. */
+  | 'retry_refused'
   /** The task has as many unconsumed signals as it may. */
   | 'signals_full'
   /** The wait that a signal was sent to is not open. The signal was dropped. */
@@ -85,9 +88,11 @@ export interface ReeveFacts {
   readonly connect?: string;
   /**
    * The underlying error code, for `refused`. For `task_unknown`: `retry_in_doubt` if its retry may have run, and `outbox_pending`
-   * if a relay may yet submit it.
+   * if a relay may yet submit it. For `retry_refused`: `work_in_place`, `undo_not_run` or `not_root`.
    */
   readonly reason?: string;
+  /** For `retry_refused`: up to 100 calls whose work is in the way. */
+  readonly inPlace?: readonly PlannedCall[];
   /** Present if the same request can succeed later: the suggested wait in milliseconds. */
   readonly retryAfterMs?: number;
   /** Set by `reeve/http` if a write may have taken effect although it has failed. Repeat it with the same id. */

@@ -25,14 +25,12 @@ export interface ChangeCounts {
   readonly leftOut: {
     /** Tasks that are at-most-once, or would run an at-most-once descendant again. They are retried only on request. */
     readonly once: number;
-    /** Tasks whose work is repeated by the retry of an ancestor. */
+    /** Tasks that belong to the retry of an ancestor. */
     readonly children: number;
     /** Tasks that a rerun has replaced, and their descendants. */
     readonly rerun: number;
-    /** Tasks whose retry would pass a hand-written clean-up, and their descendants. They are retried only on request. */
-    readonly cleanedUp: number;
-    /** Children that their parent has replaced, or around which it has undone its work, and their descendants. */
-    readonly handled: number;
+    /** Tasks whose retry by id would reject with `retry_refused`. */
+    readonly refused: number;
     /** The steps and attached children of a deleted parent, which may have handled their failure, and their descendants. */
     readonly orphaned: number;
     /** Tasks with `unique.latestOnly` whose key a later task has taken, and their steps and attached children. */
@@ -97,7 +95,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  readonly #leftOut = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0, superseded: 0 };
+  readonly #leftOut = { once: 0, children: 0, rerun: 0, refused: 0, orphaned: 0, superseded: 0 };
   /** For a retry: the id, group and submission time of each task. `leaveOut` needs them after the indexes are gone. */
   readonly #counted = { taskIds: new TaskIdList(), keys: [] as string[], times: [] as number[] };
 

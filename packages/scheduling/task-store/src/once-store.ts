@@ -3,9 +3,6 @@ import { isWorkflow, type Layout, type TaskId } from '@reeve/tasks';
 import { addMarkers } from './markers.ts';
 import { existAll, readAll, toSpecResult } from './read-records.ts';
 
-/** `reopened`: a succeeded step of the workflow was retried by its id, so the steps after it may run again. */
-type Mark = 'once' | 'reopened';
-
 /** Deleting and resubmitting ids can form a cycle, and a task that submits its successor forms an endless chain. */
 const ANCESTORS_MAX = 100;
 
@@ -25,7 +22,7 @@ export class OnceStore {
     const unmarked: TaskId[] = [];
     let next: TaskId | undefined = parent;
     for (let depth = 0; next !== undefined && depth < ANCESTORS_MAX; depth += 1) {
-      const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next, 'once')], options);
+      const [task, marker] = await readAll(this.#client, [layout.task(next), this.#toPath(next)], options);
       const spec = toSpecResult(task);
       if (spec.kind !== 'found' || marker?.ok === true) break;
       // Until a workflow's own step is deleted, its outcome shows whether a retry would repeat it.
@@ -33,23 +30,17 @@ export class OnceStore {
       next = spec.value.parent;
     }
     // From the top, so that the ancestors of a marked task are always marked.
-    const markers = unmarked.map((taskId) => ({ taskId, path: this.#toPath(taskId, 'once') }));
+    const markers = unmarked.map((taskId) => ({ taskId, path: this.#toPath(taskId) }));
     await addMarkers({ client: this.#client, layout }, markers);
   }
 
-  /** Idempotent. A refusal is no error. */
-  markReopened(workflows: readonly TaskId[]): Promise<void> {
-    const markers = workflows.map((taskId) => ({ taskId, path: this.#toPath(taskId, 'reopened') }));
-    return addMarkers({ client: this.#client, layout: this.#layout }, markers);
-  }
-
-  async findMarked(taskIds: readonly TaskId[], mark: Mark, options?: RequestOptions): Promise<readonly TaskId[]> {
-    const paths = taskIds.map((taskId) => this.#toPath(taskId, mark));
+  async findMarked(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly TaskId[]> {
+    const paths = taskIds.map((taskId) => this.#toPath(taskId));
     const exists = await existAll(this.#client, paths, options);
     return taskIds.filter((_, at) => exists[at]);
   }
 
-  #toPath(taskId: TaskId, mark: Mark): string {
-    return `${this.#layout.signalsOf(taskId)}/~${mark}`;
+  #toPath(taskId: TaskId): string {
+    return `${this.#layout.signalsOf(taskId)}/~once`;
   }
 }

@@ -29,12 +29,7 @@ function tooDeep(taskId: TaskId, cause?: unknown): TaskStoreError {
   return new TaskStoreError({ code: 'spec_invalid', taskId, reason }, { cause });
 }
 
-/** Replaces the payload in an encoded spec, and keeps its other fields as they are stored. @throws TaskStoreError */
-export function withPayload(taskId: TaskId, data: Buffer | null, payload: unknown): Buffer {
-  return withWork(taskId, data, { ...decodeSpec(data).work, payload } as Work);
-}
-
-/** Like `withPayload`, for the whole work. */
+/** Replaces the work in an encoded spec, and keeps its other fields as they are stored. @throws TaskStoreError */
 export function withWork(taskId: TaskId, data: Buffer | null, changed: Work): Buffer {
   const { v, work } = JSON.parse(String(specBytes(taskId, { ...decodeSpec(data), work: changed })));
   return Buffer.from(JSON.stringify({ ...JSON.parse(String(data)), v, work }));

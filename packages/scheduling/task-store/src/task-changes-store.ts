@@ -4,7 +4,6 @@ import {
   type Cancellation,
   type Canceller,
   changedSpec,
-  decodeEarlierOutcomes,
   decodeRetried,
   decodeRetry,
   decodeRetryCall,
@@ -15,16 +14,14 @@ import {
   findValue,
   isWorkflow,
   type Layout,
-  mayHaveHadEffect,
   noticeMark,
   type PrepareRequest,
-  type RecordPage,
   type Retried,
-  type RewindPoint,
   type SpecChange,
   type Stop,
   type TaskId,
   toPagePart,
+  type Work,
   withoutPin,
   withRetried,
 } from '@reeve/tasks';
@@ -34,13 +31,13 @@ import { type KeyedChild, planChildKeyChecks } from './families/child-keys.ts';
 import {
   dropNeeded,
   markOnceAncestors,
-  markReopenedReaders,
   planIncompleteMarks,
   planResumableCheck,
   requireResumable,
   requireUnneededOutcome,
   splitGenerations,
 } from './families/needed-tasks.ts';
+import type { RetryWrite } from './families/plan-task-retry.ts';
 import { keepJoiners } from './join-store.ts';
 import { addBucket, planJournalDeletes } from './journal-folders.ts';
 import { planUndoneMarkers } from './key-holders.ts';
@@ -59,7 +56,7 @@ import {
   runNumber,
   type TaskRun,
 } from './run-guard.ts';
-import { withPayload } from './spec-bytes.ts';
+import { withWork } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 import { reclaimParts } from './unique-store.ts';
 
@@ -83,32 +80,19 @@ interface FinishedRunOptions extends GuardedOptions {
   readonly finishedUntil?: number | undefined;
 }
 
-export interface RedriveOptions extends FinishedRunOptions {
+/** `fresh` discards the task's journal and signals. `cuts` and `flags` require `retried`. */
+interface RedriveOptions extends FinishedRunOptions, RetryWrite {
   /** The number of the run to retry. Any other run counts as unfinished. */
   readonly run?: number | undefined;
   readonly retried?: Retried | undefined;
-  /** Discards the task's journal and signals. */
-  readonly fresh?: boolean | undefined;
-  /** Also repeats the failures that a durable task has caught. It requires `retried`. */
-  readonly repeatCaught?: boolean | undefined;
-  /** The steps of that journal whose work stays in place although they have an undo. It requires `retried`. */
-  readonly leftovers?: readonly string[] | undefined;
-  /** Where a durable task runs again. A task that is pinned to the release leaves it. It requires `run` and `retried`. */
-  readonly from?: RewindPoint | undefined;
-  /** The names of the signals whose ids can be used again. It requires `retried`. */
-  readonly awaitedSignals?: readonly string[] | undefined;
-  /** The names of the signals that the new run discards. It requires `retried`. */
-  readonly discardedSignals?: readonly string[] | undefined;
   /** What the primary has to do before the new run. It requires `run`, as do `pages`. */
   readonly request?: PrepareRequest | undefined;
   /** The retry fails if another task holds one of their keys. */
   readonly keyedChildren?: readonly KeyedChild[] | undefined;
-  /** Pages to add to the task's family record. */
-  readonly pages?: readonly RecordPage[] | undefined;
   /** Whether the retry is for the task's parent, whose replay waits for it. */
   readonly isResumed?: true | undefined;
-  /** Replaces the payload of a workflow. */
-  readonly payload?: unknown;
+  /** Replaces the task's payload or command. */
+  readonly work?: Work | undefined;
 }
 
 interface RemoveOptions extends FinishedRunOptions {
@@ -191,26 +175,17 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `task_superseded`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const {
-      retried,
-      fresh,
-      from,
-      repeatCaught,
-      keyedChildren = [],
-      request: _,
-      pages: __,
-      payload: ___,
-      awaitedSignals: ____,
-      discardedSignals: _____,
-      ...options
-    } = redrive;
+    const { retried, fresh, cuts, flags, keyedChildren = [], request, pages, work, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const next = await this.#planNextRun(run, redrive, options);
+      const next = await this.#planNextRun(
+        run,
+        { retried, fresh, ...(cuts && { cuts }), ...(flags && { flags }), request, pages, work },
+        options,
+      );
       const parts = [...(await this.#planChildKeyChecks(keyedChildren, options)), ...next];
-      await markReopenedReaders(target, run, options);
       await notifyJoiners({ ...target, write: this.#write }, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, taskId, options))] }];
@@ -226,18 +201,16 @@ export class TaskChangesStore {
   }
 
   /**
-   * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family. Pass
-   * `fresh` only for a run that `FamilyStore.canStartOver` has accepted.
+   * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family.
    *
    * @throws TaskStoreError like `redrive`
    */
   async planResume(
     run: TaskRun,
-    resume: Pick<RedriveOptions, 'retried' | 'request' | 'payload' | 'fresh' | 'from' | 'pages' | 'awaitedSignals'>,
+    resume: Pick<RedriveOptions, 'retried' | 'request' | 'work' | 'cuts' | 'flags' | 'pages'>,
   ): Promise<readonly TransactionPart[]> {
     await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
-    const parts = await this.#planNextRun(run, resume, { isResumed: true });
-    return resume.fresh === true ? [...(await this.#planFreshStart(run, {})), ...parts] : parts;
+    return this.#planNextRun(run, resume, { isResumed: true });
   }
 
   #planChildKeyChecks(
@@ -255,62 +228,27 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    {
-      retried,
-      fresh,
-      from: { step, release } = {},
-      repeatCaught,
-      awaitedSignals = [],
-      discardedSignals = [],
-      request,
-      pages = [],
-      payload,
-      leftovers: steps = [],
-    }: RedriveOptions,
+    { retried, fresh, cuts, flags, request, pages = [], work }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
     const { data, stat } = run.znode;
-    const [earlier, next] = [decodeRetried(data), runNumber(stat.version, spec) + 1];
-    const freshRun = fresh === true ? next : earlier?.freshRun;
-    // The run that was to rewind the journal may have ended without loading it.
-    const from = step === undefined ? earlier?.from : { step, run: next, ...(release !== undefined && { release }) };
-    const repeatCaughtRun = repeatCaught === true ? next : earlier?.repeatCaughtRun;
-    const withNextRun = (signals: readonly string[], runs: Retried['awaited'] = []) => [
-      ...runs.filter(({ signal }) => !signals.includes(signal)),
-      ...[...new Set(signals)].map((signal) => ({ signal, run: next })),
-    ];
-    const awaited = withNextRun(awaitedSignals, earlier?.awaited);
-    const lost = withNextRun(discardedSignals, earlier?.discarded);
+    const [earlier, last] = [decodeRetried(data), runNumber(stat.version, spec)];
+    const freshRun = fresh === true ? last + 1 : earlier?.freshRun;
     const finished = retried && (await this.#readFinishedZxid(taskId, options));
     const record = retried && {
       ...retried,
       ...finished,
       ...(freshRun !== undefined && { freshRun }),
-      ...(from && { from }),
-      ...(repeatCaughtRun !== undefined && { repeatCaughtRun }),
-      ...(awaited.length > 0 && { awaited }),
-      ...(lost.length > 0 && { discarded: lost }),
+      ...(fresh !== true && { childRun: earlier?.childRun ?? last }),
+      ...(cuts && { cuts }),
+      ...(flags && { flags }),
     };
-    // A repair must not run on the release whose work it replaces. A child that starts over for its parent stays on its release.
-    const isUnpinned = (fresh === true && !options.isResumed) || (release !== undefined && spec?.pinnedTo === release);
+    // A repair must not run on the release whose work it replaces.
+    const isUnpinned = fresh === true || (flags?.fromRelease !== undefined && spec?.pinnedTo === flags.fromRelease);
     const kept = isUnpinned ? withoutPin(data) : data;
-    const znode = { ...run.znode, data: payload === undefined ? kept : withPayload(taskId, kept, payload) };
-    const discarded = steps.length === 0 ? undefined : { steps, restarts: spec?.restarted?.count ?? 0 };
-    // The run that was to record them may have ended without a journal.
-    const leftovers = fresh === true ? discarded : decodeEarlierOutcomes(data).leftovers;
-    // A parent starts its child over only after `canStartOver` has found nothing in place in the journal that this retry
-    // deletes. That proves nothing about records that were discarded earlier.
-    const hasAllRecords =
-      spec?.restarted === undefined &&
-      earlier?.from === undefined &&
-      (earlier?.freshRun === undefined || decodeEarlierOutcomes(data).wasHarmless === true);
-    const wasHarmless = fresh === true && options.isResumed === true && hasAllRecords ? true : undefined;
-    const { parts } = await this.#planRedrive(
-      { ...run, znode },
-      { retried: record, stop: request?.stop, leftovers, wasHarmless },
-      options,
-    );
+    const znode = { ...run.znode, data: work === undefined ? kept : withWork(taskId, kept, work) };
+    const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
     const [write, ...others] = parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
     return [
@@ -351,21 +289,15 @@ export class TaskChangesStore {
     return status ? { finishedZxid: status.czxid } : {};
   }
 
-  async #readEarlierOutcomes({ taskId, znode, spec }: TaskRun, options: RequestOptions): Promise<EarlierOutcomes> {
-    if (spec === undefined || (spec.parent === undefined && !isWorkflow(spec))) return {};
+  async #readEarlierOutcomes({ taskId, spec }: TaskRun, options: RequestOptions): Promise<EarlierOutcomes> {
+    if (spec === undefined || !isWorkflow(spec)) return {};
     const [end] = await readOutlines(this.#client, [this.#layout.status(taskId)], options);
-    const status = findValue(toRecordResult('status', end, decodeStatus));
-    if (isWorkflow(spec)) return { hadOpenUndo: status?.error?.undoFailed };
-    const runs = { ...decodeEarlierOutcomes(znode.data), status, run: runNumber(znode.stat.version, spec) };
-    return mayHaveHadEffect(runs) ? {} : { wasHarmless: true };
+    return { hadOpenUndo: findValue(toRecordResult('status', end, decodeStatus))?.error?.undoFailed };
   }
 
   async #planRedrive(
     run: TaskRun,
-    {
-      retried,
-      ...notes
-    }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined } & EarlierOutcomes,
+    { retried, ...notes }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined },
     options: RedriveOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;

@@ -131,7 +131,7 @@ export class TaskStore {
       taskId,
       spec,
       ...(record && { retry: record }),
-      ...(retried && { retried }),
+      ...(retried && { retried: toShownRetry(retried) }),
       attempts: pastAttempts({ retry: record }),
     };
     const published = streams.toHead(head)?.head.submittedAt === spec.submittedAt && {
@@ -281,4 +281,9 @@ function mergePages(tasks: readonly LinkedTask[]): readonly RecordPage[] {
 /** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */
 export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
   return findValue(toRecordResult('status', { ok: true, ...content }, decodeStatus));
+}
+
+/** Leaves out the plan, which only the next run needs. */
+function toShownRetry({ cuts: _, flags: __, childRun: ___, ...shown }: Retried): Retried {
+  return shown;
 }

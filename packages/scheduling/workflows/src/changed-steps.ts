@@ -18,6 +18,8 @@ export interface Correction {
    * The steps that start over. Undo steps never do, because their earlier tasks are the record of what has been undone.
    */
   readonly changed: readonly StepName[];
+  /** The steps that are missing, or have become undo steps. */
+  readonly dropped: readonly StepName[];
 }
 
 /** Compares two definitions by their meaning. An unchanged step keeps its stored task, because only an equal payload resumes. */
@@ -31,7 +33,10 @@ export function applyCorrection(before: Workflow, after: Workflow): Correction {
     if (step.undoes === undefined) changed.push(name);
     return [name, step];
   });
-  return { workflow: { ...after, steps: Object.fromEntries(steps) }, changed };
+  const isStep = ({ steps }: Workflow, name: StepName) =>
+    Object.hasOwn(steps, name) && steps[name]?.undoes === undefined;
+  const dropped = Object.keys(before.steps).filter((name) => isStep(before, name) && !isStep(after, name));
+  return { workflow: { ...after, steps: Object.fromEntries(steps) }, changed, dropped };
 }
 
 /** Serializes a step for comparison. Omits the settings that do not change what a task does. */

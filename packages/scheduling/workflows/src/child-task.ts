@@ -5,8 +5,6 @@ export interface ChildTask {
   readonly taskId: TaskId;
   readonly tags: Tags | undefined;
   readonly state: 'waiting' | 'running' | Outcome;
-  /** How often it has been retried by hand, if that is known. */
-  readonly run?: number | undefined;
   readonly submittedAt: number;
   readonly attempts?: number | undefined;
   readonly startedAt?: number | undefined;

@@ -2,7 +2,6 @@ import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStat
 import type { ChildTask } from './child-task.ts';
 import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
 import { failuresAllowed } from './items.ts';
-import { listLeftovers } from './leftovers.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './step-rules.ts';
 import { findStepStates, type StepState } from './step-states.ts';
@@ -24,7 +23,7 @@ export interface StepSummary {
   readonly mayFail?: true;
   /** For an undo step, the step that it undoes. */
   readonly undoes?: StepName;
-  /** Set if its undo step has succeeded. A retry then runs it again, unless its fallback has done the work. */
+  /** Set if its undo step has succeeded. A retry then runs it again, unless its failure was allowed. */
   readonly undone?: true;
   /** Set if it has succeeded in an earlier run, and the latest run has taken another branch or ended before it. */
   readonly kept?: true;
@@ -90,11 +89,7 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
   const waits = new Map(entries.map((entry) => [toStepName(entry), entry]));
   const summaries = new Map<StepName, StepSummary>();
   const outcomes = new Map<StepName, StepOutcome>();
-  const isRetried = ({ taskId, taskRun = 0 }: ChildLink) => {
-    const { state, run = 0 } = children.get(taskId) ?? {};
-    return run > taskRun || state === 'waiting' || state === 'running';
-  };
-  const states = findStepStates(workflow, record, isRetried);
+  const states = findStepStates(workflow, record);
   const passed = listPassedSteps(workflow, { states, rules, run: record.run });
   for (const [name, state] of states) {
     const step = workflow.steps[name] as AnyStep;
@@ -130,8 +125,7 @@ export function summarizeSteps(options: OutlineOptions): readonly StepSummary[] 
     outcomes.set(name, toOutcome(decided.why ?? (decided.state === 'succeeded' ? 'succeeded' : 'failed'), failure));
     if (verdict.state === 'succeeded' && undone !== undefined) summaries.set(undone.name, { ...undone, undone: true });
   }
-  const leftovers = new Set(status === undefined ? [] : listLeftovers(workflow, record));
-  return [...summaries.values()].map((summary) => (leftovers.has(summary.name) ? withLeftover(summary) : summary));
+  return [...summaries.values()];
 }
 
 function listPassedSteps(
@@ -143,11 +137,6 @@ function listPassedSteps(
     return step.undoes === undefined && !isCleanupStep(step) && tasks.some((link) => link.run === run);
   });
   return new Set(started.flatMap(([name]) => rules.dependencies.get(name) ?? []));
-}
-
-function withLeftover(summary: StepSummary): StepSummary {
-  const latest = summary.message === undefined ? '' : `; latest run: ${summary.message}`;
-  return { ...summary, message: `the work of an earlier run was not undone${latest}` };
 }
 
 function toKept({ why, message }: Verdict): Verdict {

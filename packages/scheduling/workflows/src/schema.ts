@@ -1,5 +1,5 @@
 import { nearest } from '@reeve/base';
-import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId } from '@reeve/tasks';
+import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId, type Work } from '@reeve/tasks';
 import * as z from 'zod';
 import { isReference } from './reference.ts';
 import { DURATION_RULE, toWaitMs } from './step-settings.ts';
@@ -9,6 +9,7 @@ import {
   invalidWorkflow,
   type Reference,
   type Workflow,
+  WorkflowError,
   type WorkflowRun,
 } from './workflow.ts';
 
@@ -145,4 +146,14 @@ export function suggest(word: string, words: readonly string[]): string {
 
 export function quote(text: string): string {
   return JSON.stringify(text.slice(0, 200));
+}
+
+/** Returns the run in the payload of a stored workflow or fan-out, or undefined if no worker could run it. */
+export function readStoredRun(work: Work): WorkflowRun | undefined {
+  try {
+    return parseRun(work.kind === 'handler' ? work.payload : undefined);
+  } catch (error) {
+    if (error instanceof WorkflowError) return undefined;
+    throw error;
+  }
 }

@@ -50,6 +50,12 @@ export class StepLinks {
     return end !== undefined && end.run >= this.since(name) ? end : undefined;
   }
 
+  /** The digest of the list that the tasks of a step belong to, if any of them counts. */
+  findDigest(name: StepName): string | undefined {
+    const list = this.#record.list('list', name).at(-1);
+    return list !== undefined && list.run >= this.since(name) ? list.digest : undefined;
+  }
+
   /** Whether the retry that began this run has left the failures of a step or its items as they are. */
   keepsFailures(name: StepName): boolean {
     return this.#record.list('kept', name).at(-1)?.run === this.#record.run;

@@ -40,19 +40,6 @@ export class StepRules {
     return this.#fallbacks.get(name);
   }
 
-  /**
-   * Lists the failed steps that this outcome settles. Later steps build on such a failure, so a retry keeps it. The failure
-   * of a step with a fallback is settled only once the fallback has done the work.
-   */
-  listSettledFailures(name: StepName, outcome: StepOutcome): readonly StepName[] {
-    const isAccepted = outcome.kind === 'failed' && outcome.isAllowed === true && !this.#fallbacks.has(name);
-    if (outcome.kind !== 'succeeded' && !isAccepted) return [];
-    const settled = isAccepted ? [name] : [];
-    const findReplaced = (other: StepName) => this.#workflow.steps[other]?.fallbackFor;
-    for (let other = findReplaced(name); other !== undefined; other = findReplaced(other)) settled.push(other);
-    return settled;
-  }
-
   /** Returns undefined if the step may run as far as its dependencies go. They must all have an outcome. */
   findSkip(name: StepName, outcomes: ReadonlyMap<StepName, StepOutcome>): Skip | undefined {
     const step = this.#workflow.steps[name] as AnyStep;

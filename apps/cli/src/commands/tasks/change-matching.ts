@@ -1,5 +1,5 @@
 import { setTimeout } from '@reeve/base/timers';
-import type { Reeve } from '@reeve/sdk';
+import type { Reeve, RetryFlags } from '@reeve/sdk';
 import type { ChangeOrder, ChangeProgress, Selection } from '@reeve/sdk/changing';
 import type { Change, ChangeChoice } from '@reeve/task-index';
 import { quote, usageError } from '../../cli-error.ts';
@@ -18,6 +18,7 @@ import {
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { FILTER_OPTIONS, type RawFilter, toFilter } from './filter-options.ts';
+import { pickRetryFlags } from './retry-flags.ts';
 
 /** After Ctrl-C, in-flight changes get this long to finish, so that the final count is accurate. */
 const GRACE_MS = 3_000;
@@ -25,12 +26,11 @@ const GRACE_MS = 3_000;
 const LONG_CHANGE_TASKS = 1_000;
 
 /** Parsed options of a bulk change. */
-export interface RawChange extends RawFilter {
+export interface RawChange extends RawFilter, Omit<RetryFlags, 'force'> {
   readonly all?: true;
   readonly yes?: true;
   readonly dryRun?: true;
   readonly includeOnce?: true;
-  readonly includeCleanedUp?: true;
   readonly perSecond?: number;
   readonly limit?: number;
   readonly upTo?: number;
@@ -38,23 +38,10 @@ export interface RawChange extends RawFilter {
   readonly to?: string;
   readonly cascade?: true;
   readonly force?: true;
-  readonly fresh?: true;
-  readonly from?: string;
-  readonly fromRelease?: string;
-  readonly repeatCaught?: true;
 }
 
 /** Options that cannot be combined with task ids. */
-const BULK_OPTIONS = [
-  ...FILTER_OPTIONS,
-  'all',
-  'dryRun',
-  'includeOnce',
-  'includeCleanedUp',
-  'perSecond',
-  'limit',
-  'upTo',
-] as const;
+const BULK_OPTIONS = [...FILTER_OPTIONS, 'all', 'dryRun', 'includeOnce', 'perSecond', 'limit', 'upTo'] as const;
 
 /** Whether tasks are selected by filter rather than by id. @throws CliError `usage` for both or neither */
 export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
@@ -68,11 +55,6 @@ export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
     );
   if (ids.length === 0 && !isFiltered)
     throw usageError('No tasks were selected', 'Pass task ids, filters such as --state or --handler, or --all.');
-  if (isFiltered && raw.repeatCaught)
-    throw usageError(
-      '--repeat-caught cannot be combined with filters',
-      'Pass the ids of the tasks that have run no fallback.',
-    );
   return isFiltered;
 }
 
@@ -178,17 +160,14 @@ async function changeAll(
   const late = new AbortController();
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;
-  const { to, perSecond, reason, cascade, force, fresh, from, fromRelease } = raw;
+  const { to, perSecond, reason, cascade } = raw;
   const order = {
     do: what,
     to,
     perSecond,
     reason,
     cascade,
-    force,
-    fresh,
-    from,
-    fromRelease,
+    ...pickRetryFlags(raw),
     by: localIdentity(),
     audit,
     taskIds,

@@ -1,6 +1,6 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import type { Reeve, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
+import type { Reeve, RetryResult, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
@@ -8,10 +8,11 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
 import { localIdentity } from '../../input/local-identity.ts';
-import { warnOfCleanUps } from '../../output/clean-ups.ts';
+import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 import { explainEarlyExit } from './early-exit.ts';
+import { pickRetryFlags } from './retry-flags.ts';
 
 /** Parsed options of `reeve tasks cancel`. */
 export interface RawCancel extends RawChange {
@@ -50,20 +51,14 @@ export function startTasks(context: Context, ids: readonly string[]): Promise<Ex
 }
 
 export async function retryTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
-  if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
-  const by = localIdentity();
+  const { dryRun, ...others } = raw;
+  if (isByFilter(ids, others)) return changeMatching(context, 'retry', raw);
+  const options = { signal: context.signal, by: localIdentity(), dryRun, ...pickRetryFlags(raw) };
   return changeTasks(context, ids, async (task) => {
-    const { fresh, from, fromRelease, repeatCaught } = raw;
-    const result = await task.retry({
-      signal: context.signal,
-      by,
-      from,
-      fromRelease,
-      ...defined({ fresh, repeatCaught }),
-    });
-    const { taskId } = result;
+    const result: RetryResult = await task.retry(options);
+    const { taskId, ...plan } = result;
     if (taskId !== task.taskId) return { done: `submitted again as ${taskId}`, newTaskId: taskId };
-    return { done: 'waiting again', ...warnOfCleanUps(context.output, result) };
+    return { done: dryRun ? 'can be retried' : 'waiting again', ...plan, details: formatRetryPlan(result) };
   });
 }
 
@@ -126,7 +121,10 @@ async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError
 async function changeTasks(
   context: Context,
   ids: readonly string[],
-  change: (task: ShareableTaskHandle, reeve: Reeve) => Promise<string | { done: string; newTaskId?: TaskId }>,
+  change: (
+    task: ShareableTaskHandle,
+    reeve: Reeve,
+  ) => Promise<string | { done: string; newTaskId?: TaskId; details?: string }>,
 ): Promise<ExitCode> {
   const taskIds = ids.map(taskIdOf);
   return withReeve(context, (reeve) => {
@@ -136,8 +134,8 @@ async function changeTasks(
       change: async (task) => {
         const { taskId } = task;
         const result = await change(task, reeve);
-        const value = { taskId, ...(typeof result === 'string' ? { done: result } : result) };
-        return { value, text: `${taskId}  ${value.done}` };
+        const { details = '', ...value } = { taskId, ...(typeof result === 'string' ? { done: result } : result) };
+        return { value, text: `${taskId}  ${value.done}${details}` };
       },
     });
   });

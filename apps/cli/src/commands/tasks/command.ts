@@ -9,6 +9,7 @@ import { type Act, examples } from '../action.ts';
 import type { RawChange } from './change-matching.ts';
 import type { RawCancel, RawMove } from './change-tasks.ts';
 import { type RawFilter, withFilter } from './filter-options.ts';
+import { withRetryFlags } from './retry-flags.ts';
 import type { RawList } from './list-tasks.ts';
 import type { RawRepin } from './repin-tasks.ts';
 import type { RawSignal } from './signal-task.ts';
@@ -206,22 +207,11 @@ function addRetry(tasks: Command, act: Act): void {
   const command = tasks
     .command('retry')
     .description(
-      'Rerun finished tasks of any outcome from the first attempt. Durable tasks and workflows keep successful steps.',
+      'Rerun finished tasks of any outcome from the first attempt. Successful steps and children are kept, and a retry that would discard work in place is refused. With ids, --dry-run shows the plan.',
     )
     .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
-    .option('--fresh', 'Run all steps of durable tasks and workflows again, and discard pending signals')
-    .option('--from <step>', 'Also rerun this step and everything after it, with new idempotency keys')
-    .option('--from-release <name>', 'Select the tasks with work of this release, and rerun each from there')
-    .option(
-      '--repeat-caught',
-      'With ids: also rerun the failures that a durable task has caught, even after a fallback',
-    )
-    .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work')
-    .option(
-      '--include-cleaned-up',
-      'Also retry tasks whose clean-up may have reversed kept steps, whose undo did not complete, or that keep or lose a signal behind a step that runs again',
-    );
-  withSettings(withBulkOptions(command))
+    .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work');
+  withSettings(withBulkOptions(withRetryFlags(command)))
     .addHelpText(
       'after',
       examples(

@@ -138,13 +138,8 @@ function formatPolicy({ spec }: TaskReport): string {
   return [retries, ...timeout, ...repeat, ...order].join(', ');
 }
 
-function waitsText({ waits, retried }: TaskReport): string | undefined {
-  const lines = waits?.map(({ name, signals }) => {
-    const discarded = retried?.discarded?.findLast(({ signal }) => signals.includes(signal));
-    const note = discarded === undefined ? '' : `; a signal from before retry ${discarded.run} does not count`;
-    return `${name} (${signals.join(' or ')})${note}`;
-  });
-  return lines?.join('\n');
+function waitsText({ waits }: TaskReport): string | undefined {
+  return waits?.map(({ name, signals }) => `${name} (${signals.join(' or ')})`).join('\n');
 }
 
 function retriedText({ retried }: TaskReport, now: number): string | undefined {

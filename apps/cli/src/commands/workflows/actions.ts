@@ -1,4 +1,4 @@
-import type { StepSummary, WorkflowReport } from '@reeve/sdk';
+import type { StepSummary, RetryFlags, RetryResult, WorkflowReport } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
@@ -8,13 +8,14 @@ import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import type { Retain } from '../../input/retain.ts';
 import { readUncheckedWorkflow, readWorkflow } from '../../input/workflow-file.ts';
-import { warnOfCleanUps } from '../../output/clean-ups.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
+import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { describeWait } from '../../output/steps.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { awaitTask } from '../tasks/await-task.ts';
 import { waitForElection } from '../tasks/election-wait.ts';
+import { pickRetryFlags } from '../tasks/retry-flags.ts';
 import { toSubmittedId } from '../tasks/submitted-id.ts';
 
 /** The parsed flags of `reeve workflows submit`. */
@@ -34,10 +35,9 @@ export interface RawSubmitWorkflow {
 }
 
 /** The parsed flags of `reeve workflows retry`. */
-export interface RawRetryWorkflow {
-  readonly from?: string;
+export interface RawRetryWorkflow extends RetryFlags {
   readonly file?: string;
-  readonly fresh?: true;
+  readonly dryRun?: true;
 }
 
 export async function submitWorkflow(context: Context, file: string, raw: RawSubmitWorkflow): Promise<ExitCode> {
@@ -69,15 +69,16 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
 export async function retryWorkflow(
   context: Context,
   id: string,
-  { from, file, fresh }: RawRetryWorkflow,
+  { file, dryRun, ...flags }: RawRetryWorkflow,
 ): Promise<ExitCode> {
   const { output, signal } = context;
   // The name of the file does not matter, because the workflow keeps its own.
   const { workflow } =
     file === undefined ? {} : await readUncheckedWorkflow(file, { name: 'workflow', warn: output.warn });
-  const options = { signal, from, workflow, by: localIdentity(), ...defined({ fresh }) };
-  const result = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
-  await output.show({ taskId: id, done: 'waiting again', ...warnOfCleanUps(output, result) }, () => `Retrying ${id}`);
+  const options = { signal, workflow, dryRun, by: localIdentity(), ...pickRetryFlags(flags) };
+  const result: RetryResult = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
+  const [done, head] = dryRun ? ['can be retried', `${id} can be retried`] : ['waiting again', `Retrying ${id}`];
+  await output.show({ ...result, done }, () => head + formatRetryPlan(result));
   return EXIT_CODES.ok;
 }
 

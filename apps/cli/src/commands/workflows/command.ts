@@ -5,6 +5,7 @@ import { addTag } from '../../input/pairs.ts';
 import { retainOption } from '../../input/retain.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
+import { withRetryFlags } from '../tasks/retry-flags.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';
 
 export function addWorkflows(program: Command, act: Act): void {
@@ -71,16 +72,17 @@ function addGet(workflows: Command, act: Act): void {
 
 function addRetry(workflows: Command, act: Act): void {
   withSettings(
-    workflows
-      .command('retry')
-      .summary('Retry the unsuccessful steps of a workflow')
-      .description(
-        'Retry a finished workflow. Reruns the steps that did not succeed or were undone, and the clean-up steps that it needs.',
-      )
-      .addArgument(nameArgument('task', '<id>'))
-      .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded')
-      .option('--file <file>', 'Continue with this corrected definition, and also rerun the steps that it changes')
-      .option('--fresh', 'Run all steps again, and discard pending signals'),
+    withRetryFlags(
+      workflows
+        .command('retry')
+        .summary('Retry the unsuccessful steps of a workflow')
+        .description(
+          'Retry a finished workflow. Reruns the steps that did not succeed or were undone, unless that would discard work in place.',
+        )
+        .addArgument(nameArgument('task', '<id>'))
+        .option('--file <file>', 'Continue with this corrected definition, and also rerun the steps that it changes')
+        .option('--dry-run', 'Show the plan without retrying'),
+    ),
   )
     .addHelpText(
       'after',

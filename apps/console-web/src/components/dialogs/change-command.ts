@@ -1,18 +1,15 @@
 import { isRelativeTime, parseTime } from '@reeve/console/moment';
+import type { RetryFlags } from '@reeve/sdk';
 import type { Filter } from '../../data/address.ts';
 import { TIME_NAMES } from '../../data/time-names.ts';
 import { shellWord } from './shell-word.ts';
 
 /** A bulk change in the format of the API request body. */
-interface BulkChange {
+interface BulkChange extends RetryFlags {
   readonly do: 'retry' | 'cancel' | 'move' | 'delete';
   readonly filter: Filter;
   readonly to?: string;
   readonly once?: 'too';
-  readonly fresh?: true;
-  readonly from?: string;
-  readonly fromRelease?: string;
-  readonly includeCleanedUp?: true;
   readonly perSecond?: number;
 }
 
@@ -20,7 +17,7 @@ const TAG = 'tag.';
 
 /** Builds the equivalent CLI command, which asks for confirmation when run. */
 export function changeCommand(change: BulkChange): string {
-  const { do: what, filter, to, once, fresh, from, fromRelease, includeCleanedUp, perSecond } = change;
+  const { do: what, filter, to, once, perSecond } = change;
   const conditions = Object.entries(filter).flatMap(([name, values]) =>
     [values].flat().map((value) => toFlag(name, value)),
   );
@@ -29,12 +26,20 @@ export function changeCommand(change: BulkChange): string {
     ...(conditions.length === 0 ? ['--all'] : conditions),
     ...(to === undefined ? [] : [`--to ${shellWord(to)}`]),
     ...(once === undefined ? [] : ['--include-once']),
-    ...(fresh ? ['--fresh'] : []),
-    ...(from === undefined ? [] : [`--from ${shellWord(from)}`]),
-    ...(fromRelease === undefined ? [] : [`--from-release ${shellWord(fromRelease)}`]),
-    ...(includeCleanedUp ? ['--include-cleaned-up'] : []),
+    ...toRetryFlags(change),
     ...(perSecond === undefined ? [] : [`--per-second ${perSecond}`]),
   ].join(' ');
+}
+
+export function toRetryFlags({ keep, repeatCaught, from, fromRelease, fresh, force }: RetryFlags): readonly string[] {
+  return [
+    keep && '--keep',
+    repeatCaught && '--repeat-caught',
+    fresh && '--fresh',
+    from !== undefined && `--from ${shellWord(from)}`,
+    fromRelease !== undefined && `--from-release ${shellWord(fromRelease)}`,
+    force && '--force',
+  ].filter((flag) => typeof flag === 'string');
 }
 
 /** Converts an API filter to a flag: `finishedSince` becomes `--finished-since`. */

@@ -41,13 +41,15 @@ const RATES = [
   ['1', '1 per second'],
 ] as const;
 
-/** What a bulk retry does with the tasks whose clean-up has run. */
-const AFTER_CLEAN_UP = {
+/** The flags with which a bulk retry gets past refusals. */
+const OVERRIDES = {
   skip: { text: 'Leave them out', body: {} },
-  fresh: { text: 'Retry all matching tasks from start, except after an incomplete undo', body: { fresh: true } },
-  resume: { text: 'Resume them with the steps that succeeded', body: { includeCleanedUp: true } },
+  keep: { text: 'Keep the work that is in place', body: { keep: true } },
+  repeatCaught: { text: 'Keep that work, and repeat handled failures', body: { repeatCaught: true } },
+  fresh: { text: 'Retry all matching tasks from start', body: { fresh: true } },
+  force: { text: 'Repeat work although its undo has not completed', body: { force: true } },
 } as const;
-type AfterCleanUp = keyof typeof AFTER_CLEAN_UP;
+type Override = keyof typeof OVERRIDES;
 
 /** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
 export function ChangeDialog() {
@@ -61,7 +63,7 @@ function useBulkChange(asked: PendingChange) {
   const [step, setStep] = useState<Step>({ is: 'counting' });
   const [preview, setPreview] = useState<ChangePreview>();
   const [includeOnce, setIncludeOnce] = useState(false);
-  const [afterCleanUp, setAfterCleanUp] = useState<AfterCleanUp>('skip');
+  const [override, setOverride] = useState<Override>('skip');
   const [start, setStart] = useState<RetryStart>({});
   const [rate, setRate] = useState('');
   const [to, setTo] = useState(findLimit('operate')?.[0] ?? '');
@@ -71,7 +73,7 @@ function useBulkChange(asked: PendingChange) {
   const change = {
     ...asked,
     ...(includeOnce && { once: 'too' as const }),
-    ...AFTER_CLEAN_UP[afterCleanUp].body,
+    ...OVERRIDES[override].body,
     ...start,
     ...(asked.do === 'move' && { to: to.trim() || 'default' }),
   };
@@ -89,7 +91,7 @@ function useBulkChange(asked: PendingChange) {
     return () => {
       isStale = true;
     };
-  }, [includeOnce, afterCleanUp, start, tried]);
+  }, [includeOnce, override, start, tried]);
   const run = async (limit?: number) => {
     setStep({ is: 'running' });
     const body = { ...change, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
@@ -110,11 +112,11 @@ function useBulkChange(asked: PendingChange) {
     setStep({ is: 'counting' });
     setIncludeOnce(!includeOnce);
   };
-  const cleanUps = {
-    value: afterCleanUp,
-    onChange: (value: AfterCleanUp) => {
+  const overrides = {
+    value: override,
+    onChange: (value: Override) => {
       setStep({ is: 'counting' });
-      setAfterCleanUp(value);
+      setOverride(value);
     },
   };
   const chooseStart = (value: RetryStart) => {
@@ -128,7 +130,7 @@ function useBulkChange(asked: PendingChange) {
     tried,
     includeOnce,
     toggleOnce,
-    cleanUps,
+    overrides,
     chooseStart,
     rate,
     setRate,
@@ -146,7 +148,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
     tried,
     includeOnce,
     toggleOnce,
-    cleanUps,
+    overrides,
     chooseStart,
     rate,
     setRate,
@@ -175,7 +177,7 @@ function Change({ asked }: { readonly asked: PendingChange }) {
       {asked.do === 'retry' && step.is !== 'running' && step.is !== 'done' && (
         <RetryStartChoice onChange={chooseStart} />
       )}
-      <CleanUpChoice {...cleanUps} skipped={preview?.leftOut.cleanedUp ?? 0} />
+      <OverrideChoice {...overrides} skipped={preview?.leftOut.refused ?? 0} />
       {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
         <label class="choice">
           Rate limit
@@ -262,19 +264,19 @@ function TargetQueue({ value, onChange, onEnter }: TargetQueueProps) {
   );
 }
 
-interface CleanUpChoiceProps {
-  readonly value: AfterCleanUp;
+interface OverrideChoiceProps {
+  readonly value: Override;
   readonly skipped: number;
-  readonly onChange: (value: AfterCleanUp) => void;
+  readonly onChange: (value: Override) => void;
 }
 
-function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
+function OverrideChoice({ value, skipped, onChange }: OverrideChoiceProps) {
   if (value === 'skip' && skipped === 0) return null;
   return (
     <label class="choice">
-      Tasks with a clean-up or an incomplete undo{skipped > 0 && ` (${skipped})`}
-      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as AfterCleanUp)}>
-        {Object.entries(AFTER_CLEAN_UP).map(([key, { text }]) => (
+      Tasks whose retry is refused{skipped > 0 && ` (${skipped})`}
+      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Override)}>
+        {Object.entries(OVERRIDES).map(([key, { text }]) => (
           <option key={key} value={key}>
             {text}
           </option>
@@ -286,8 +288,8 @@ function CleanUpChoice({ value, skipped, onChange }: CleanUpChoiceProps) {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
-  const { once, children, rerun, cleanedUp, handled, orphaned, superseded } = preview.leftOut;
-  if (shown.length === 0 && (rerun + cleanedUp + handled + orphaned + superseded > 0 || preview.archived !== undefined))
+  const { once, children, rerun, refused, orphaned, superseded } = preview.leftOut;
+  if (shown.length === 0 && (rerun + refused + orphaned + superseded > 0 || preview.archived !== undefined))
     return null;
   if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
@@ -323,12 +325,6 @@ function LeftOut({ preview }: { readonly preview: ChangePreview }) {
       {leftOut.superseded > 0 && (
         <p>
           Leaves out {countText(leftOut.superseded, 'task')} superseded by a later task with the same deduplication key.
-        </p>
-      )}
-      {leftOut.handled > 0 && (
-        <p>
-          Leaves out {countText(leftOut.handled, 'child task')} whose parent depends on them, or has used a fallback,
-          continued without them or undone its work. Retry the parent, or open a task to retry it anyway.
         </p>
       )}
       {leftOut.orphaned > 0 && (
@@ -371,7 +367,9 @@ function Outcome({ step, what }: { readonly step: Step; readonly what: Change })
       <p>
         {PAST[what]} {countText(done, 'task')}
         {skipped > 0 && `, skipped ${skipped} that changed in the meantime`}
-        {failed > 0 && `, skipped ${failed} that cannot resume, or whose deduplication key is held by another task`}.
+        {failed > 0 &&
+          `, skipped ${failed} that are refused or cannot resume, or whose deduplication key is held by another task`}
+        .
       </p>
     </div>
   );

@@ -17,7 +17,7 @@ import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { KEY_HEADER, readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
-import { cancelFields, retryFields, retryStartFields } from '../schemas/change-fields.ts';
+import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
 import { restrictSearch } from '../tasks/restrict-search.ts';
@@ -37,12 +37,6 @@ const order = z
       description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
     }),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
-    includeCleanedUp: z
-      .boolean()
-      .optional()
-      .describe(
-        'Also retry the tasks whose clean-up steps have run, whose undo did not complete, or that keep or lose a signal behind a step that runs again.',
-      ),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({
       description:
@@ -51,7 +45,12 @@ const order = z
     reason: z.string().max(500).optional().describe('Cancellation reason.'),
     ...cancelFields,
     ...retryFields,
-    ...retryStartFields,
+    force: z
+      .boolean()
+      .optional()
+      .describe(
+        'For a cancellation, skip clean-up steps. For a retry, repeat work although its undo has not completed.',
+      ),
     dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
   })
   .meta({ id: 'ChangeRequest' });
@@ -93,12 +92,9 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const scope =
         body.do === 'retry'
           ? new RetryScope(session, {
+              ...order,
               chosen,
               includeOnce,
-              fresh: body.fresh,
-              from: body.from,
-              fromRelease: body.fromRelease,
-              includeCleanedUp: body.includeCleanedUp,
             }).add(index)
           : undefined;
       // Only a retry and a deletion need the ids for a preview.
@@ -186,17 +182,13 @@ async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fie
 
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {
-  const actions = {
-    cascade: 'cancel',
-    force: 'cancel',
-    fresh: 'retry',
-    from: 'retry',
-    fromRelease: 'retry',
-    includeCleanedUp: 'retry',
-  } as const;
-  for (const [option, action] of Object.entries(actions)) {
-    if (!body[option as keyof typeof actions] || body.do === action) continue;
-    throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);
+  const own: Readonly<Record<string, object>> = { cancel: cancelFields, retry: retryFields };
+  for (const [action, fields] of Object.entries(own)) {
+    const option = Object.keys(fields).find(
+      (name) => body[name as keyof typeof body] && !(name in (own[body.do] ?? {})),
+    );
+    if (option !== undefined)
+      throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);
   }
 }
 

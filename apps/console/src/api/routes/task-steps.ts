@@ -1,4 +1,3 @@
-import { getSession, RetryInspector } from '@reeve/sdk/changing';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { toSignalSender } from '../../audit/audit.ts';
@@ -11,7 +10,6 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import { taskCleanUps } from '../schemas/clean-ups.ts';
 import { sentSignal, taskSteps } from '../schemas/step-responses.ts';
 import { requestIdField, waitField } from '../schemas/wait-field.ts';
 import { openRequestedTask, parseTaskId, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
@@ -38,30 +36,6 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
       const steps = (await findTextHider(context, report))?.maskStepTexts(found) ?? found;
       const shown = await showView(context, report, { real: steps, mask: (masker) => masker.maskSteps(steps) });
       return { ...redactSteps(caller, shown, report.spec.queue), ...(shown.masked && { masked: true }) };
-    },
-  }),
-  route({
-    method: 'GET',
-    path: '/tasks/{id}/clean-ups',
-    may: 'read',
-    enforcesQueues: true,
-    operationId: 'listTaskCleanUps',
-    summary: 'List the clean-up steps that the retry of a finished task would pass',
-    response: taskCleanUps,
-    run: async (context) => {
-      const { state, signal } = context;
-      const { taskId } = await readRequestedTask(context);
-      const inspector = new RetryInspector(getSession(state.reeve));
-      const { cleanUps, kept, awaitedAgain, notUndone, repeated } = await inspector.findRisks(taskId, { signal });
-      return {
-        cleanUps: [...cleanUps],
-        ...(kept.length > 0 && { kept: [...kept] }),
-        ...(awaitedAgain.length > 0 && {
-          awaitedAgain: awaitedAgain.map((one) => ({ ...one, signals: [...one.signals] })),
-        }),
-        ...(notUndone.length > 0 && { notUndone: [...notUndone] }),
-        ...(repeated.length > 0 && { repeated: [...repeated] }),
-      };
     },
   }),
   route({

@@ -12,9 +12,9 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import { cancelFields, repeatCaughtField, retryFields, retryStartFields } from '../schemas/change-fields.ts';
-import { toCleanUpFields } from '../schemas/clean-ups.ts';
+import { cancelFields, dryRetryField, listRetryFlags, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
+import { toRetryResponse } from '../schemas/retry-plan.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { submitRequest } from '../schemas/task-request.ts';
 import { parseTime } from '../schemas/time-input.ts';
@@ -286,29 +286,22 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
     description:
-      'A durable task keeps its successful steps, unless `fresh`, `from` or `fromRelease` is set. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
-    body: z.strictObject({ ...retryFields, ...retryStartFields, repeatCaught: repeatCaughtField, by: authorField }),
-    about: ({ params, body: { fresh, from, fromRelease, repeatCaught } }) => ({
-      ...params,
-      ...(fresh && { fresh }),
-      ...(from && { from }),
-      ...(fromRelease && { fromRelease }),
-      ...(repeatCaught && { repeatCaught }),
-    }),
+      'Returns the plan of the retry. Successful steps and children are kept, and a retry that would discard work in place fails with `retry_refused`. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
+    body: z.strictObject({ ...retryFields, dryRun: dryRetryField, by: authorField }),
+    about: ({ params, body }) => (body.dryRun ? undefined : { ...params, ...listRetryFlags(body) }),
     headers: KEY_HEADER,
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
       return runOnce(context, async (newTaskId) => {
-        const { by, fresh = false, ...fields } = context.body;
-        const options = { signal: context.signal, fresh, ...fields, by: formatAuthor(context.caller, by) };
+        const { by, ...fields } = context.body;
+        const options = { signal: context.signal, ...fields, by: formatAuthor(context.caller, by) };
         const result = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
         const { taskId } = result;
         return {
           taskId: task.taskId,
-          done: 'retried',
           ...(taskId !== task.taskId && { newTaskId: taskId }),
-          ...toCleanUpFields(result),
+          ...toRetryResponse(result, fields),
         };
       });
     },

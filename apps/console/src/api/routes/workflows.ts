@@ -17,9 +17,9 @@ import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import { retryFields } from '../schemas/change-fields.ts';
-import { toCleanUpFields } from '../schemas/clean-ups.ts';
+import { dryRetryField, listRetryFlags, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
+import { toRetryResponse } from '../schemas/retry-plan.ts';
 import { taskOptions } from '../schemas/task-request.ts';
 import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { authorizeSubmit } from '../tasks/authorize-submit.ts';
@@ -149,35 +149,25 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       'Reruns the steps that did not succeed or were undone, and the step in `from` with all steps that depend on it. `workflow` also requires the rights needed to submit it, and `reveal` if the workflow has sensitive values.',
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     body: z.strictObject({
-      from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
       workflow: z
         .record(z.string(), z.unknown(), 'must be an object with "steps"')
         .optional()
         .meta({ description: 'Corrected definition. The steps that it changes or adds are rerun like `from`.' }),
       ...retryFields,
+      dryRun: dryRetryField,
       by: authorField,
     }),
     response: responses.changed,
     headers: KEY_HEADER,
-    about: ({ params, body: { from, fresh, workflow } }) => ({
-      ...params,
-      ...(from !== undefined && { from }),
-      ...(fresh && { fresh }),
-      ...(workflow && { corrected: true }),
-    }),
+    about: ({ params, body }) =>
+      body.dryRun ? undefined : { ...params, ...listRetryFlags(body), ...(body.workflow && { corrected: true }) },
     run: async (context) => {
       const { state, caller, body, signal } = context;
       const { taskId } = await openRequestedTask(context);
       const workflow = body.workflow && (await authorizeCorrection(context, body.workflow));
       return runOnce(context, async () => {
-        const options = {
-          from: body.from,
-          workflow,
-          fresh: body.fresh ?? false,
-          signal,
-          by: formatAuthor(caller, body.by),
-        };
-        return { taskId, done: 'retried', ...toCleanUpFields(await state.reeve.workflows.retry(taskId, options)) };
+        const options = { ...body, workflow, signal, by: formatAuthor(caller, body.by) };
+        return { taskId, ...toRetryResponse(await state.reeve.workflows.retry(taskId, options), body) };
       });
     },
   }),

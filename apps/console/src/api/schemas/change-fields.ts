@@ -6,23 +6,28 @@ export const cancelFields = {
   force: z.boolean().optional().describe('Skip the clean-up steps of a cancelled durable handler or workflow.'),
 };
 
-/** Where the retry of a durable task begins. In bulk, each also selects the tasks that have such a step. */
-export const retryStartFields = {
-  from: z.string().optional().describe('Also rerun this step and everything after it, with new idempotency keys.'),
+/** The flags of a retry, for one task or in bulk. In bulk, `from` and `fromRelease` also select the tasks that have such work. */
+export const retryFields = {
+  keep: z
+    .boolean()
+    .optional()
+    .describe('Retain the outcomes that follow a step which runs again, instead of refusing.'),
+  repeatCaught: z
+    .boolean()
+    .optional()
+    .describe('Like `keep`, and also rerun the failures that were handled, even after a fallback.'),
+  from: z.string().optional().describe('Also repeat this step and everything after it, with new idempotency keys.'),
   fromRelease: z
     .string()
     .optional()
-    .describe('Like `from`, with the first work of this release in the task or its children.'),
+    .describe('Like `from`, with the work of this release in the task or its children.'),
+  fresh: z.boolean().optional().describe('Repeat all steps and children, and discard pending signals.'),
+  force: z.boolean().optional().describe('Repeat work although its undo has not completed.'),
 };
 
-/** The options of a retry, for one task or in bulk. */
-export const retryFields = {
-  fresh: z.boolean().optional().describe('Rerun all steps of a durable task or workflow, and discard its signals.'),
-};
+export const dryRetryField = z.boolean().optional().describe('Return the plan or the refusal, and retry nothing.');
 
-export const repeatCaughtField = z
-  .boolean()
-  .optional()
-  .describe(
-    'Also rerun the failed steps and children that a durable task has caught, even if their fallbacks have run.',
-  );
+/** Picks the flags of a retry that are set, for the audit log. */
+export function listRetryFlags(body: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(Object.keys(retryFields).flatMap((name) => (body[name] ? [[name, body[name]]] : [])));
+}

@@ -59,10 +59,6 @@ const step = z
     undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
     wasIdle: z.literal(true).optional().describe('It was interrupted before its first try or between two.'),
     undoes: z.string().optional().describe('The step that this one undoes.'),
-    cleanUp: z
-      .literal(true)
-      .optional()
-      .describe('A step of a catch or finally block, or an undo that has not succeeded.'),
     generation: z
       .int()
       .min(0)

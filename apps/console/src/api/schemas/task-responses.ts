@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { blobField } from './blob-field.ts';
-import { cleanUpFields, type taskCleanUps } from './clean-ups.ts';
 import { problemDetails } from './problem-response.ts';
+import { retryPlanFields } from './retry-plan.ts';
 import {
   count,
   indexRange,
@@ -296,12 +296,11 @@ export const submitted = z.object({ taskId, joined }).meta({ id: 'SubmittedTask'
 export const changed = z
   .object({
     taskId,
-    done: z.enum(['cancelled', 'retried', 'started']),
+    done: z.enum(['cancelled', 'retried', 'planned', 'started']),
     newTaskId: taskId.optional().describe('The new task that retries an archived one.'),
-    ...cleanUpFields,
+    ...retryPlanFields,
   })
   .meta({ id: 'ChangedTask' });
-export type TaskCleanUps = z.infer<typeof taskCleanUps>;
 
 const tasksByState = z.partialRecord(taskState, count);
 
@@ -363,14 +362,9 @@ export const changePreview = z
       once: count.describe(
         'Tasks that would repeat at-most-once work, their own or a descendant\'s. They are retried only with "once": "too".',
       ),
-      children: count.describe('Tasks whose work is repeated by the retry of an ancestor.'),
+      children: count.describe('Tasks that belong to the retry of an ancestor.'),
       rerun: count.describe('Tasks that a rerun has replaced, and their descendants.'),
-      cleanedUp: count.describe(
-        'Tasks whose clean-up steps have run or that keep a signal behind a step that runs again, and their descendants. They are retried only with "includeCleanedUp", or with "fresh" if the task that cleaned up is retried too.',
-      ),
-      handled: count.describe(
-        'Steps and children whose parent depends on them, or has used a fallback, continued without them or undone its work, and their descendants.',
-      ),
+      refused: count.describe('Tasks whose retry by id would fail with `retry_refused`.'),
       superseded: count.describe(
         'Tasks with "unique.latestOnly" whose key a later task has taken, and their steps and attached children.',
       ),
@@ -382,7 +376,7 @@ export const changePreview = z
     warning: z
       .string()
       .optional()
-      .describe('Names the answers that a retry from a step discards, and the tasks that it cannot retry yet.'),
+      .describe('Names the succeeded calls that the flags of a retry repeat, and gives its first refusal.'),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
     incomplete,

@@ -80,22 +80,11 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async retry(given?: RetryOptions): Promise<void> {
-    // A child keeps its id.
-    const known = RETRY_OPTIONS.filter((option) => option !== 'newTaskId');
-    const { by, fresh, from, fromRelease, repeatCaught, ...options } = takeOptions(given, 'child.retry()', known);
-    requireText(by, 'by');
-    const details = {
-      ...(by !== undefined && { by }),
-      ...(fresh !== undefined && { fresh }),
-      ...(from !== undefined && { from }),
-      ...(fromRelease !== undefined && { fromRelease }),
-      ...(repeatCaught !== undefined && { repeatCaught }),
-    };
-    const result = await this.#worker.call({ do: 'retry', taskId: this.taskId, ...details }, options);
-    // The call has no result, which the replay of a durable handler would have to repeat.
-    const { warning } = (result ?? {}) as { readonly warning?: string };
-    if (warning !== undefined)
-      process.emitWarning(`Retry of task ${this.taskId}: ${warning}`, { code: 'REEVE_RETRY_KEEPS_STEPS' });
+    // A child keeps its id, and the call has no result that a replay would have to repeat.
+    const known = RETRY_OPTIONS.filter((option) => option !== 'newTaskId' && option !== 'dryRun');
+    const { signal, timeoutMs, ...options } = takeOptions(given, 'child.retry()', known);
+    requireText(options.by, 'by');
+    await this.#worker.call({ do: 'retry', taskId: this.taskId, ...options }, { signal, timeoutMs });
   }
 
   #awaitFinish(): Promise<unknown> {

@@ -40,8 +40,7 @@ export class DryChildren {
   /** Resolves to undefined if a worker would have to write or to wait. */
   async answer(request: ChildRequest): Promise<ChildAnswer | undefined> {
     if (request.do === 'submit') return this.#submit(request);
-    if (request.do === 'is_blocking' || request.do === 'retry_due_child') return { kind: 'done', value: false };
-    if (request.do === 'list_due_children') return { kind: 'done', value: [] };
+    if (request.do === 'is_blocking') return { kind: 'done', value: false };
     if (request.do === 'read_activity') return { kind: 'done', value: this.#toActivity(request.knownKeys) };
     if (request.do === 'find_rewound_run') return { kind: 'done', value: this.#findRun(request.key) };
     if (!('taskId' in request)) return undefined;

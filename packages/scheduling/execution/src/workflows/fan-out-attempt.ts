@@ -8,7 +8,7 @@ import {
   type TaskError,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
-import { ANY_RUN, type FanOutRun, type TaskTemplate, taskKey } from '@reeve/workflows';
+import { type FanOutRun, StepLinks, type TaskTemplate, taskKey } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
 import type { SaveAnswer } from '../attempt/messages.ts';
 import { describeThrown } from '../attempt/task-error.ts';
@@ -59,6 +59,7 @@ export class FanOutAttempt {
   readonly #requester: RetryingRequester;
   readonly #runLog: RunLog;
   readonly #tasks: StepTasks;
+  readonly #links: StepLinks;
   /** The names of the parts that this attempt has seen finish. */
   readonly #finished = new Set<string>();
   #cancelCause: TaskError | undefined;
@@ -66,6 +67,7 @@ export class FanOutAttempt {
   constructor(options: FanOutAttemptOptions) {
     const { run, owner, record, ask, signal, log, suspender } = options;
     this.#options = options;
+    this.#links = new StepLinks(run.workflow, record);
     this.#step = run.shards === undefined ? 'hosts' : 'shards';
     const onBlocked = (reason: string) => log(`waiting: ${reason}`);
     this.#requester = new RetryingRequester({ send: ask, signal, onBlocked, ...(suspender && { suspender }) });
@@ -171,8 +173,8 @@ export class FanOutAttempt {
   }
 
   #lookup({ name }: Pick<Part, 'name'>): TaskLookup {
-    const sinceRun = this.#runLog.record.list('reset', this.#step).at(-1)?.run ?? ANY_RUN;
-    return { key: taskKey(this.#step, name), sinceRun };
+    const key = taskKey(this.#step, name);
+    return { key, sinceRun: this.#links.since(key) };
   }
 
   #toCancellation(): AttemptResult | undefined {

@@ -19,13 +19,13 @@ export interface TaskFailure {
    * `failuresMax`.
    */
   readonly undoFailed?: true;
-  /** Set if the task may have had its effect and has an undo step, which runs only if the workflow fails. */
-  readonly needsUndo?: true;
+  /** Set if the task may have had an effect that is still in place, so that the workflow must not continue without it. */
+  readonly isUnsettled?: true;
 }
 
 /** Whether the failure ends the workflow in spite of `allowFailure`, a fallback or `failuresMax`. */
-export function leavesWork({ undoFailed, needsUndo }: TaskFailure): boolean {
-  return undoFailed === true || needsUndo === true;
+export function leavesWork({ undoFailed, isUnsettled }: TaskFailure): boolean {
+  return undoFailed === true || isUnsettled === true;
 }
 
 export function failedToStart(key: string, message: string): TaskFailure {
@@ -127,7 +127,7 @@ export class RunLog {
 
   /** Records a failure that a replay could not read from a task of the workflow. */
   saveFailure(failure: TaskFailure): TaskFailure {
-    const { diagnostics, message, needsUndo: _, ...rest } = failure;
+    const { diagnostics, message, ...rest } = failure;
     const step = readKeyStep(failure.key);
     const details = this.hasFailure(step)
       ? { message: message.slice(0, MESSAGE_CHARACTERS_MAX) }

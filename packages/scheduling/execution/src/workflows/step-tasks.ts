@@ -4,6 +4,7 @@ import type { StepPlacement, StepTask } from '@reeve/sdk/child-tasks';
 import { type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import {
   type ChildLink,
+  findCanceller,
   isSettledChild,
   readSubmitRun,
   type ScheduleTick,
@@ -15,7 +16,7 @@ import {
   toStopReason,
   withOpenUndo,
 } from '@reeve/tasks';
-import { type PastTask, type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
+import { type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
@@ -42,11 +43,8 @@ export interface StepTaskRequest extends TaskLookup {
   readonly mode: 'run' | 'cancel' | 'cleanup';
   /** How `stopWaiting` treats the task. A `handler` may turn out to be durable. Default: it is left to finish. */
   readonly kind?: 'workflow' | 'handler' | undefined;
-  /**
-   * The latest earlier run that tolerated a failure of this step. A task that failed in or before that run is not
-   * retried.
-   */
-  readonly toleratedIn?: number | undefined;
+  /** Whether a failure of an earlier run stays the outcome. */
+  readonly keepsFailure?: boolean | undefined;
   /** Whether the workflow reads the result. */
   readonly needsResult?: boolean | undefined;
   readonly shard?: Shard | undefined;
@@ -59,8 +57,6 @@ export interface FinishedTask {
   readonly run: number;
   /** Whether it is the task of another submitter, or of another step, with the same deduplication key. */
   readonly isJoined: boolean;
-  /** Set if the outcome is that of an earlier run, because the task can neither resume nor start over. */
-  readonly isBlocked?: true;
 }
 
 interface PendingTask {
@@ -111,9 +107,7 @@ export class StepTasks {
     const task = await this.#run(request);
     const { taskId, status, isJoined } = task;
     if (isJoined || status.outcome === 'succeeded' || status.error?.undoFailed) return task;
-    return (await this.history.hasOpenUndo(taskId, { isAtEnd: true }))
-      ? { ...task, status: withOpenUndo(status) }
-      : task;
+    return (await this.history.readWork(taskId)).hasOpenUndo ? { ...task, status: withOpenUndo(status) } : task;
   }
 
   async #run(request: StepTaskRequest): Promise<FinishedTask> {
@@ -125,11 +119,11 @@ export class StepTasks {
     this.#pending.add(pending);
     try {
       const [link] = this.#runLog.record.listTasks(request.key, request.sinceRun);
-      if (link?.run === this.#owner.redriven && !link.retried) return await this.#continue(link, request, pending);
-      const earlier = link && (await this.history.findEarlier(request));
-      if (earlier !== undefined) return await this.#reuseOrRetry(earlier, request, pending);
+      if (link?.run === this.#owner.redriven) return await this.#continue(link, request, pending);
+      const task = link && (await this.history.read(link.taskId));
+      if (link !== undefined && task !== undefined) return await this.#reuseOrRetry({ link, task }, request, pending);
       if (link?.succeeded) return toLostJoin(link, request);
-      if (request.toleratedIn !== undefined && (link?.run ?? request.toleratedIn) <= request.toleratedIn)
+      if (request.keepsFailure)
         throw new ReeveError({ code: 'task_unknown' }, 'It failed in an earlier run, and has no task.');
       return await this.#submit(request, pending);
     } finally {
@@ -139,23 +133,25 @@ export class StepTasks {
   }
 
   /** Resolves when the task has finished. A cancellation of the workflow does not end the wait. */
-  async awaitPast({ taskId, status }: PastTask): Promise<TaskStatus> {
-    return status ?? this.#requester.request<TaskStatus>({ do: 'finished', taskId, how: 'found' });
+  awaitEnd(taskId: TaskId): Promise<TaskStatus> {
+    return this.#requester.request<TaskStatus>({ do: 'finished', taskId, how: 'found' });
   }
 
   /**
    * Waits for a task of an earlier run. If it has not succeeded, retries it in place, with the same id and payload, at
    * most once per run of the workflow.
    */
-  async completePast(task: PastTask): Promise<TaskStatus> {
-    const link = this.#runLog.record.listLinksTo(task.taskId).at(-1) as ChildLink;
-    if (link.run === this.#owner.redriven && !link.retried) await this.#resume(link, { isLinked: true });
+  async complete(link: ChildLink): Promise<TaskStatus> {
+    const { taskId } = link;
+    if (link.run === this.#owner.redriven) await this.#resume(link, { isLinked: true });
     else {
-      const status = await this.awaitPast(task);
+      const task = await this.history.read(taskId);
+      if (task === undefined) throw new ReeveError({ code: 'task_unknown', taskId }, `its task ${taskId} was deleted`);
+      const status = task.status ?? (await this.awaitEnd(taskId));
       if (status.outcome === 'succeeded') return status;
-      await this.#resume(this.history.toNextLink(link), { isLinked: false });
+      await this.#resume(this.history.toNextLink({ link, task }), { isLinked: false });
     }
-    return this.awaitPast({ ...task, status: undefined });
+    return this.awaitEnd(taskId);
   }
 
   /** Ends the task of a step without its clean-up, because no worker is left to run it. */
@@ -202,7 +198,7 @@ export class StepTasks {
   }
 
   /**
-   * Reuses the outcome of a step's earlier task, or else retries or replaces the task. It waits for the task first,
+   * Reuses the outcome of a step's earlier task, or else retries the task under its id. It waits for the task first,
    * which may still be running, for example if the workflow's previous run was lost.
    */
   async #reuseOrRetry(
@@ -212,49 +208,30 @@ export class StepTasks {
   ): Promise<FinishedTask> {
     const finished = await this.#awaitLink(link, pending, task.status);
     const { status } = finished;
-    if (status.outcome === 'succeeded' ? request.isUsable(status.result) : !link.joined && isSettledChild(status))
-      return finished;
-    if (link.run <= (request.toleratedIn ?? Number.NEGATIVE_INFINITY)) return finished;
-    // An earlier task normally runs again below. Keep its outcome instead if an operator retried it by its id during
-    // this run, which has since halted, or if it was still running from an earlier run and this run has just cancelled
-    // it.
-    const isCancelled = pending.mode === 'cancel' || this.#mustStop(pending);
-    if (link.run === this.#owner.redriven ? pending.isUnwanted : !task.status && isCancelled) return finished;
-    const next = status.outcome === 'succeeded' ? undefined : await this.#retryInPlace({ link, task }, request);
-    if (next !== undefined) return this.#awaitLink(next, pending);
-    const mayHaveUndos = !link.joined && (task.kind !== 'plain' || task.status === undefined);
-    if (!mayHaveUndos || !(await this.history.hasOpenUndo(link.taskId))) return this.#submit(request, pending);
-    return toBlocked(finished, this.#isFanOut ? 'and the step that contains it' : readKeyStep(link.key));
-  }
-
-  /**
-   * A durable task or nested workflow resumes, because a new task would repeat its steps. Steps that have shared a task share
-   * its retry. Returns undefined if the step needs a new task.
-   */
-  async #retryInPlace({ link, task }: EarlierTask, request: StepTaskRequest): Promise<ChildLink | undefined> {
+    const isUsable = status.outcome === 'succeeded' && !task.needsRepair && request.isUsable(status.result);
+    if (isUsable || (status.outcome !== 'succeeded' && !link.joined && isSettledChild(status))) return finished;
+    if (request.keepsFailure && !task.needsRepair && findCanceller(status) !== 'parent') return finished;
+    // It was still running from an earlier run, and this run has just cancelled it.
+    if (!task.status && (pending.mode === 'cancel' || this.#mustStop(pending))) return finished;
+    // Steps that have shared a task share its retry.
     const shared = await this.history.findSharedRetry({ link, task });
-    if (shared !== undefined) {
-      this.#runLog.add(shared);
-      return shared;
-    }
-    // A durable task looks plain until it records its first step, so read it again if it was unfinished the last time.
-    const { kind } = task.status ? task : ((await this.history.read(link.taskId)) ?? task);
-    if (kind === 'plain' || !this.history.isOwn(link.taskId)) return undefined;
-    const next = this.history.toNextLink(link);
-    return (await this.#resume(next, { isLinked: false, task: request.build('resume') })) ? next : undefined;
+    if (shared === undefined && !this.history.isOwn(link.taskId)) return this.#submit(request, pending);
+    const next = shared ?? this.history.toNextLink({ link, task });
+    if (shared === undefined) await this.#resume(next, { isLinked: false, task: request.build('resume') });
+    else this.#runLog.add(shared);
+    return this.#awaitLink(next, pending);
   }
 
-  /** Returns false if the task cannot resume with the payload of `task`. */
-  async #resume(link: ChildLink, { isLinked, task }: { isLinked: boolean; task?: TaskTemplate }): Promise<boolean> {
-    const isResumed = await this.#requester.request<boolean>({
+  async #resume(link: ChildLink, { isLinked, task }: { isLinked: boolean; task?: TaskTemplate }): Promise<void> {
+    await this.#requester.request({
       do: 'resume_step',
       taskId: link.taskId,
       taskRun: link.taskRun ?? 0,
       entries: isLinked ? [] : [link],
-      ...(task && { task: task as unknown as TaskRequest }),
+      // A step that has joined the task of another one has no say in its work.
+      ...(task && !link.joined && { task: task as unknown as TaskRequest }),
     });
-    if (isResumed && !isLinked) this.#runLog.record.add(link);
-    return isResumed;
+    if (!isLinked) this.#runLog.record.add(link);
   }
 
   async #submit({ key, build, shard }: StepTaskRequest, pending: PendingTask): Promise<FinishedTask> {
@@ -298,7 +275,7 @@ export class StepTasks {
     const { taskId, run, joined: isJoined = false } = link;
     // A joined task is normally left alone on cancellation. The exception is one that another step of this workflow
     // submitted, and that the workflow has retried in place: this step may be the only one that waits for it.
-    const isOwn = !isJoined || (readSubmitRun(link) < run && this.history.isOwn(taskId) && !link.retried);
+    const isOwn = !isJoined || (readSubmitRun(link) < run && this.history.isOwn(taskId));
     const status =
       typeof known === 'object'
         ? known
@@ -384,20 +361,6 @@ function cancelPending(pending: PendingTask): void {
   if (pending.mode !== 'run') return;
   pending.mode = 'cancel';
   pending.cancelled.resolve(undefined);
-}
-
-/**
- * Fails a step whose payload has changed while an undo inside its task failed or never ran. The task cannot resume with
- * another payload, and a new task would repeat work that was never reversed.
- */
-function toBlocked(task: FinishedTask, from: string): FinishedTask {
-  const status = withOpenUndo(task.status);
-  const message = `It cannot start over with another payload, because an undo in it has failed or not run. Reverse that work yourself, and retry with --from ${from}.`;
-  return {
-    ...task,
-    isBlocked: true,
-    status: { ...status, ...(status.error && { error: { ...status.error, message } }) },
-  };
 }
 
 /**

@@ -1,23 +1,28 @@
 import { messageOf } from '@reeve/base';
-import { classifyWork, type FamilyRecord, findCanceller, listStepReceivers, type TaskError } from '@reeve/tasks';
+import {
+  classifyWork,
+  type FamilyRecord,
+  findCanceller,
+  formatNames,
+  listStepReceivers,
+  type TaskError,
+} from '@reeve/tasks';
 import {
   ANY_RUN,
   type AnyStep,
   buildTask,
   chooseTagNames,
+  type Diagnostics,
   describeTimeout,
   failuresAllowed,
   findUsage,
-  formatLeftovers,
   hasBranching,
-  hasFailedUndo,
   hasPassed,
   type Item,
   isCleanupStep,
   isFanOutTask,
   isWaitStep,
   lacksResult,
-  listLeftovers,
   type ReadyStep,
   readKeyStep,
   resolveParallel,
@@ -45,7 +50,6 @@ import type { Journal } from '../durable/journal.ts';
 import type { Suspender } from '../durable/suspender.ts';
 import { fanOut } from './fan-out.ts';
 import { IdleTasks } from './idle-tasks.ts';
-import { InnerUndos } from './inner-undos.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { failedToStart, leavesWork, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
@@ -75,9 +79,16 @@ const STOPPED = { kind: 'skipped', why: 'stopped' } as const;
 
 type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure | typeof STOPPED;
 
+interface FailedTask {
+  readonly name: StepName;
+  readonly step: Step;
+  readonly item: Item | undefined;
+  readonly task: FinishedTask;
+}
+
 /** Limits the results held in memory. Running out of memory would kill the worker and all its tasks. */
 const RESULT_CHARACTERS_MAX = 100_000_000;
-const HALTED_MESSAGE = 'The workflow stopped for a failed step that has been retried since. Retry the workflow.';
+const HALTED_MESSAGE = 'The workflow stopped for a failure that no longer holds. Retry the workflow.';
 
 /**
  * Runs a workflow by submitting the tasks of each step when it is ready. A later attempt replays the workflow: it
@@ -95,7 +106,6 @@ export class WorkflowAttempt {
   readonly #tagNames: TagNames;
   readonly #runs: StepRuns;
   readonly #undos: UndoSteps;
-  readonly #innerUndos: InnerUndos;
   readonly #reuse: StepReuse;
   readonly #reporter: StepReporter;
   /** The steps that can receive signals. */
@@ -104,8 +114,8 @@ export class WorkflowAttempt {
   /** Set when the workflow around this one has failed. */
   #isStoppedByParent = false;
   #firstFailure: TaskFailure | undefined;
-  /** The failures that halted this run because the undo of an earlier run is incomplete. */
-  readonly #failedUndos: TaskFailure[] = [];
+  /** The steps whose task has an undo inside that has failed or not run. */
+  readonly #openUndos = new Set<StepName>();
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
 
@@ -122,16 +132,15 @@ export class WorkflowAttempt {
     this.#tasks = new StepTasks({ owner, requester, runLog, log });
     const { workflow } = run;
     this.#runs = new StepRuns({ workflow, dependencies: this.#state.dependencies, record });
-    const shared = { tasks: this.#tasks, runLog, runs: this.#runs, tagNames: this.#tagNames };
+    const shared = { tasks: this.#tasks, runLog, links: this.#runs.links, tagNames: this.#tagNames };
     this.#undos = new UndoSteps({ ...shared, workflow, scope: this.#state.scope, signal });
     this.#waits = new StepWaits({ journal, suspender, requester, record });
     const receivers = listStepReceivers(workflow);
     this.#receivers = new Set(receivers.map(({ step }) => step));
     const { halt } = record;
     const { history } = this.#tasks;
-    this.#innerUndos = new InnerUndos({ workflow, record, history, runs: this.#runs });
     const steps = { state: this.#state, runs: this.#runs, runLog };
-    this.#reuse = new StepReuse({ ...steps, workflow, history, undos: this.#undos });
+    this.#reuse = new StepReuse({ ...steps, history });
     this.#reporter = new StepReporter({ ...steps, log, progress: options.progress });
     this.#idleTasks = new IdleTasks({ requester, history, journal, suspender, isReplay: halt !== undefined });
     if (halt === undefined) return;
@@ -146,37 +155,43 @@ export class WorkflowAttempt {
 
   /** Resolves when all steps have finished. Rejects if the attempt is aborted. */
   async run(): Promise<AttemptResult> {
-    await this.#undos.completeEarlier();
-    for (const { undoneName } of this.#undos.pairs) this.#stopFor(this.#undos.findIncomplete(undoneName));
-    if (this.#runLog.record.hasEarlierRuns) this.#stopFor(await this.#innerUndos.recall());
+    for (const failure of await this.#undos.completeEarlier()) this.#stopFor(failure);
     await this.#advance();
+    await this.#findPassedUndos();
     const result = this.#conclude();
     const [undoFailure, ...laterFailures] = result.kind === 'succeeded' ? [] : await this.#undo();
     await this.#runLog.close();
     if (result.kind === 'succeeded') return result;
-    const reversed = this.#firstFailure && this.#undos.findReversed(this.#firstFailure);
     // A cancellation that arrived while the undo steps ran takes precedence over the failure.
-    const error = this.#cancelCause ?? {
-      ...result.error,
-      ...(reversed && { message: `step ${formatFailure(reversed)}` }),
-    };
-    const leftovers = listLeftovers(this.#options.run.workflow, this.#runLog.record);
+    const error = this.#cancelCause ?? result.error;
     const named =
       error.code === 'step_failed' && this.#firstFailure?.undoFailed ? readKeyStep(this.#firstFailure.key) : '';
-    const inner = this.#innerUndos.steps.filter((name) => name !== named);
+    const inner = [...this.#openUndos].filter((name) => name !== named).sort();
     const laterUndos = laterFailures.map(({ key }) => key);
     const remarks = [
-      ...(inner.length > 0 ? [`(an undo has failed or not run in ${formatLeftovers(inner)})`] : []),
+      ...(inner.length > 0 ? [`(an undo has failed or not run in ${formatSteps(inner)})`] : []),
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
-      ...(laterUndos.length > 0 ? [`(undo ${formatLeftovers(laterUndos)} failed too)`] : []),
-      ...(leftovers.length > 0 ? [`(the work of an earlier run was not undone: ${formatLeftovers(leftovers)})`] : []),
+      ...(laterUndos.length > 0 ? [`(undo ${formatSteps(laterUndos)} failed too)`] : []),
     ];
     const message = [error.message, ...remarks].join(' ');
     const steps = this.#reporter.toRecords();
-    const isStillOpen = this.#failedUndos.some((failure) => this.#undos.findReversed(failure) === undefined);
-    const isIncomplete = remarks.length > 0 || isStillOpen || this.#innerUndos.steps.length > 0;
-    const undoFailed = isIncomplete && { undoFailed: true as const };
+    const undoFailed = (remarks.length > 0 || this.#openUndos.size > 0) && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
+  }
+
+  /** Only the task itself can complete an undo that an earlier run has left open in it. This run may not have resumed it. */
+  async #findPassedUndos(): Promise<void> {
+    const { record } = this.#runLog;
+    for (const [name, outcome] of record.hasEarlierRuns ? this.#state.outcomes : []) {
+      for (const link of outcome.kind === 'succeeded' ? [] : this.#runs.links.listTasks(name)) {
+        if (link.run === record.run || link.joined || this.#runs.links.findUndo(link) !== undefined) continue;
+        if (!(await this.#tasks.history.readWork(link.taskId)).hasOpenUndo) continue;
+        this.#openUndos.add(name);
+        const message = `An undo in its task ${link.taskId} has failed or not run. Reverse that work yourself, and retry with --from ${name} --force.`;
+        this.#firstFailure ??= { ...failedToStart(name, message), undoFailed: true };
+        break;
+      }
+    }
   }
 
   #conclude(): AttemptResult {
@@ -185,7 +200,7 @@ export class WorkflowAttempt {
     if (this.#isStoppedByParent && !hasOwnFailure) return this.#fail(abortError('cancelled'));
     if (this.#firstFailure !== undefined)
       return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
-    // The run halted, yet no step has failed: the failed task of a stored run was retried by its id, and has succeeded.
+    // An earlier attempt has halted the run for a failure that this replay does not find.
     if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
     try {
       const result = resolveResult(this.#options.run.workflow.result, this.#state.scope);
@@ -239,9 +254,7 @@ export class WorkflowAttempt {
   }
 
   /** Neither `onFailure` nor `allowFailure` lets a run continue past work that should have been undone. */
-  #stopFor(failure: TaskFailure | undefined): void {
-    if (failure === undefined) return;
-    this.#failedUndos.push(failure);
+  #stopFor(failure: TaskFailure): void {
     this.#firstFailure ??= failure;
     this.#reporter.logFailures([failure]);
     if (!this.isHalted) this.#halt();
@@ -270,7 +283,6 @@ export class WorkflowAttempt {
     for (const ready of this.#state.takeReady()) {
       const { name, step } = ready;
       this.#runs.begin(name);
-      this.#stopFor(this.#undos.findAbandoned(name, ready.skip) ?? this.#innerUndos.findSkipped(name, ready.skip));
       const skip = ready.skip ?? (this.#isStopped(step) ? 'stopped' : undefined);
       if (skip === undefined) started.push(this.#runStep(ready));
       else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
@@ -303,9 +315,7 @@ export class WorkflowAttempt {
       if (lacksResult(path, this.#state.scope))
         this.#options.log(`${name}: ${variable} is empty, because ${path} has no value`);
     }
-    await this.#reuse.recallTolerance(name, step);
     const outcome = await this.#execute(ready);
-    for (const failed of this.#state.rules.listSettledFailures(name, outcome)) this.#reuse.tolerate(failed);
     this.#reporter.logEnd(name, outcome);
     await this.#finish(name, outcome);
   }
@@ -315,8 +325,9 @@ export class WorkflowAttempt {
     if (recorded !== undefined) return this.#failStep(name, [recorded]);
     if (error !== undefined) return this.#failToStart(name, error);
     if (isWaitStep(step)) return this.#runWait(name, step);
-    const blocked = this.#innerUndos.has(name) ? await this.#innerUndos.findRestarted(name) : undefined;
-    if (blocked !== undefined) return this.#failStep(name, [this.#runLog.saveFailure(blocked)]);
+    // A clean-up step starts even after a halt, but its half-reversed work can be neither reused nor repeated.
+    const blocked = isCleanupStep(step) ? this.#undos.findIncomplete(name) : undefined;
+    if (blocked !== undefined) return this.#failStep(name, [blocked]);
     if (step.each !== undefined) return this.#runFanOut(name, step);
     const outcome = await this.#runTask(name, step);
     return outcome.kind === 'failed' ? this.#failStep(name, [outcome]) : outcome;
@@ -327,8 +338,8 @@ export class WorkflowAttempt {
     const stop = isCleanupStep(step) ? this.#options.signal : this.#halted.signal;
     try {
       const durationMs = resolveWaitMs(step, this.#state.scope);
-      const [sinceRun, signalsSinceRun] = [this.#runs.since(name), this.#runs.signalsSince(name)];
-      const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#reuse.wasTolerated(name) };
+      const [sinceRun, signalsSinceRun] = [this.#runs.links.since(name), this.#runs.signalsSince(name)];
+      const reuse = { sinceRun, signalsSinceRun, keepsFailure: this.#runs.links.keepsFailures(name) };
       const onWait = () => this.#logDiscarded(name, signalsSinceRun);
       const { entry, run } = await this.#waits.run({ name, step, durationMs, ...reuse, stop, onWait });
       if (entry?.state !== 'succeeded') return STOPPED;
@@ -388,7 +399,6 @@ export class WorkflowAttempt {
     finished -= stopped;
     if (finished === items.length) {
       this.#reporter.logFailures(failures);
-      if (failures.length > 0) this.#reuse.tolerate(name);
       const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
       return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
     }
@@ -403,18 +413,13 @@ export class WorkflowAttempt {
     const key = taskKey(name, item?.index);
     const { scope } = this.#state;
     let task: FinishedTask;
-    let toleratedIn: number | undefined;
+    const lookup = await this.#reuse.lookUp(name, item);
     try {
-      const lookup = this.#undos.isUndoable(name)
-        ? await this.#reuse.prepareRedo(name, item)
-        : this.#reuse.toLookup(name, item);
-      toleratedIn = this.#reuse.findToleratingRun(name, lookup);
       if (this.#receivers.has(name)) await this.#recordSignalScope(name, lookup);
       task = await this.#tasks.run({
         ...lookup,
         mode: this.#chooseMode(step),
         kind: classifyStep(step),
-        toleratedIn,
         needsResult: this.#usage.results.has(name) || step.output !== undefined,
         isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
         build: (use) =>
@@ -431,36 +436,17 @@ export class WorkflowAttempt {
       const failure = failedToStart(key, describeThrown(error));
       // An earlier run tolerated this failure. Do not mark it as stopped, or it would no longer be tolerated after a
       // halt.
-      if (toleratedIn !== undefined) return failure;
+      if (lookup.keepsFailure) return failure;
       // The halt has ended the submit. A replay would skip the step.
       if (this.#isStopped(step) && !(await this.#reuse.exists(name, item))) return STOPPED;
       return this.#runLog.saveFailure({ ...failure, isStopped: this.#isStopped(step) });
     }
-    const { taskId, status, run, isJoined, isBlocked } = task;
+    const { taskId, status, run } = task;
     this.#reporter.extendSpan(name, status);
     this.#runs.count(name, run);
     const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
-    // A failed undo inside a joined task is for that task's submitter to resolve, not for this workflow.
-    const undoFailed = !isJoined && hasFailedUndo('work', status);
-    this.#innerUndos.note(key, { undoFailed });
-    const failure = async (message: string): Promise<TaskFailure> => {
-      // A failure that would be tolerated fails the workflow if the task may have had its effect, so that its undo step
-      // runs. That does not apply if an earlier run has already tolerated the failure and continued.
-      const mayPass = toleratedIn === undefined && (this.#state.rules.mayFail(name) || step.failuresMax !== undefined);
-      const needsUndo = mayPass && this.#undos.isUndoable(name) && (await this.#tasks.history.mayHaveEffect(taskId));
-      const failed: TaskFailure = {
-        kind: 'failed',
-        key,
-        taskId,
-        message: needsUndo ? `${message} (it may have had its effect, so the failure is not allowed)` : message,
-        started: status.attempts > 0,
-        diagnostics: { ...diagnostics, error: message },
-        isStopped: !isJoined && findCanceller(status) === 'parent',
-        ...(undoFailed && { undoFailed }),
-        ...(needsUndo && { needsUndo }),
-      };
-      return isBlocked || (isJoined && run > (toleratedIn ?? ANY_RUN)) ? this.#runLog.saveFailure(failed) : failed;
-    };
+    const failure = (message: string) =>
+      this.#toFailure({ name, step, item, task }, { ...diagnostics, error: message });
     if (status.outcome !== 'succeeded') return failure(status.error?.message ?? status.outcome);
     try {
       const result = this.#retain(name, toStepResult(step, status.result));
@@ -468,6 +454,45 @@ export class WorkflowAttempt {
     } catch (error) {
       return failure(messageOf(error));
     }
+  }
+
+  async #toFailure(failed: FailedTask, diagnostics: Diagnostics & { readonly error: string }): Promise<TaskFailure> {
+    const { name, item } = failed;
+    const { taskId, status, run, isJoined } = failed.task;
+    // A failed undo inside a joined task is for that task's submitter to resolve, not for this workflow.
+    const undoFailed = !isJoined && status.error?.undoFailed;
+    if (undoFailed) this.#openUndos.add(name);
+    const isStopped = !isJoined && findCanceller(status) === 'parent';
+    const obstacle = undoFailed || isStopped ? undefined : await this.#settle(failed);
+    const failure: TaskFailure = {
+      kind: 'failed',
+      key: taskKey(name, item?.index),
+      taskId,
+      message: obstacle === undefined ? diagnostics.error : `${diagnostics.error} (${obstacle})`,
+      started: status.attempts > 0,
+      diagnostics,
+      isStopped,
+      ...(undoFailed && { undoFailed }),
+      ...(obstacle !== undefined && { isUnsettled: true }),
+    };
+    return isJoined && run === this.#options.owner.redriven ? this.#runLog.saveFailure(failure) : failure;
+  }
+
+  /** Work that began may have happened. Undoes a failure that the workflow would continue past, or returns why it must not. */
+  async #settle({ name, step, item, task }: FailedTask): Promise<string | undefined> {
+    const { rules } = this.#state;
+    const { links } = this.#runs;
+    const end = links.findOutcome(name);
+    const wasAllowed =
+      end !== undefined && end.run >= task.run && (end.isAllowed === true || end.state === 'succeeded');
+    if (wasAllowed || (!rules.mayFail(name) && step.failuresMax === undefined)) return undefined;
+    if (links.findUndoStep(name) !== undefined) {
+      const undo = await this.#undos.runEarly(name, item);
+      return undo && 'the failure is not allowed, because its undo step has not succeeded';
+    }
+    if (rules.findFallback(name) === undefined || step.repeatable === true) return undefined;
+    if (!(await this.#tasks.history.readWork(task.taskId)).wasInterrupted) return undefined;
+    return 'it was interrupted and may have had its effect, so its fallback does not run; give it an undo step or "repeatable: true"';
   }
 
   /**
@@ -514,8 +539,8 @@ export class WorkflowAttempt {
 
   #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
     const first = failures.find(({ undoFailed }) => undoFailed) ?? failures.find(leavesWork) ?? failures[0];
-    // A failure without a task still counts as an outcome of this run, so that the clean-up steps after it run again.
-    if (!this.#reuse.wasTolerated(name) && failures.some(({ taskId }) => taskId === undefined))
+    // A failure without a task still counts as an outcome of this run, so that earlier signals do not count behind it.
+    if (!this.#runs.links.keepsFailures(name) && failures.some(({ taskId }) => taskId === undefined))
       this.#runs.count(name, this.#options.owner.redriven);
     this.#reporter.logFailures(failures);
     if (first !== undefined) this.#reporter.recordError(name, first.message);
@@ -544,6 +569,10 @@ function classifyStep(step: Step): StepTaskRequest['kind'] {
   const work = classifyWork(step.task);
   if (work.kind === 'command') return undefined;
   return work.kind === 'workflow' && work.fanOut === undefined && !isFanOutTask(step) ? 'workflow' : 'handler';
+}
+
+function formatSteps(names: readonly string[]): string {
+  return `${names.length === 1 ? 'step' : 'steps'} ${formatNames(names)}`;
 }
 
 function combineResults(outcomes: readonly TaskOutcome[]): StepResult {

@@ -5,10 +5,11 @@ import { existAll, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { AuditEvent } from '@reeve/tasks/audit';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { parseRetryStart } from '../families/retry-start.ts';
+import { parseRetryFlags } from '../families/retry-flags.ts';
 import { isSupersededError } from '../families/superseded.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
 import { type Incomplete, notErasedError } from '../history/history-client.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import type { TaskIdSequence } from './queued-tasks.ts';
 import { RetryOrder } from './retry-order.ts';
@@ -20,19 +21,14 @@ const STEP = 200;
 const IN_FLIGHT = 16;
 
 /** A bulk change and its settings. */
-export interface ChangeOrder {
+export interface ChangeOrder extends RetryFlags {
   readonly do: Change;
   /** The target queue of a move, or the release of a repin. Without a release, a repin unpins. */
   readonly to?: string | undefined;
   readonly perSecond?: number | undefined;
   readonly reason?: string | undefined;
-  /** For a cancellation; see `CancelOptions`. */
-  readonly force?: boolean | undefined;
+  /** For a cancellation, as `force` is too; see `CancelOptions`. */
   readonly cascade?: boolean | undefined;
-  /** For a retry; see `RetryOptions`. */
-  readonly fresh?: boolean | undefined;
-  readonly from?: string | undefined;
-  readonly fromRelease?: string | undefined;
   /** The author, for the audit trail. */
   readonly by: string;
   /** Writes the tasks of a step to the audit log. It must not reject. */
@@ -58,7 +54,7 @@ export interface ChangeProgress {
   readonly done: number;
   /** Changed by another client meanwhile. */
   readonly skipped: number;
-  /** Another task holds their unique key, or they cannot resume. */
+  /** Another task holds their unique key, or their retry is refused. */
   readonly failed: number;
   readonly tasks: number;
 }
@@ -161,16 +157,16 @@ async function retryAll(step: Step): Promise<void> {
 }
 
 async function retryOne({ retrier, retryOrder, order, signal }: Step, taskId: TaskId): Promise<keyof Step['counts']> {
-  const { by, fresh = false, finishedUntil, scope } = order;
+  const { by, finishedUntil, scope } = order;
   if (retryOrder?.isSuperseded(taskId) || (await scope?.hasRerun(taskId, signal))) return 'skipped';
-  const start = parseRetryStart(order);
+  const flags = parseRetryFlags(order);
   try {
-    await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, fresh, start, finishedUntil });
+    await retrier.retry(taskId, { signal, retried: { at: Date.now(), by }, flags, finishedUntil });
     return 'done';
   } catch (error) {
     if (isSupersededError(error)) return 'skipped';
     // Another retry has discarded the step since the selection.
-    if (start !== undefined && codeOf(error) === 'invalid_argument') return 'skipped';
+    if ((flags.from ?? flags.fromRelease) !== undefined && codeOf(error) === 'invalid_argument') return 'skipped';
     const outcome = toRetryOutcome(codeOf(error));
     if (outcome === undefined) throw error;
     return outcome;
@@ -181,7 +177,7 @@ async function retryOne({ retrier, retryOrder, order, signal }: Step, taskId: Ta
 export function toRetryOutcome(code: string | undefined): 'skipped' | 'failed' | undefined {
   // Another client retried the task first, or retention deleted it.
   if (code === 'task_not_finished' || code === 'task_unknown') return 'skipped';
-  return code === 'key_taken' || code === 'task_not_resumable' ? 'failed' : undefined;
+  return code === 'key_taken' || code === 'task_not_resumable' || code === 'retry_refused' ? 'failed' : undefined;
 }
 
 async function cancelAll({ cancellation, taskIds, counts, changed }: Step): Promise<void> {

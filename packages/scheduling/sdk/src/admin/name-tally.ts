@@ -1,39 +1,26 @@
-import type { TaskId } from '@reeve/tasks';
-
 const NAMES_MAX = 200;
 const SHOWN_MAX = 20;
 const NAME_CHARACTERS_MAX = 200;
 /** More names of one task that differ only in numbers are taken for a loop, which would crowd out the steps after it. */
 const NUMBERED_MAX = 3;
 
-/** Counts the tasks that have each of a bounded number of names. Which tasks count is decided afterwards. */
+/** Counts the tasks that have each of a bounded number of names. */
 export class NameTally {
   /** By quoted name. */
-  readonly #tasks = new Map<string, TaskId[]>();
-  /** The tasks with a name that did not fit. */
-  readonly #overflowed: TaskId[] = [];
+  readonly #counts = new Map<string, number>();
 
-  add(taskId: TaskId, names: readonly string[]): void {
-    let isOverflowed = false;
-    for (const name of quoteNames(names)) {
-      if (!this.#tasks.has(name) && this.#tasks.size < NAMES_MAX) this.#tasks.set(name, []);
-      if (this.#tasks.get(name)?.push(taskId) === undefined) isOverflowed = true;
-    }
-    if (isOverflowed) this.#overflowed.push(taskId);
+  /** Adds the names of one task. */
+  add(names: readonly string[]): void {
+    for (const name of quoteNames(names))
+      if (this.#counts.has(name) || this.#counts.size < NAMES_MAX)
+        this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
   }
 
   /** Lists the most frequent names first, as in `"charge" (5 tasks)`. */
-  describe(isCounted: (taskId: TaskId) => boolean): string | undefined {
-    const counts = [...this.#tasks]
-      .map(([name, taskIds]) => ({ name, count: taskIds.filter(isCounted).length }))
-      .filter(({ count }) => count > 0)
-      .sort((a, b) => b.count - a.count);
-    const shown = counts
-      .slice(0, SHOWN_MAX)
-      .map(({ name, count }) => `${name} (${count} task${count === 1 ? '' : 's'})`);
-    const hasMore = counts.length > SHOWN_MAX || this.#overflowed.some(isCounted);
-    if (shown.length === 0) return hasMore ? 'too many names to list' : undefined;
-    return `${shown.join(', ')}${hasMore ? ' and more' : ''}`;
+  describe(): string | undefined {
+    const counts = [...this.#counts].sort(([, a], [, b]) => b - a);
+    const shown = counts.slice(0, SHOWN_MAX).map(([name, count]) => `${name} (${count} task${count === 1 ? '' : 's'})`);
+    return shown.length === 0 ? undefined : `${shown.join(', ')}${counts.length > SHOWN_MAX ? ' and more' : ''}`;
   }
 }
 

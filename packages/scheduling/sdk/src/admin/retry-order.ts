@@ -2,7 +2,7 @@ import { chunk } from '@reeve/base';
 import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
 import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
-import type { StartOptions } from '../families/retry-start.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
 import { slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
 /** A task's place in the order of submits. */
@@ -28,7 +28,7 @@ export class RetryOrder implements TaskIdSequence {
 
   readonly #prefersOldest: boolean;
 
-  private constructor(selected: TaskIdSequence, { from, fromRelease }: StartOptions) {
+  private constructor(selected: TaskIdSequence, { from, fromRelease }: RetryFlags) {
     // The first holder of a deduplication key has the state, such as the history of a chat, that its successors lack.
     this.#prefersOldest = (from ?? fromRelease) !== undefined;
     this.#selected = selected;
@@ -37,7 +37,7 @@ export class RetryOrder implements TaskIdSequence {
   static async read(
     session: ReeveSession,
     selected: TaskIdSequence,
-    { signal, ...start }: StartOptions & { readonly signal: AbortSignal },
+    { signal, ...start }: RetryFlags & { readonly signal: AbortSignal },
   ): Promise<RetryOrder> {
     const order = new RetryOrder(selected, start);
     for (const taskIds of slices(selected)) await order.#readSpecs(session, taskIds, signal);

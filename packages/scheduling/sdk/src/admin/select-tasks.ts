@@ -17,8 +17,6 @@ interface SelectOptions extends ChangeSettings {
   readonly signal: AbortSignal;
   /** Selects only this many tasks; see `takeLimited`. */
   readonly limit?: number | undefined;
-  /** For a retry; see `BulkRetryOptions`. */
-  readonly includeCleanedUp?: boolean | undefined;
   readonly onScanned?: (tasks: number) => void;
 }
 
@@ -28,22 +26,19 @@ export async function selectTasks(
   choice: ChangeChoice,
   { limit = Number.POSITIVE_INFINITY, onScanned, ...options }: SelectOptions,
 ): Promise<Selection> {
-  const { signal, fresh, from, fromRelease, includeCleanedUp } = options;
+  const { signal } = options;
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
   const scope =
     choice.do === 'retry'
       ? new RetryScope(session, {
+          ...options,
           chosen,
-          fresh,
-          from,
-          fromRelease,
-          includeCleanedUp,
           includeOnce: choice.once !== undefined,
         })
       : undefined;
-  // A retry also depends on descendants, whatever their state.
+  // A retry also depends on reruns, whatever their state.
   const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release, text: chosen.text };
   for await (const index of new MatchingTasks(session, scanned).all(signal, onScanned)) {
     counted.add(index.rows);

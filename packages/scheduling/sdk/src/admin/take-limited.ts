@@ -3,7 +3,9 @@ import type { ChangeChoice } from '@reeve/task-index';
 import { existAll } from '@reeve/task-store';
 import { findValue, type TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { parseRetryFlags } from '../families/retry-flags.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import { type ChangeOrder, toRetryOutcome } from './change-tasks.ts';
 import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
@@ -13,7 +15,7 @@ import { TaskDeleter } from './task-deleter.ts';
 const IN_FLIGHT = 16;
 
 /** The settings of a change that decide to which tasks it applies. */
-export type ChangeSettings = Pick<ChangeOrder, 'to' | 'force' | 'cascade' | 'fresh' | 'from' | 'fromRelease'>;
+export type ChangeSettings = Pick<ChangeOrder, 'to' | 'cascade' | keyof RetryFlags>;
 
 interface LimitOptions extends ChangeSettings {
   readonly choice: ChangeChoice;
@@ -55,17 +57,21 @@ export async function takeLimited(
 async function listRetries(
   session: ReeveSession,
   selected: TaskIdSequence,
-  { fresh = false, from, fromRelease, signal }: LimitOptions,
+  { signal, ...options }: LimitOptions,
 ): Promise<Candidates> {
-  const order = await RetryOrder.read(session, selected, { from, fromRelease, signal });
+  const flags = parseRetryFlags(options);
+  const order = await RetryOrder.read(session, selected, { ...flags, signal });
   const retrier = new TaskRetrier(session);
   const findChangeable = async (taskIds: readonly TaskId[]) => {
     const found = new Set(taskIds.filter((taskId) => !order.isSuperseded(taskId)));
     await eachLimited([...found], IN_FLIGHT, (taskId) =>
-      retrier.check(taskId, { fresh, signal }).catch((error) => {
-        if (toRetryOutcome(codeOf(error)) === undefined) throw error;
-        found.delete(taskId);
-      }),
+      retrier.retry(taskId, { flags, signal }).then(
+        () => undefined,
+        (error) => {
+          if (toRetryOutcome(codeOf(error)) === undefined) throw error;
+          found.delete(taskId);
+        },
+      ),
     );
     return [...found];
   };

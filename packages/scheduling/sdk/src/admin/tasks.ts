@@ -10,6 +10,7 @@ import { MatchingTasks } from '../query/matching-tasks.ts';
 import { FILTER_FIELDS, type FilterTime, requireFields, type TaskFilter, toIndexFilter } from '../query/task-filter.ts';
 import type { PageOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
 import {
   invalidArgument,
   quoteValue,
@@ -50,24 +51,12 @@ export interface BulkCancelOptions extends BulkOptions {
   readonly force?: boolean | undefined;
 }
 
-/** Options for `tasks.retry()`. */
-export interface BulkRetryOptions extends BulkOptions {
+/** Options for `tasks.retry()`. `from` and `fromRelease` also select the tasks that have such work. */
+export interface BulkRetryOptions extends BulkOptions, RetryFlags {
   /** Who retries the tasks. Default: `sdk`. */
   readonly by?: string | undefined;
-  /** Discards the recorded steps and pending signals of durable tasks. */
-  readonly fresh?: boolean | undefined;
-  /** Selects the durable tasks that have recorded this step, and reruns it and everything after it. */
-  readonly from?: string | undefined;
-  /** Selects the tasks with work of this release, also in a child, and reruns that work and everything after it. */
-  readonly fromRelease?: string | undefined;
   /** Also retries at-most-once tasks, which may already have done their work. */
   readonly includeOnce?: boolean | undefined;
-  /**
-   * Also resumes the tasks whose clean-up steps have run, although those may have reversed the steps that are kept, and the
-   * tasks that keep a signal which may have approved the old result of a step that runs again. It also lets a retry, even
-   * a `fresh` one, repeat work whose undo did not complete.
-   */
-  readonly includeCleanedUp?: boolean | undefined;
 }
 
 /** Options for `tasks.move()`. */
@@ -84,21 +73,20 @@ export interface BulkResult extends Pick<TaskPage, 'incomplete'> {
   readonly done: number;
   /** How many no longer qualified when their turn came, were not deleted because an unfinished task needs them, or were not retried because a newer task has their debounce key or has superseded them meanwhile. */
   readonly skipped: number;
-  /** How many could not be retried, because their deduplication key is held or they cannot resume. */
+  /** How many could not be retried, because their deduplication key is held, they cannot resume, or their plan has changed into a refusal. */
   readonly failed: number;
-  /** The matches that a retry did not select: at-most-once work, children that their parent runs again, tasks with a rerun, tasks whose own or whose parent's clean-up has run, children whose failure their parent has handled, the steps and children of a deleted workflow or durable task, and tasks with `unique.latestOnly` that a later task has superseded. */
+  /** The matches that a retry did not select: at-most-once work, descendants of a selected task, tasks with a rerun, tasks whose retry is refused, the steps and children of a deleted workflow or durable task, and tasks with `unique.latestOnly` that a later task has superseded. */
   readonly leftOut: {
     readonly once: number;
     readonly children: number;
     readonly rerun: number;
-    readonly cleanedUp: number;
-    readonly handled: number;
+    readonly refused: number;
     readonly orphaned: number;
     readonly superseded: number;
   };
   /** The matches that a retry did not select, because they exist only in history. Unless `complete`, there may be more. */
   readonly archived?: { readonly tasks: number; readonly complete: boolean };
-  /** For a retry with `from` or `fromRelease`: names the completed steps that run again, the clean-ups that have run, the signals that it keeps or discards, and the tasks that it cannot retry. */
+  /** For a retry: names the succeeded calls that its flags repeat, and gives its first refusal. */
   readonly warning?: string;
 }
 
@@ -106,7 +94,7 @@ type AnyOptions = BulkCancelOptions & BulkRetryOptions & Partial<BulkMoveOptions
 
 const OWN_OPTIONS: Readonly<Record<Change, readonly (keyof AnyOptions)[]>> = {
   cancel: ['by', 'reason', 'cascade', 'force'],
-  retry: ['by', 'fresh', 'from', 'fromRelease', 'includeOnce', 'includeCleanedUp'],
+  retry: ['by', 'keep', 'repeatCaught', 'from', 'fromRelease', 'fresh', 'force', 'includeOnce'],
   move: ['to'],
   repin: ['to', 'force'],
   delete: [],
@@ -293,8 +281,7 @@ function parseChangeFilter(action: Change, given: TaskFilter, now: number): Inde
 
 function checkOptions(action: Change, options: AnyOptions): void {
   requireFields(options, 'option', [...OWN_OPTIONS[action], ...BULK_OPTIONS, 'signal']);
-  for (const name of ['dryRun', 'cascade', 'force', 'fresh', 'includeOnce', 'includeCleanedUp'] as const)
-    requireBoolean(options[name], name);
+  for (const name of ['dryRun', 'cascade', 'force', 'includeOnce'] as const) requireBoolean(options[name], name);
   for (const name of ['limit', 'perSecond'] as const) requireCount(options[name], name);
   for (const name of ['by', 'reason'] as const) {
     requireText(options[name], name);

@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { FamilyStore, type PageWriter, readFamilyTask, writePages } from '@reeve/task-store';
+import { type FamilyTask, openFamily, type PageWriter, readFamilyTask, writePages } from '@reeve/task-store';
 import type { FamilyEntry, FamilyRecord, RecordPage, TaskId } from '@reeve/tasks';
-import { type FamilySession, shareScan } from '../families/family-session.ts';
+import type { FamilySession } from '../families/family-session.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 
 interface Attempt {
@@ -14,16 +14,18 @@ interface Attempt {
 export class AttemptRecord {
   /** As the attempt has found it. A workflow adds its own entries. */
   readonly record: FamilyRecord;
+  readonly parent: FamilyTask;
   readonly #session: FamilySession;
   readonly #writer: PageWriter;
   readonly #signal: AbortSignal;
 
   private constructor(
     session: FamilySession,
-    opened: { record: FamilyRecord; writer: PageWriter },
+    opened: { parent: FamilyTask; record: FamilyRecord; writer: PageWriter },
     signal: AbortSignal,
   ) {
     this.record = opened.record;
+    this.parent = opened.parent;
     this.#session = session;
     this.#writer = opened.writer;
     this.#signal = signal;
@@ -31,15 +33,15 @@ export class AttemptRecord {
 
   /** Creates the record if there is none. @throws ReeveError */
   static async open(session: FamilySession, { taskId, signal }: Attempt): Promise<AttemptRecord> {
-    const toTarget = shareScan(session);
+    const { layout } = session;
     const open = async (client: Coordination, request: RequestOptions) => {
       // This worker's server may not have seen the last writes of the previous attempt.
       const [, parent] = await Promise.all([
-        client.sync(session.layout.root, request),
-        readFamilyTask(toTarget(client), taskId, request),
+        client.sync(layout.root, request),
+        readFamilyTask({ client, layout }, taskId, request),
       ]);
       if (parent === undefined) throw unknownTaskError(taskId);
-      return new FamilyStore(toTarget(client)).open(parent, request);
+      return { parent, ...(await openFamily({ client, layout }, parent, request)) };
     };
     const opened = await session.connection.run(open, { signal, timeoutMs: Number.POSITIVE_INFINITY });
     return new AttemptRecord(session, opened, signal);

@@ -1,6 +1,7 @@
 import type { ChildMark } from '@reeve/task-store/child-id';
 import type { ChildLink, FamilyEntry, ScheduleTick, Shard, TaskId, TaskStatus, TraceContext } from '@reeve/tasks';
 import type { ReeveFacts } from '../reeve-error.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 
@@ -44,22 +45,12 @@ export type ChildRequest =
   | { readonly do: 'read_step'; readonly taskId: TaskId }
   /** Answers the `LeftWork` of a finished task. */
   | { readonly do: 'read_work'; readonly taskId: TaskId }
-  /** Answers whether a finished task has had, or may have had, an effect that it has not reversed itself. */
-  | { readonly do: 'may_have_effect'; readonly taskId: TaskId }
-  /** Answers whether resuming the task may repeat work that was interrupted in it. */
-  | { readonly do: 'was_interrupted'; readonly taskId: TaskId }
-  /** Answers whether a finished task has an undo that failed or never ran, at any depth. See `hasOpenUndo`. */
-  | { readonly do: 'has_open_undo'; readonly taskId: TaskId; readonly isAtEnd?: true }
   /** Answers the ids of the descendants that are still being cancelled with a finished task. */
   | { readonly do: 'list_stopping'; readonly taskId: TaskId }
   /** Answers the `ChildActivity` of the asking durable task. */
   | { readonly do: 'read_activity'; readonly knownKeys: readonly string[] }
   /** Answers `FamilyRecord.findRewoundRun`. */
   | { readonly do: 'find_rewound_run'; readonly key: string }
-  /** Answers the keys of the failed children that this run of the asking durable task is to retry. */
-  | { readonly do: 'list_due_children' }
-  /** Retries a child if it is due. Answers whether it did, which it does not if the child cannot get `payload`. */
-  | { readonly do: 'retry_due_child'; readonly taskId: TaskId; readonly payload?: unknown }
   /** Answers the journal entries of a workflow, with the payloads of their signals. */
   | { readonly do: 'read_waits'; readonly taskId: TaskId }
   /** Answers whether the asking task holds a place under a limit that the waiting task `taskId` may need. */
@@ -74,7 +65,7 @@ export type ChildRequest =
       readonly followsSubmit?: boolean;
     }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
-  /** Begins the run `taskRun` of a workflow's task, and adds `entries`. Answers false if `task` needs a new task instead. */
+  /** Begins the run `taskRun` of a workflow's task, and adds `entries`. It gets the work of `task`. */
   | {
       readonly do: 'resume_step';
       readonly taskId: TaskId;
@@ -82,15 +73,7 @@ export type ChildRequest =
       readonly entries: readonly FamilyEntry[];
       readonly task?: TaskRequest;
     }
-  | {
-      readonly do: 'retry';
-      readonly taskId: TaskId;
-      readonly by?: string;
-      readonly fresh?: boolean;
-      readonly from?: string;
-      readonly fromRelease?: string;
-      readonly repeatCaught?: boolean;
-    }
+  | ({ readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string } & RetryFlags)
   | {
       readonly do: 'cancel';
       readonly taskId: TaskId;
@@ -120,8 +103,6 @@ export interface BroadcastHosts {
 export interface ChildPlacement extends Placed {
   /** Set if an earlier attempt of the durable parent has submitted the child. */
   readonly isReplayed?: true;
-  /** Set if a retry of the durable parent has left the child to its worker. The child may have been retried since. */
-  readonly mayBeDue?: boolean;
 }
 
 export interface StepPlacement extends ChildPlacement {
@@ -133,8 +114,8 @@ export interface StepPlacement extends ChildPlacement {
 export interface StepTask {
   readonly kind: 'plain' | 'durable' | 'workflow';
   readonly run: number;
-  /** Whether its earlier runs are known to have had no effect. */
-  readonly wasHarmless?: boolean | undefined;
+  /** Whether it has succeeded with work of the release that the retry of the workflow repeats. */
+  readonly needsRepair?: boolean | undefined;
   /** With its result, also a large one. */
   readonly status?: TaskStatus | undefined;
   /** The hash of its deduplication key. */

@@ -1,11 +1,12 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
+import { parseRunKey } from '@reeve/run-log';
 import {
   type BlobWaits,
   existAll,
-  FamilyStore,
   type LeftWork,
+  planStop,
   readFamilyTask,
   readLeftWork,
   withPredecessorsOf,
@@ -14,10 +15,8 @@ import {
   type AttemptHolder,
   type ChildLink,
   type FamilyEntry,
-  type FamilyRecord,
   isWorkflow,
   Layout,
-  mayHaveHadEffect,
   type RecordPage,
   type ScheduleTick,
   type Shard,
@@ -29,8 +28,7 @@ import {
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { shareScan } from '../families/family-session.ts';
-import { findLeftWork, hasOpenUndo } from '../families/read-open-undos.ts';
-import { toErrorWithSkippedUndos } from '../families/retry-undos.ts';
+import { toErrorWithSkippedUndos } from '../families/skipped-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -56,12 +54,14 @@ import type {
   StepPlacement,
   StepTask,
 } from './child-request.ts';
+import { needsRepair, resumeDueChild } from './due-child.ts';
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
 import { JoinRecorder } from './join-recorder.ts';
 import type { InheritedOptions } from './parent-options.ts';
+import { PlainParent } from './plain-parent.ts';
 import { readActivity } from './read-activity.ts';
 import { readWaits } from './read-waits.ts';
-import { resumeStep, retryDueChild } from './resume-step.ts';
+import { resumeChild } from './resume-child.ts';
 import { SharedLimits } from './shared-limits.ts';
 import { SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
@@ -130,6 +130,7 @@ export class ChildTasks {
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
   readonly #fences = new WeakMap<AbortSignal, SubmitFence>();
+  readonly #plainParents = new WeakMap<AbortSignal, PlainParent>();
   readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
   constructor({ client, root, connect, tls, blobWaits }: ChildTasksOptions) {
@@ -197,12 +198,6 @@ export class ChildTasks {
         return this.#readStep(parent, request.taskId, signal);
       case 'read_work':
         return this.#readWork(request.taskId, signal);
-      case 'was_interrupted':
-        return this.#wasInterrupted(request.taskId, signal);
-      case 'may_have_effect':
-        return this.#mayHaveEffect(request.taskId, signal);
-      case 'has_open_undo':
-        return this.#hasOpenUndo(request, signal);
       case 'list_stopping':
         return this.#listStopping(request.taskId);
       case 'read_activity':
@@ -217,18 +212,12 @@ export class ChildTasks {
         return this.#handle(request.taskId).start();
       case 'retry': {
         const { taskId, do: _, ...options } = request;
-        return this.#handle(taskId).retry(options);
+        return this.#handle(taskId)
+          .retryWith({ isByParent: true }, options)
+          .then(() => undefined);
       }
       case 'resume_step':
-        return this.#openRecord(parent, signal).then((record) =>
-          resumeStep(this.#handles, { ...request, workflow: parent, record, signal }),
-        );
-      case 'list_due_children':
-        return this.#openRecord(parent, signal).then(({ record }) => listDueKeys(record, parent));
-      case 'retry_due_child':
-        return this.#openRecord(parent, signal).then((record) =>
-          retryDueChild(this.#handles, { ...request, parent, record, signal }),
-        );
+        return this.#resumeStep(parent, request, signal);
       case 'cancel': {
         const { taskId, do: _, canceller = 'handler', ...options } = request;
         return this.#handle(taskId).cancelAs(canceller, options);
@@ -254,9 +243,23 @@ export class ChildTasks {
       {},
     );
     if (task === undefined) return undefined;
-    const { kind, run, spec, wasHarmless } = task;
+    const { kind, run, spec } = task;
     const status = task.status && (await this.#withResult(parent, task.status, signal));
-    return { kind, run, wasHarmless, status, keyHash: spec.unique?.hash };
+    const record = await this.#records.get(signal);
+    const isRepaired =
+      record !== undefined && (await needsRepair(this.#handles, task, { parent: record.parent, signal }));
+    return { kind, run, status, keyHash: spec.unique?.hash, ...(isRepaired && { needsRepair: true }) };
+  }
+
+  async #resumeStep(
+    { holder, ...asking }: RequestingParent,
+    { taskId, taskRun, task, entries }: Extract<ChildRequest, { readonly do: 'resume_step' }>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const record = await this.#openRecord(asking, signal);
+    const pages = record.toPages(entries);
+    await resumeChild(this.#handles, { taskId, taskRun, task, pages, parent: record.parent, holder, signal });
+    await record.write(pages);
   }
 
   #readWork(taskId: TaskId, signal: AbortSignal): Promise<LeftWork> {
@@ -265,41 +268,8 @@ export class ChildTasks {
     return this.#connection.run((client, request) => readLeftWork({ client, layout }, taskId, request), limits);
   }
 
-  #mayHaveEffect(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
-    const toTarget = shareScan(this.#handles);
-    return this.#connection.run(
-      async (client, request) => {
-        const target = toTarget(client);
-        const task = await readFamilyTask(target, taskId, request);
-        if (task?.status === undefined || task.status.outcome === 'succeeded') return true;
-        if (task.kind === 'plain') return mayHaveHadEffect(task);
-        return !(await new FamilyStore(target).canStartOver(task, request));
-      },
-      { signal, timeoutMs: Number.POSITIVE_INFINITY },
-    );
-  }
-
-  #wasInterrupted(taskId: TaskId, signal: AbortSignal): Promise<boolean> {
-    const { layout } = this.#handles;
-    return this.#connection.run(
-      async (client, request) => {
-        const task = await readFamilyTask({ client, layout }, taskId, request);
-        return task === undefined || (await findLeftWork({ client, layout }, task, request)) === 'interrupted';
-      },
-      { signal, timeoutMs: Number.POSITIVE_INFINITY },
-    );
-  }
-
-  #hasOpenUndo({ taskId, isAtEnd }: { taskId: TaskId; isAtEnd?: true }, signal: AbortSignal): Promise<boolean> {
-    const { layout } = this.#handles;
-    return this.#connection.run((client, request) => hasOpenUndo({ client, layout }, taskId, { ...request, isAtEnd }), {
-      signal,
-      timeoutMs: Number.POSITIVE_INFINITY,
-    });
-  }
-
   async #addOpenUndo(taskId: TaskId, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
-    return (await this.#hasOpenUndo({ taskId, isAtEnd: true }, signal)) ? withOpenUndo(status) : status;
+    return (await this.#readWork(taskId, signal)).hasOpenUndo ? withOpenUndo(status) : status;
   }
 
   #listStopping(taskId: TaskId): Promise<readonly TaskId[]> {
@@ -308,7 +278,7 @@ export class ChildTasks {
       const task = await readFamilyTask(toTarget(client), taskId, request);
       if (task?.finishedZxid === undefined || task.kind === 'plain') return [];
       const stop = { run: task.run, finishedZxid: task.finishedZxid, cancellation: {} };
-      return (await new FamilyStore(toTarget(client)).planStop(task, stop, request)).unfinished;
+      return (await planStop(toTarget(client), { parent: task, stop }, request)).unfinished;
     }, {});
   }
 
@@ -386,9 +356,12 @@ export class ChildTasks {
     // A replay submits only the children of a durable handler or workflow again, and these say whether they are attached.
     if (submission.attached !== undefined)
       return window.run(() => this.#submitLinked(parent, submission, signal).then(toDone, toError));
+    const plain = this.#plainParents.getOrInsertComputed(signal, () => new PlainParent(this.#handles, parent, signal));
+    const submit = (redriven: number) =>
+      this.#submit(redriven === parent.redriven ? parent : { ...parent, redriven }, submission, signal);
     return window.run(() => {
       try {
-        return this.#submit(parent, submission, signal).then(toDone, toError);
+        return plain.submit(submission.mark, submit).then(toDone, toError);
       } catch (error) {
         return Promise.resolve(toFailed(error));
       }
@@ -408,9 +381,19 @@ export class ChildTasks {
       taskId,
       run: parent.redriven,
     };
-    const due = record.record.findDue(taskId) && { mayBeDue: true };
-    if (verb === 'submit' && record.record.listLinksTo(taskId).length > 0)
-      return { ...(await this.#submit(parent, submission, signal)), isReplayed: true, ...due };
+    const links = verb === 'submit' ? record.record.listLinksTo(taskId) : [];
+    // A retry has undone or repeats this child, so the outcome of the earlier task must not pass for a new one.
+    if (parseRunKey(own.key).generation > 0 && links.some(({ key }) => key !== own.key)) throw usedIdError(own);
+    const due = verb === 'submit' ? record.record.findDue(taskId) : undefined;
+    if (due !== undefined)
+      await resumeDueChild(this.#handles, {
+        due,
+        task: submission.task,
+        parent: record.parent,
+        holder: asking.holder,
+        signal,
+      });
+    if (links.length > 0) return { ...(await this.#submit(parent, submission, signal)), isReplayed: true };
     // A clean-up runs again in each run that needs it, and may create a new id.
     const [earlier] = mark === undefined && submission.attached ? record.record.listTasks(own.key) : [];
     if (earlier !== undefined) throw secondIdError(own, earlier.taskId);
@@ -427,7 +410,7 @@ export class ChildTasks {
       },
     );
     if (placed.how === 'found') await record.write(pages.slice(-1));
-    if (verb === 'submit') return { ...placed, ...due };
+    if (verb === 'submit') return placed;
     if (placed.how !== 'joined') return { ...placed, link: own } as StepPlacement;
     const { run: taskRun = 0 } = (await this.#readStep(parent, placed.taskId, signal)) ?? {};
     const link: ChildLink = { ...own, taskId: placed.taskId, taskRun, joined: true };
@@ -520,12 +503,6 @@ function withoutPredecessors(task: TaskRequest): TaskRequest {
     : task;
 }
 
-function listDueKeys(record: FamilyRecord, { restarts = 0 }: RequestingParent): readonly string[] {
-  return record.entries.flatMap((entry) =>
-    entry.kind === 'child' && record.findDue(entry.taskId)?.run === record.run + restarts ? entry.key : [],
-  );
-}
-
 /** Whether the task has ended without a chance to undo its steps, and so to set `undoFailed`. */
 function hasSkippedUndos({ outcome, cancellation }: TaskStatus): boolean {
   return outcome === 'lost' || outcome === 'expired' || (outcome === 'cancelled' && cancellation?.force === true);
@@ -561,8 +538,15 @@ function secondIdError({ key, taskId }: ChildLink, earlier: TaskId): ReeveError 
   return new ReeveError({ code: 'task_exists', taskId: earlier, advice }, message);
 }
 
+function usedIdError({ key, taskId }: ChildLink): ReeveError {
+  const advice = 'Leave the id out, or create it in a step that the retry repeats too.';
+  const message = `The child ${quoteValue(parseRunKey(key).key)} has to start over, but its id ${taskId} is that of its earlier task.`;
+  return new ReeveError({ code: 'task_exists', taskId, advice }, message);
+}
+
 function outOfOrder(cause: ReeveError): ReeveError {
-  const advice = 'If the order or payloads of children can differ between attempts, give each child a `childKey`.';
+  const advice =
+    'If the order or payloads of children can differ between attempts, give each child a `childKey`. A retry with --fresh submits new children.';
   const message = `An earlier attempt submitted a different task as this child (${cause.facts.taskId}).`;
   return new ReeveError({ ...cause.facts, advice }, message, { cause });
 }

@@ -14,7 +14,7 @@ import {
   type TaskStatus,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
-import { findCleanUpEntries, isStepEntry } from '@reeve/tasks/journal';
+import { isStepEntry } from '@reeve/tasks/journal';
 import { ReeveError } from '../reeve-error.ts';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
@@ -206,12 +206,7 @@ export async function readSteps(
     return [{ ...signal, sentAt }];
   });
   const stored = journal?.record.submittedAt === submittedAt ? journal.entries : [];
-  const cleanUp = new Set(findCleanUpEntries(stored).map(({ name }) => name));
   // Only a replay needs the order of outcomes and the typed properties of errors.
-  const entries = stored
-    .filter(isStepEntry)
-    .map(({ order: _, errorProperties: __, ...entry }) =>
-      cleanUp.has(entry.name) ? { ...entry, cleanUp: true as const } : entry,
-    );
+  const entries = stored.filter(isStepEntry).map(({ order: _, after: __, errorProperties: ___, ...entry }) => entry);
   return { entries, signals };
 }

@@ -1,8 +1,6 @@
 import type { TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
-const NAMED_MAX = 5;
-
 /** Refuses the retry of a task with `unique.latestOnly`. @param taskId its successor, or the task itself if that is unknown */
 export function supersededError(taskId: TaskId, message: string, options?: ErrorOptions): ReeveError {
   const advice = 'It was debounced, or submitted with `unique.latestOnly`. To repeat its work, submit a new task.';
@@ -11,10 +9,4 @@ export function supersededError(taskId: TaskId, message: string, options?: Error
 
 export function isSupersededError(error: unknown): boolean {
   return error instanceof ReeveError && error.code === 'key_taken' && error.facts.reason === 'superseded';
-}
-
-/** Names the children that the retry of their family leaves out. */
-export function describeSuperseded(children: readonly TaskId[]): string {
-  const names = `${children.slice(0, NAMED_MAX).join(', ')}${children.length > NAMED_MAX ? ' and more' : ''}`;
-  return `These children keep their outcomes, because later tasks with their deduplication keys have superseded them: ${names}.`;
 }

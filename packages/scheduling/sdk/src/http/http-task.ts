@@ -111,9 +111,8 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     const body = JSON.stringify(fields);
     const request = { method: 'POST', path: `${path}/retry`, body, isWrite: true, key: newTaskId() } as const;
     return transport
-      .call<Partial<RetryResult> & { done: string; newTaskId?: TaskId }>(request, { signal, timeoutMs })
+      .call<RetryResult & { done: string; newTaskId?: TaskId }>(request, { signal, timeoutMs })
       .then(({ done: _, newTaskId: taskId = this.taskId, ...rest }) => ({
-        cleanUps: [],
         ...rest,
         taskId,
       })) as RetryPromise;

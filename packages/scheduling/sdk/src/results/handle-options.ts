@@ -14,6 +14,9 @@ export const RETRY_OPTIONS = listOwn<RetryOptions>({
   from: 0,
   fromRelease: 0,
   repeatCaught: 0,
+  keep: 0,
+  force: 0,
+  dryRun: 0,
   newTaskId: 0,
 });
 export const SIGNAL_OPTIONS = listOwn<SignalOptions>({ id: 0, wait: 0, by: 0 });

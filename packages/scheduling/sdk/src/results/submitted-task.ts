@@ -20,17 +20,14 @@ import {
   type TaskStatus,
   type WaitingReason,
 } from '@reeve/tasks';
-import { describeKeptOutcomes } from '@reeve/tasks/journal';
 import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findRequestId, findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
-import { describeFailedCleanUps } from '../families/failed-clean-ups.ts';
-import { describeCleanUps } from '../families/retry-inspector.ts';
-import { describeAwaited } from '../families/retry-signals.ts';
-import { notDurableError, parseRetryStart, unknownStartError } from '../families/retry-start.ts';
-import { describeSuperseded } from '../families/superseded.ts';
-import { type RetryRequest, TaskRetrier } from '../families/task-retrier.ts';
+import { refusedError, unknownStartError } from '../families/retry-errors.ts';
+import { parseRetryFlags } from '../families/retry-flags.ts';
+import type { PlanRequest } from '../families/retry-planner.ts';
+import { TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import {
   refuseLatestOnly,
@@ -88,6 +85,8 @@ import { unknownTaskError, unwrapResult } from './task-result.ts';
 
 /** Returns undefined if the task is not in the tree. */
 type TreeRead<T> = (client: Coordination, request: RequestOptions) => Promise<T | undefined>;
+
+type RetryContext = Pick<PlanRequest, 'workflow' | 'isByParent'>;
 
 /** The state shared by all handles of one connection. */
 export interface HandleContext {
@@ -159,7 +158,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
   async #nameSkippedUndos(status: TaskStatus, options?: CallOptions): Promise<TaskStatus> {
     const { connection, layout } = this.#context;
-    const { withSkippedUndos } = await import('../families/retry-undos.ts');
+    const { withSkippedUndos } = await import('../families/skipped-undos.ts');
     const lost = { taskId: this.taskId, status };
     return connection.run((client, request) => withSkippedUndos({ client, layout }, lost, request), options);
   }
@@ -258,28 +257,20 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   retry(options?: RetryOptions): RetryPromise {
-    return this.retryWith(undefined, options) as RetryPromise;
+    return this.retryWith({}, options) as RetryPromise;
   }
 
-  /** Like `retry`, for a workflow whose steps or definition change. */
-  async retryWith(change: RetryRequest['change'], given?: RetryOptions): Promise<RetryResult> {
-    const options = takeOptions(given, 'task.retry()', RETRY_OPTIONS);
-    const { taskId, cleanUps, kept, awaitedAgain, notUndone, warning } = await this.#audited('retry', options?.by, () =>
-      this.#rerun(change, options),
+  /** Like `retry`, with a corrected definition of a workflow, or on behalf of the task's parent. */
+  async retryWith(context: RetryContext, given?: RetryOptions): Promise<RetryResult> {
+    const { taskId, reopen, discard, kept } = await this.#rerun(
+      context,
+      takeOptions(given, 'task.retry()', RETRY_OPTIONS),
     );
-    return {
-      taskId,
-      cleanUps,
-      ...(kept && { kept }),
-      ...(awaitedAgain && { awaitedAgain }),
-      ...(notUndone && { notUndone }),
-      ...(warning !== undefined && { warning }),
-    };
+    return { taskId, reopen, discard, kept };
   }
 
   async rerun(given?: RetryOptions): Promise<ShareableTaskHandle<Result> & RetryResult> {
-    const options = takeOptions(given, 'task.rerun()', RETRY_OPTIONS);
-    return this.#audited('retry', options?.by, () => this.#rerun(undefined, options));
+    return this.#rerun({}, takeOptions(given, 'task.rerun()', RETRY_OPTIONS));
   }
 
   #audited<T>(verb: 'cancel' | 'start' | 'retry', by: string | undefined, change: () => Promise<T>): Promise<T> {
@@ -288,68 +279,45 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return audited({ connection, root: layout.root }, call, change);
   }
 
-  async #rerun(
-    change: RetryRequest['change'],
-    { by, newTaskId, from, fromRelease, repeatCaught, ...options }: RetryOptions = {},
-  ): Promise<ShareableTaskHandle<Result> & RetryResult> {
-    requireBoolean(options.fresh, 'fresh');
-    requireBoolean(repeatCaught, 'repeatCaught');
-    const start = parseRetryStart({ from, fromRelease, repeatCaught, fresh: options.fresh });
-    const retried = { at: Date.now(), ...shortText(by, 'by') };
-    try {
-      const retrier = new TaskRetrier(this.#context);
-      const { cleanUps, kept, awaitedAgain, notUndone, superseded, ...found } = await retrier.retry(this.taskId, {
-        ...options,
-        retried,
-        start,
-        repeatCaught,
-        change,
-        isById: true,
+  #rerun(context: RetryContext, options: RetryOptions = {}): Promise<SubmittedTask<Result> & RetryResult> {
+    const { by, dryRun, signal, timeoutMs } = options;
+    const retry = async () => {
+      requireBoolean(dryRun, 'dryRun');
+      const flags = { ...parseRetryFlags(options), ...context };
+      const retried = dryRun ? undefined : { at: Date.now(), ...shortText(by, 'by') };
+      const request = { flags, retried, awaitsChildren: true, signal, timeoutMs };
+      try {
+        const { taskId, ...plan } = await new TaskRetrier(this.#context).retry(this.taskId, request);
+        return Object.assign(new SubmittedTask<Result>(taskId, this.#context, this.#origin), plan);
+      } catch (error) {
+        if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
+        return Object.assign(await this.#submitAgain(error, options), { reopen: [], discard: [], kept: [] });
+      }
+    };
+    return dryRun === true ? retry() : this.#audited('retry', by, retry);
+  }
+
+  /** Retries an archived task as a new one. Rethrows the error of the retry in the tree for any other. */
+  async #submitAgain(error: unknown, options: RetryOptions): Promise<SubmittedTask<Result>> {
+    const { by, newTaskId, from, fromRelease, fresh, force, dryRun, signal, timeoutMs } = options;
+    const run = await this.#findArchived(error, options);
+    // A task that a relay has submitted during this call is in history too, but the caller has not seen its outcome.
+    if (await this.#isInTree(options)) throw error;
+    refuseLatestOnly(run);
+    if (fresh !== true) refuseRecordedWork(run);
+    if ((from ?? fromRelease) !== undefined) throw unknownStartError(options, []);
+    if (run.status.error?.undoFailed && force !== true) throw refusedError(this.taskId, 'undo_not_run', []);
+    if (dryRun === true) return new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
+    const spec = toRetrySpec(run, { now: Date.now(), ...shortText(by, 'by') });
+    const placed = await this.#context.archive?.submitter
+      .submitSpec(spec, newTaskId, { signal, timeoutMs })
+      .catch((refusal: unknown) => {
+        if (!(refusal instanceof ReeveError) || refusal.code !== 'task_duplicate') throw refusal;
+        const message = `Task ${this.taskId} cannot be retried, because task ${refusal.facts.taskId} holds its deduplication key.`;
+        throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
       });
-      const warning = [
-        found.parentWarning,
-        found.notUndoneWarning,
-        cleanUps.length > 0 && describeCleanUps(this.taskId, cleanUps),
-        found.failedCleanUps.length > 0 && describeFailedCleanUps(this.taskId, found.failedCleanUps),
-        kept.length > 0 && describeKeptOutcomes(this.taskId, kept),
-        awaitedAgain.length > 0 && describeAwaited(this.taskId, awaitedAgain),
-        superseded.length > 0 && describeSuperseded(superseded),
-        found.parallelWarning,
-        found.reusedWarning,
-        found.caughtWarning,
-      ]
-        .filter(Boolean)
-        .join(' ');
-      const handle = new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
-      return Object.assign(handle, {
-        cleanUps,
-        ...(kept.length > 0 && { kept }),
-        ...(awaitedAgain.length > 0 && { awaitedAgain }),
-        ...(notUndone.length > 0 && { notUndone }),
-        ...(warning !== '' && { warning }),
-      });
-    } catch (error) {
-      if (error instanceof ReeveError && error.facts.reason === 'retry_in_doubt') throw error;
-      const run = await this.#findArchived(error, options);
-      // A task that a relay has submitted during this call is in history too, but the caller has not seen its outcome.
-      if (await this.#isInTree(options)) throw error;
-      refuseLatestOnly(run);
-      if (options.fresh !== true) refuseRecordedWork(run);
-      if (start !== undefined) throw unknownStartError(start, []);
-      if (repeatCaught) throw notDurableError(this.taskId);
-      const spec = toRetrySpec(run, { now: retried.at, ...shortText(by, 'by') });
-      const placed = await this.#context.archive?.submitter
-        .submitSpec(spec, newTaskId, options)
-        .catch((refusal: unknown) => {
-          if (!(refusal instanceof ReeveError) || refusal.code !== 'task_duplicate') throw refusal;
-          const message = `Task ${this.taskId} cannot be retried, because task ${refusal.facts.taskId} holds its deduplication key.`;
-          throw new ReeveError({ code: 'key_taken', taskId: this.taskId }, message, { cause: refusal });
-        });
-      if (placed === undefined) throw error;
-      const warning = `An undo of task ${this.taskId} did not complete, and the new task repeats that work. If the earlier work must not stay, reverse it yourself.`;
-      const handle = new SubmittedTask<Result>(placed.taskId, this.#context, placed.how);
-      return Object.assign(handle, { cleanUps: [], ...(run.status.error?.undoFailed && { warning }) });
-    }
+    if (placed === undefined) throw error;
+    return new SubmittedTask<Result>(placed.taskId, this.#context, placed.how);
   }
 
   async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {

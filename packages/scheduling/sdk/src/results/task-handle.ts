@@ -1,3 +1,4 @@
+import type { PlannedCall } from '@reeve/run-log';
 import type { TaskDescription } from '@reeve/task-store';
 import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus, WaitReference } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
@@ -34,76 +35,41 @@ export interface CancelOptions extends CallOptions {
   readonly cascade?: boolean;
 }
 
-/** Options for retrying a task. `by` is recorded with it. */
-export interface RetryOptions extends CallOptions {
-  readonly by?: string;
-  /** Discards the recorded steps and pending signals of a durable task, so that it starts from the beginning. */
-  readonly fresh?: boolean;
-  /** Also reruns this step and everything after it, with new idempotency keys, even if it succeeded. */
-  readonly from?: string | undefined;
-  /** Like `from`, with the first work that this release has done for the task or its children. */
-  readonly fromRelease?: string | undefined;
-  /** Also reruns the failed steps and children that this durable task has caught, even if their fallbacks have run. */
+/** Says what a manual retry repeats. Without a flag, it is refused if it would discard work that is in place. */
+export interface RetryFlags {
+  /** Retains the outcomes that follow a call which runs again. */
+  readonly keep?: boolean | undefined;
+  /** Like `keep`, and also reruns the failed steps and children that the task has handled, even if their fallbacks have run. */
   readonly repeatCaught?: boolean | undefined;
+  /** Also repeats this step and everything after it, with new idempotency keys, even if it succeeded. */
+  readonly from?: string | undefined;
+  /** Like `from`, with the work that this release has done for the task or its children. */
+  readonly fromRelease?: string | undefined;
+  /** Repeats everything, with new idempotency keys and new children, and discards pending signals. */
+  readonly fresh?: boolean | undefined;
+  /** Repeats work although its undo has not completed. */
+  readonly force?: boolean | undefined;
+}
+
+/** Options for retrying a task. `by` is recorded with it. */
+export interface RetryOptions extends CallOptions, RetryFlags {
+  readonly by?: string;
+  /** Returns the plan or the refusal, and retries nothing. */
+  readonly dryRun?: boolean | undefined;
   /** The id of the new task, if this one is archived. Repeating the call with the same id creates one task. */
   readonly newTaskId?: string;
 }
 
-/** A hand-written clean-up step that has run: one in a `catch` or `finally` block, or a workflow step with `run`. */
-export interface CleanUpStep {
-  /** The retried task, or a descendant that resumes with it. */
-  readonly taskId: TaskId;
-  readonly step: string;
-  /** Set for the `undo` of a durable task's step that has failed or was cut off. */
-  readonly incomplete?: true;
-}
-
-/** A step whose work is in place although it has an undo, because that undo has failed or has not run. */
-export interface UnreversedStep {
-  /** The retried task, or a descendant. */
-  readonly taskId: TaskId;
-  readonly step: string;
-}
-
-/** A success that a retry keeps, although it may rest on the old outcome of a step that runs again. */
-export interface KeptResult {
-  /** The retried task, or a descendant. */
-  readonly taskId: TaskId;
-  readonly kind: 'step' | 'child' | 'signal';
-  /** The name of the step or wait, the key of the child, or the name of a signal that no wait has received. */
-  readonly name: string;
-  /** The step that runs again. */
-  readonly after: string;
-}
-
-/** A wait whose signal a retry puts at risk. Its earlier signal may have approved the old result. */
-export interface AwaitedSignal {
-  /** The retried task, or a descendant. */
-  readonly taskId: TaskId;
-  /** A wait, a signal that no wait has received, or the step or `childKey` of a child that starts from its beginning. */
-  readonly step: string;
-  readonly signals: readonly string[];
-  /**
-   * Absent if the retry discards the signal. `uncertain`: the replay decides whether it is kept. `reopened`: the wait had no
-   * answer, and one that was meant for the earlier run will count.
-   */
-  readonly kind?: 'uncertain' | 'reopened';
-}
-
-/** The result of a manual retry. */
+/** The plan of a manual retry. Each list has up to 100 calls of the task and its descendants. */
 export interface RetryResult {
   /** The task that runs. For an archived task, that is a new one. */
   readonly taskId: TaskId;
-  /** Up to 100 clean-up steps that ran before this retry, which keeps the steps that they may have reversed. */
-  readonly cleanUps: readonly CleanUpStep[];
-  /** Up to 100 steps, children and signals that may rest on the old outcome of a step that runs again. Absent if there are none. */
-  readonly kept?: readonly KeptResult[];
-  /** Up to 100 waits that may need their signal again, or that earlier links will answer. Absent if there are none. */
-  readonly awaitedAgain?: readonly AwaitedSignal[];
-  /** Up to 100 steps whose earlier work was not undone, and that the retry may repeat. Absent if there are none. */
-  readonly notUndone?: readonly UnreversedStep[];
-  /** Names the `cleanUps`, `kept`, `awaitedAgain` and `notUndone`, and says what to do. */
-  readonly warning?: string;
+  /** The calls that run again. */
+  readonly reopen: readonly PlannedCall[];
+  /** The calls that follow those. They run again if the task comes to them. */
+  readonly discard: readonly PlannedCall[];
+  /** The work that follows a reopened call, and keeps its outcome. */
+  readonly kept: readonly PlannedCall[];
 }
 
 /** Resolves to a `RetryResult`, and fits wherever a `Promise<void>` is expected. */
@@ -145,8 +111,8 @@ export interface TaskHandle<Result = unknown> {
   start(options?: CallOptions): Promise<void>;
 
   /**
-   * Reruns a finished task from the first attempt. A durable task keeps its successful steps, and its failed children are
-   * retried with it. An archived task is submitted as a new one; see `rerun`. Rejects with `task_not_finished` or `task_unknown`.
+   * Reruns a finished task from the first attempt. It keeps its successful steps and children, and its failed children are
+   * retried with it. An archived task is submitted as a new one; see `rerun`. Rejects with `retry_refused`, `task_not_finished` or `task_unknown`.
    */
   retry(options?: RetryOptions): Promise<void>;
 }
@@ -201,7 +167,7 @@ export interface ShareableTaskHandle<Result = unknown> extends TaskHandle<Result
   /** Returns the recorded steps and the pending signals. Both are empty for a plain task. Rejects with `task_unknown`. */
   steps(options?: CallOptions): Promise<TaskSteps>;
 
-  /** Reruns a finished task, as `TaskHandle.retry` does. The result names the clean-up steps that the retry passes. */
+  /** Reruns a finished task, as `TaskHandle.retry` does. Resolves to the plan of the retry. */
   retry(options?: RetryOptions): RetryPromise;
 
   /**

@@ -1,15 +1,6 @@
 import { ignoreCodes } from '@reeve/base';
 import { listPredecessors, readFamilyOutlines, readFamilyTask, readStoredRecord } from '@reeve/task-store';
-import {
-  acceptsSignal,
-  classifyWork,
-  type FamilyEntry,
-  FamilyRecord,
-  listStepReceivers,
-  type TaskId,
-  type TaskSpec,
-  type TaskStatus,
-} from '@reeve/tasks';
+import { classifyWork, FamilyRecord, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import type { FamilySession } from '../families/family-session.ts';
@@ -51,21 +42,7 @@ export async function buildWorkflowReport(task: TaskReport, sources: ReportSourc
   const journals = await Promise.all(waiting.map((parent) => readSteps(parent).catch(ignoreCodes('task_unknown'))));
   const entries = journals.flatMap((journal) => journal?.entries ?? []);
   const steps = summarizeSteps({ workflow, record, status, children: children.flat(), entries });
-  return { name, task, steps: withDiscardedSignals(steps, { workflow, retried: task.retried }) };
-}
-
-/** Explains why a step still waits, although its signal was sent. */
-function withDiscardedSignals(
-  steps: readonly StepSummary[],
-  { workflow, retried }: { readonly workflow: Workflow; readonly retried: TaskReport['retried'] },
-): readonly StepSummary[] {
-  const receivers = new Map(listStepReceivers(workflow).map((receiver) => [receiver.step, receiver]));
-  return steps.map((step) => {
-    const receiver = step.state === 'waiting' || step.state === 'running' ? receivers.get(step.name) : undefined;
-    const discarded = receiver && retried?.discarded?.findLast(({ signal }) => acceptsSignal(receiver, signal));
-    if (discarded === undefined || step.message !== undefined) return step;
-    return { ...step, message: `a signal "${discarded.signal}" from before retry ${discarded.run} does not count` };
-  });
+  return { name, task, steps };
 }
 
 /** @throws ReeveError `invalid_argument` for another kind of task */
@@ -84,13 +61,11 @@ export async function readDefinition({
 }
 
 /** Returns undefined without a complete record. Reads the task again, because its run tells which entries are current. */
-export function readRecord(
+function readRecord(
   { connection, layout }: FamilySession,
   taskId: TaskId,
   options: CallOptions,
-): Promise<
-  { record: FamilyRecord; entries: readonly FamilyEntry[]; spec: TaskSpec; status: TaskStatus | undefined } | undefined
-> {
+): Promise<{ record: FamilyRecord; spec: TaskSpec; status: TaskStatus | undefined } | undefined> {
   return connection.run(async (client, request) => {
     const task = await readFamilyTask({ client, layout }, taskId, request);
     const stored = task && (await readStoredRecord({ client, layout }, task, request));
@@ -98,7 +73,6 @@ export function readRecord(
     const { run, retried, spec, status } = task;
     return {
       record: new FamilyRecord({ run, freshRun: retried?.freshRun }, stored.entries),
-      entries: stored.entries,
       spec,
       status,
     };
@@ -120,7 +94,7 @@ function readTasks(
       // The primary has yet to resume it.
       if (isOpen && run < (taskRuns.get(taskId) ?? 0)) return toChildTask({ taskId, spec, state: 'waiting' });
       const state = status?.outcome ?? (running?.has(taskId) ? 'running' : 'waiting');
-      return { ...toChildTask({ taskId, spec, status, state }), run };
+      return toChildTask({ taskId, spec, status, state });
     });
   }, options);
 }

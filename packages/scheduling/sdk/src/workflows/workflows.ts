@@ -1,5 +1,4 @@
 import { copyArgument } from '@reeve/base';
-import type { FamilyTask } from '@reeve/task-store';
 import { type Layout, parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
@@ -15,7 +14,6 @@ import type { RetryOptions, RetryPromise, ShareableTaskHandle } from '../results
 import { takeSignal } from '../submit/argument-checks.ts';
 import { parseAsJson } from '../submit/handler-name.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
-import { requireStep } from './require-step.ts';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from './workflow-report.ts';
 import { checkedCorrection, checkedWorkflow } from './workflow-request.ts';
@@ -26,9 +24,7 @@ export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;
 export type { WorkflowReport };
 
 /** Options of `workflows.retry()`. */
-export interface RetryWorkflowOptions extends Omit<RetryOptions, 'repeatCaught'> {
-  /** Also reruns this step and everything that depends on it, even if it succeeded. */
-  readonly from?: string | undefined;
+export interface RetryWorkflowOptions extends RetryOptions {
   /** A corrected definition, which replaces the stored one. The steps that it changes or adds run like `from`. */
   readonly workflow?: AnyDefinition | undefined;
 }
@@ -102,13 +98,13 @@ export class Workflows {
 
   /**
    * Retries a finished workflow under the same id. Succeeded steps keep their results, unless they were undone or follow
-   * a step that you name. The result names the clean-up steps that the retry passes.
+   * a step that you name. Resolves to the plan of the retry. Rejects with `retry_refused`.
    */
   async retry(taskId: string, given?: RetryWorkflowOptions): RetryPromise {
-    const known = [...RETRY_OPTIONS.filter((option) => option !== 'repeatCaught'), 'workflow'] as const;
-    const { from, workflow: corrected, ...options } = takeOptions(given, 'workflows.retry()', known);
+    const known = [...RETRY_OPTIONS, 'workflow'] as const;
+    const { workflow: corrected, ...options } = takeOptions(given, 'workflows.retry()', known);
     const task = await this.#options.task(taskId).describe({ signal: options.signal, timeoutMs: options.timeoutMs });
-    const { name, workflow: stored } = await readDefinition(task);
+    const { name } = await readDefinition(task);
     if (task.archived === true) {
       const advice = `Run it again from the start, as a new workflow, with "reeve tasks retry ${task.taskId} --fresh".`;
       const message = `Workflow ${task.taskId} is archived, so it cannot resume with the results of its steps.`;
@@ -120,15 +116,7 @@ export class Workflows {
         `Task ${task.taskId} is a sharded task or a broadcast, which has no definition to correct.`,
       );
     const workflow = corrected && (await checkedCorrection(name, splitDefinition(corrected).rest, task.spec.work));
-    if (from !== undefined) requireStep(workflow ?? stored, from);
-    const { applyCorrection, readStoredRun } = await import('@reeve/workflows');
-    // Another client may have corrected the definition since it was read.
-    const change = ({ spec }: FamilyTask) => {
-      const correction = workflow && applyCorrection(readStoredRun(spec.work)?.workflow ?? stored, workflow);
-      const resetSteps = [...new Set([from ?? [], correction?.changed ?? []].flat())];
-      return { workflow: correction?.workflow, resetSteps, from };
-    };
-    return this.#options.task(taskId).retryWith(change, options) as RetryPromise;
+    return this.#options.task(taskId).retryWith({ workflow }, options) as RetryPromise;
   }
 
   async #listChildren(

@@ -5,9 +5,9 @@ import type { WriteItems } from '../multi-write.ts';
 import { readAll } from '../read-records.ts';
 import { runNumber, type TaskRun } from '../run-guard.ts';
 import { TaskChangesStore } from '../task-changes-store.ts';
-import { FamilyStore } from './family-store.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';
+import { planStop } from './stop-plan.ts';
 
 const PARENTS_IN_FLIGHT = 16;
 /** A round can conflict with the cancellation controller, which may be writing the same requests. */
@@ -54,7 +54,7 @@ export class DeletionStore {
   async #completeCascade(parent: FamilyTask, options?: RequestOptions): Promise<boolean> {
     const stop = decideStop(parent);
     for (let round = 0; stop !== undefined && round < CASCADE_ROUNDS_MAX; round += 1) {
-      const { writes } = await new FamilyStore(this.#options).planStop(parent, stop, options);
+      const { writes } = await planStop(this.#options, { parent, stop }, options);
       const refusals = await this.#options.write({ items: writes, toParts: (parts) => parts }, options);
       if (refusals.every((refusal) => refusal === undefined)) return true;
     }

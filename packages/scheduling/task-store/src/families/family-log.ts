@@ -71,6 +71,14 @@ export class FamilyLog {
     return (await this.#selectParents([task])).size > 0 ? this.#readParent(task, []) : toLeaf(task);
   }
 
+  /** Reads several tasks, and keeps only a few of their logs in memory. */
+  async visit(tasks: readonly FamilyTask[], visit: (log: TaskLog) => Promise<void>): Promise<void> {
+    const parents = await this.#selectParents(tasks);
+    await eachLimited(tasks, TASKS_IN_FLIGHT, async (task) =>
+      visit(parents.has(task) ? await this.#readParent(task, []) : toLeaf(task)),
+    );
+  }
+
   async #selectParents(tasks: readonly FamilyTask[]): Promise<ReadonlySet<FamilyTask>> {
     const plain = this.#target.scan ? await selectPlainParents(this.#target, tasks, this.#request) : undefined;
     return new Set(tasks.filter((task) => task.kind !== 'plain' || plain?.has(task)));

@@ -1,7 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
 import {
   type Cancellation,
-  decodeEarlierOutcomes,
   decodePendingStop,
   decodeRetried,
   decodeSpec,
@@ -32,10 +31,6 @@ export interface FamilyTask {
   readonly spec: TaskSpec;
   readonly run: number;
   readonly retried: Retried | undefined;
-  /** Whether its earlier runs are known to have had no effect. */
-  readonly wasHarmless?: boolean;
-  /** While it has no journal: the steps that a fresh retry has started over without their undo. */
-  readonly leftovers?: readonly string[] | undefined;
   /** A durable handler is `plain` until it has a journal. */
   readonly kind: 'plain' | 'durable' | 'workflow';
   /** The czxid of its journal. An older child belongs to a journal that a fresh retry has discarded. */
@@ -88,16 +83,12 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal, cancel]: readonly Re
   const request = toCancellation(cancel);
   const journalZxid = findCzxid(journal);
   const status = findValue(toRecordResult('status', end, decodeStatus));
-  const { wasHarmless, leftovers } = znode.stat.version === 0 ? {} : decodeEarlierOutcomes(znode.data);
-  const isPending = journalZxid === undefined && leftovers?.restarts === (spec.restarted?.count ?? 0);
   return {
     taskId,
     znode,
     spec,
     run: runNumber(znode.stat.version, spec),
     retried: znode.stat.version === 0 ? undefined : decodeRetried(znode.data),
-    wasHarmless: wasHarmless === true,
-    leftovers: isPending ? leftovers.steps : undefined,
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
     status,

@@ -68,16 +68,6 @@ export async function requireUnneededOutcome(target: Target, run: TaskRun, optio
   }
 }
 
-/**
- * Marks the workflows that have used a succeeded task which is about to be retried, because their own retry will then
- * run the later steps again. Call it before the task's retry.
- */
-export async function markReopenedReaders(target: Target, run: TaskRun, options?: RequestOptions): Promise<void> {
-  const { lines, hasSucceeded } = await readReaders(target, run, options);
-  const workflows = hasSucceeded ? lines.flat().flatMap(({ taskId, kind }) => (kind === 'workflow' ? taskId : [])) : [];
-  if (workflows.length > 0) await new OnceStore(target.client, target.layout).markReopened(workflows);
-}
-
 async function readReaders(
   target: Target,
   run: TaskRun,

@@ -5,24 +5,25 @@ import {
   decodeFamilyRequest,
   hasSerialKey,
   listAssignmentPaths,
-  listUndoneSteps,
   type PrepareRequest,
-  RecordError,
   type ResumeRequest,
   type Retried,
   type TaskId,
   toPagePart,
+  type Work,
 } from '@reeve/tasks';
 import type { PrimaryStore } from '../primary-store.ts';
 import { readAll } from '../read-records.ts';
-import { type RedriveOptions, TaskChangesStore } from '../task-changes-store.ts';
+import { TaskChangesStore } from '../task-changes-store.ts';
 import { TaskStoreError } from '../task-store-error.ts';
-import { type Family, FamilyStore, type ResumedChildren } from './family-store.ts';
+import { listDueChildren } from './due-children.ts';
+import { FamilyLog, type TaskLog } from './family-log.ts';
 import { type FamilyTask, mayBeParent, readFamilyTask } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';
+import { planTaskRetry } from './plan-task-retry.ts';
 import { listPredecessors } from './predecessors.ts';
 import { restartTask } from './restart-store.ts';
-import { findBlocked, planRewind } from './rewind-plan.ts';
+import { planStop } from './stop-plan.ts';
 
 const RETRIES_IN_FLIGHT = 16;
 /** Each conflict means that the task or its deduplication key has changed since the read. */
@@ -44,7 +45,7 @@ export interface RetryStoreOptions extends FamilyTarget {
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
 
-interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'fresh' | 'fromRelease'> {
+interface Resumption extends Pick<ResumeRequest, 'run' | 'payload' | 'command'> {
   readonly retried: Retried;
   /** The retry is meant for the run in which this task was read. */
   readonly parent: FamilyTask;
@@ -60,11 +61,9 @@ const AGAIN: RequestProgress = { kind: 'waiting', taskIds: [] };
  */
 export class RetryStore {
   readonly #options: RetryStoreOptions;
-  readonly #families: FamilyStore;
 
   constructor(options: RetryStoreOptions) {
     this.#options = options;
-    this.#families = new FamilyStore(options);
   }
 
   /** Carries out as much of a task's request as is possible before the task gets a worker. */
@@ -86,18 +85,17 @@ export class RetryStore {
   async resumeChildren(taskId: TaskId): Promise<RequestProgress> {
     const parent = await readFamilyTask(this.#options, taskId);
     if (parent?.kind !== 'durable' || parent.finishedZxid !== undefined) return this.#drop(taskId, parent);
-    const family = await this.#families.read(parent);
-    const failed = await this.#families.listResumed({ parent, family, run: parent.run });
-    const children = await this.#leaveToWorker({ parent, family }, failed);
-    if (children === undefined) return AGAIN;
-    const siblings = new Set(family.children);
+    const isDeep = parent.retried?.flags?.fromRelease !== undefined;
+    const log = await this.#readLog(parent, { isDeep });
+    const { now: children, later } = listDueChildren(log);
+    if (!(await this.#leaveToWorker(log, later))) return AGAIN;
+    const siblings = new Set(log.family?.children);
     const { at = this.#options.now(), by } = parent.retried ?? {};
     const retried = { at, ...(by !== undefined && { by }), resumedBy: { taskId, redriven: parent.run } };
     const holders: TaskId[] = [];
     await eachLimited(toSequences(children), RETRIES_IN_FLIGHT, async (sequence) => {
       for (const { taskId: child, run } of sequence) {
-        const fromRelease = family.record.findRepair({ taskId: child, run });
-        const refusal = await this.#resume(child, { run, retried, parent, fromRelease });
+        const refusal = await this.#resume(child, { run, retried, parent });
         // A sibling with the same deduplication key is running. Wait for it, and then retry this child.
         if (refusal?.facts.code === 'key_taken' && siblings.has(refusal.facts.taskId))
           return void holders.push(refusal.facts.taskId);
@@ -109,29 +107,19 @@ export class RetryStore {
     return holders.length > 0 ? { kind: 'waiting', taskIds: holders } : this.#drop(taskId, parent);
   }
 
-  /**
-   * Postpones the retry of children until the handler submits them again, by recording them as due. After an undo that
-   * applies to all children, which could otherwise use a result that was undone, such as a released seat. It also
-   * applies to a detached child, which may belong to a clean-up that this run does not need. Returns the children to
-   * retry now, or undefined after a conflict.
-   */
-  async #leaveToWorker(
-    { parent, family: { record, writer } }: { readonly parent: FamilyTask; readonly family: Family },
-    { children, entries }: ResumedChildren,
-  ): Promise<readonly FamilyTask[] | undefined> {
-    if (writer === undefined) return children;
-    const hasUndone = listUndoneSteps(entries).size > 0;
-    // A child that is still due stays due, because the last run may have ended before it had repeated the undone step.
-    const isDue = ({ taskId, spec, finishedZxid = 0 }: FamilyTask) =>
-      hasUndone || spec.attached !== true || record.findDue(taskId)?.finishedZxid === finishedZxid;
+  /** The primary does not look for the children of plain tasks. Their plan stores nothing, and the client has checked it. */
+  #readLog(task: FamilyTask, options: { readonly isDeep: boolean }): Promise<TaskLog> {
+    const { client, layout } = this.#options;
+    return new FamilyLog({ client, layout }, options).read(task);
+  }
+
+  /** Records children as due, so that they resume when the handler submits them again. Returns false after a conflict. */
+  #leaveToWorker({ stored: parent, family }: TaskLog, children: readonly FamilyTask[]): Promise<boolean> {
     const run = parent.run + (parent.spec.restarted?.count ?? 0);
-    const due = children
-      .filter(isDue)
-      .map(({ taskId, finishedZxid = 0 }) => ({ kind: 'due', run, taskId, finishedZxid }) as const);
+    const due = children.map(({ taskId, finishedZxid = 0 }) => ({ kind: 'due', run, taskId, finishedZxid }) as const);
     const path = this.#options.layout.task(parent.taskId);
     const check = { op: 'check', path, version: parent.znode.stat.version } as const;
-    const isWritten = await this.#write(writer.toPages(due).map((page) => [check, toPagePart(page)]));
-    return isWritten ? children.filter((child) => !isDue(child)) : undefined;
+    return this.#write(family?.writer?.toPages(due).map((page) => [check, toPagePart(page)]) ?? []);
   }
 
   /**
@@ -148,7 +136,8 @@ export class RetryStore {
   }
 
   async #prepare(task: FamilyTask, { stop }: PrepareRequest): Promise<RequestProgress> {
-    const { unfinished = [], writes = [] } = stop === undefined ? {} : await this.#families.planStop(task, stop);
+    const { unfinished = [], writes = [] } =
+      stop === undefined ? {} : await planStop(this.#options, { parent: task, stop });
     if (!(await this.#write(writes))) return AGAIN;
     if (task.finishedZxid !== undefined) return this.#drop(task.taskId, task);
     if (unfinished.length > 0) return { kind: 'waiting', taskIds: unfinished };
@@ -158,13 +147,13 @@ export class RetryStore {
     return task.spec.keys === undefined ? this.resumeChildren(task.taskId) : { kind: 'ready' };
   }
 
-  /** A worker may ask only for a child of a workflow or durable task that is running. It learns of a refusal from the deletion of its request. */
+  /** A worker may ask only for a child of a task that is running. It learns of a refusal from the deletion of its request. */
   async #resumeStep(
     task: FamilyTask,
-    { run, resumedBy, holder, payload, fresh, fromRelease }: ResumeRequest,
+    { run, resumedBy, holder, payload, command }: ResumeRequest,
   ): Promise<RequestProgress> {
     const parent = await readFamilyTask(this.#options, resumedBy.taskId as TaskId);
-    const isRunning = parent?.run === resumedBy.redriven && parent.kind !== 'plain' && !parent.finishedZxid;
+    const isRunning = parent?.run === resumedBy.redriven && !parent.finishedZxid;
     const isOwn = isRunning && [parent.taskId, ...listPredecessors(parent.spec)].some((id) => id === task.spec.parent);
     if (!isOwn) return this.#drop(task.taskId, task);
     const retried = { at: this.#options.now(), resumedBy };
@@ -173,8 +162,8 @@ export class RetryStore {
       retried,
       parent,
       fences: holder && listAssignmentPaths(this.#options.layout, parent.taskId, holder),
-      fromRelease,
-      ...(task.kind === 'durable' ? fresh && { payload, fresh } : { payload }),
+      payload,
+      command,
     });
     const isOutdated = refusal?.facts.code === 'task_contended' && refusal.facts.taskId === parent.taskId;
     if (refusal !== undefined && !isOutdated) this.#options.onSkipped(task.taskId, refusal.code);
@@ -183,21 +172,19 @@ export class RetryStore {
 
   /** Retries one run of a task. Does nothing if that run is over, or the task is deleted. Returns why it was refused. */
   async #resume(taskId: TaskId, resumption: Resumption): Promise<Refusal | undefined> {
-    const { run, retried, payload, fresh, parent, fromRelease, fences = [] } = resumption;
+    const { run, retried, parent, fences = [] } = resumption;
     const { client, layout, store } = this.#options;
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
       const task = await readFamilyTask(this.#options, taskId);
       if (task?.run !== run) return undefined;
       try {
-        const request = toPrepareRequest(task, { fresh });
-        const repair = fromRelease === undefined ? {} : await this.#planRepair(task, fromRelease);
-        const parts = await new TaskChangesStore(client, layout).planResume(task, {
-          retried,
-          fresh,
-          request,
-          payload,
-          ...repair,
-        });
+        const work = toChangedWork(task, resumption);
+        const { flags = {} } = parent.retried ?? {};
+        const log = await this.#readLog(task, { isDeep: flags.fromRelease !== undefined });
+        const { plan, write } = await planTaskRetry(log, { ...flags, hasNewPayload: work !== undefined });
+        if (plan.refused !== undefined) return toRefusal('retry_refused');
+        const request = toPrepareRequest(task, write);
+        const parts = await new TaskChangesStore(client, layout).planResume(task, { ...write, retried, request, work });
         const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
         const checks = [check, ...fences.slice(0, 1).map((path) => ({ op: 'check', path }) as const)];
         const [refusal] = await store.write({ items: [[...checks, ...parts]], toParts: (own) => own });
@@ -208,33 +195,11 @@ export class RetryStore {
         if (refusal === undefined) return undefined;
       } catch (error) {
         if (error instanceof TaskStoreError && error.code !== 'deposed') return error;
-        if (codeOf(error) === 'no_auth') return { code: 'no_auth', facts: { code: 'no_auth' } };
+        if (codeOf(error) === 'no_auth') return toRefusal('no_auth');
         throw error;
       }
     }
     return new TaskStoreError({ code: 'task_contended', taskId });
-  }
-
-  /**
-   * Plans a child's retry from a release. The client has validated the same plan, so this throws only if the family has
-   * changed since. @throws TaskStoreError
-   */
-  async #planRepair(
-    task: FamilyTask,
-    release: string,
-  ): Promise<Pick<RedriveOptions, 'from' | 'pages' | 'awaitedSignals'>> {
-    const { taskId } = task;
-    const rewind = await planRewind(this.#options, { task, start: { release } }).catch((error: unknown) => {
-      throw error instanceof RecordError ? new TaskStoreError({ code: 'task_not_resumable', taskId }) : error;
-    });
-    if (rewind === undefined) return {};
-    if (findBlocked(rewind) !== undefined) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
-    const family = rewind.entries.length === 0 ? undefined : await this.#families.read(task);
-    return {
-      from: rewind,
-      pages: family?.writer?.toPages(rewind.entries),
-      awaitedSignals: rewind.awaitedAgain.flatMap(({ signals }) => signals),
-    };
   }
 
   async #drop(taskId: TaskId, task: FamilyTask | undefined): Promise<RequestProgress> {
@@ -259,14 +224,25 @@ function keepRun(before: FamilyTask, now: FamilyTask | undefined): FamilyTask {
   return now?.run === before.run ? now : before;
 }
 
-type Refusal = TaskStoreError | { readonly code: 'no_auth'; readonly facts: { readonly code: 'no_auth' } };
+type OtherCode = 'no_auth' | 'retry_refused';
+type Refusal = TaskStoreError | { readonly code: OtherCode; readonly facts: { readonly code: OtherCode } };
+
+function toRefusal(code: OtherCode): Refusal {
+  return { code, facts: { code } };
+}
+
+/** A handler stays that handler, and a command a command. */
+function toChangedWork({ spec: { work } }: FamilyTask, { payload, command }: Resumption): Work | undefined {
+  if (work.kind === 'command') return command && { ...command, kind: work.kind };
+  return payload === undefined ? undefined : { kind: work.kind, handler: work.handler, payload };
+}
 
 /** Returns the request that goes with the retry of a finished task, if the primary has anything to do before its next run. */
 export function toPrepareRequest(
   task: FamilyTask,
-  { fresh }: { readonly fresh?: boolean | undefined },
+  { fresh, isParent = mayBeParent(task) }: { readonly fresh?: boolean | undefined; readonly isParent?: boolean },
 ): PrepareRequest | undefined {
-  const stop = mayBeParent(task) ? decideStop(task, { fresh }) : undefined;
+  const stop = isParent ? decideStop(task, { fresh }) : undefined;
   return stop === undefined && task.kind !== 'durable'
     ? undefined
     : { do: 'prepare', run: task.run + 1, ...(stop && { stop }) };

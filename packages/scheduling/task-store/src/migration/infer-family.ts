@@ -60,8 +60,7 @@ export async function inferMissing(
 
 /** Names what an entry is about. An entry of a later run with the same subject supersedes it. */
 function toSubject(entry: FamilyEntry): string {
-  if (entry.kind === 'halt' || entry.kind === 'rewind' || entry.kind === 'repair' || entry.kind === 'due')
-    return entry.kind;
+  if (entry.kind === 'halt' || entry.kind === 'rewind' || entry.kind === 'due') return entry.kind;
   if (entry.kind === 'child') return `child ${entry.key} ${entry.taskId}`;
   return `${entry.kind} ${entry.kind === 'failure' ? entry.key : entry.step}`;
 }
@@ -125,7 +124,7 @@ function linkChild(
     // If the task was retried by its id after the latest run, omit `taskRun`, so that the next run notices the retry.
     if (failedIn >= current) return { kind: 'child', key, taskId, run: resumedIn, submittedIn };
     const run = Math.max(resumedIn, failedIn + 1);
-    return { kind: 'child', key, taskId, run, submittedIn, taskRun, ...(run > resumedIn && { retried: true }) };
+    return { kind: 'child', key, taskId, run, submittedIn, taskRun };
   }
   return undefined;
 }

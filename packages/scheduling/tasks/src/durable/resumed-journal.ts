@@ -1,4 +1,3 @@
-import type { Retried } from '../lifecycle/retried.ts';
 import type { JournalEntry } from '../records/task.ts';
 import { retryChanges } from './change-answers.ts';
 import {
@@ -46,7 +45,7 @@ export function applyRepeatCaught(
   {
     loadedRun,
     retried,
-  }: { readonly loadedRun: number; readonly retried: Pick<Retried, 'repeatCaughtRun'> | undefined },
+  }: { readonly loadedRun: number; readonly retried: { readonly repeatCaughtRun?: number } | undefined },
 ): readonly JournalEntry[] {
   return (retried?.repeatCaughtRun ?? 0) > loadedRun ? releaseCaughtFailures(entries) : entries;
 }

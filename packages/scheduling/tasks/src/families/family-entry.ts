@@ -22,8 +22,6 @@ export interface ChildLink {
   readonly joined?: true;
   /** The joined task has succeeded, so its step must not run again if that task is deleted. */
   readonly succeeded?: true;
-  /** An operator has started `taskRun`. If it has failed, the parent still retries it. */
-  readonly retried?: true;
   /** The migration has found the child, but neither its key nor its place. Any other link to it replaces this one. */
   readonly inferred?: true;
 }
@@ -40,9 +38,8 @@ export interface StepEnd {
   readonly isAllowed?: true;
   /** The step has failed because it was stopped or its task was cancelled. */
   readonly isCancelled?: true;
-  /** The earliest runs whose tasks the steps, and the clean-up steps, after this one may reuse. Default: any. */
+  /** Only the migration reads it. The earliest run whose tasks the steps after this one may reuse. */
   readonly executedIn?: number;
-  readonly changedIn?: number;
 }
 
 /** The list of an `each` step. Its tasks know only their position in it. */
@@ -52,8 +49,6 @@ export interface StepList {
   readonly run: number;
   /** Absent once all items are undone, so that a later run may have another list. */
   readonly digest?: string;
-  /** The number of items. Set for a fallback, because a retry asks whether it is complete before its list can be resolved. */
-  readonly count?: number;
 }
 
 /** A failure that no task of the workflow shows, such as a refused submit, or a joined task that its owner may retry. */
@@ -69,7 +64,7 @@ export interface StepFailure {
   readonly diagnostics?: object;
 }
 
-/** Later steps build on the failures of the step or of its items, so a retry keeps them. */
+/** Only the migration reads it. Later steps have built on the failures of the step or of its items. */
 export interface StepTolerance {
   readonly kind: 'tolerated';
   readonly step: string;
@@ -86,13 +81,6 @@ export interface KeptFailures {
 /** The step, or the item with this key, starts over in this run. */
 export interface StepReset {
   readonly kind: 'reset';
-  readonly step: string;
-  readonly run: number;
-}
-
-/** The step starts over in this run, although its earlier work is in place and its undo step has not run. */
-export interface StepLeftover {
-  readonly kind: 'leftover';
   readonly step: string;
   readonly run: number;
 }
@@ -132,16 +120,7 @@ export interface ChildRewind {
   readonly taskId: TaskId;
 }
 
-/** The retry of a durable task from a release also retries this run of a child from that release, even if it succeeded. */
-export interface ChildRepair {
-  readonly kind: 'repair';
-  readonly run: number;
-  readonly taskId: TaskId;
-  readonly taskRun: number;
-  readonly release: string;
-}
-
-/** The retry of a durable task has left a failed child to its worker, because an undone step has to run again first. */
+/** The retry of a durable task has left a child to its worker, which resumes it when the handler submits it again. */
 export interface DueChild {
   readonly kind: 'due';
   /** The run of the parent that is to retry it, plus the parent's restarts. */
@@ -152,16 +131,8 @@ export interface DueChild {
 }
 
 export type StepEntry =
-  | StepEnd
-  | StepList
-  | StepFailure
-  | StepTolerance
-  | KeptFailures
-  | StepReset
-  | StepLeftover
-  | SignalScope
-  | ForeignWait;
-export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | ChildRepair | DueChild;
+  StepEnd | StepList | StepFailure | StepTolerance | KeptFailures | StepReset | SignalScope | ForeignWait;
+export type FamilyEntry = ChildLink | StepEntry | RunHalt | ChildRewind | DueChild;
 
 const run = z.int();
 const step = z.string();
@@ -175,15 +146,14 @@ const entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end'), run, step, state: z.string() }),
   z.object({ kind: z.literal('list'), run, step }),
   z.object({ kind: z.literal('failure'), run, step, key: z.string(), message: z.string() }),
-  z.object({ kind: z.literal(['tolerated', 'kept', 'reset', 'leftover', 'signals']), run, step }),
+  z.object({ kind: z.literal(['tolerated', 'kept', 'reset', 'signals']), run, step }),
   z.object({ kind: z.literal('wait'), run, step, taskId, name: z.string() }),
   z.object({ kind: z.literal('halt'), run }),
   z.object({ kind: z.literal('rewind'), run, taskId }),
-  z.object({ kind: z.literal('repair'), run, taskId, taskRun: run, release: z.string() }),
   z.object({ kind: z.literal('due'), run, taskId, finishedZxid: z.number() }),
 ]);
 
-/** Skips the kinds of entries that a later release has added. */
+/** Skips the kinds of entries that only another release knows. */
 export function decodePage(data: Uint8Array | null): readonly FamilyEntry[] {
   const raw = tryParseJson(data);
   return Array.isArray(raw) ? raw.filter((one) => entry.safeParse(one).success) : [];

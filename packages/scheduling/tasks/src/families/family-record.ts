@@ -1,5 +1,5 @@
 import type { TaskId } from '../records/task-id.ts';
-import type { ChildLink, ChildRepair, DueChild, FamilyEntry, RunHalt, StepEntry, StepReset } from './family-entry.ts';
+import type { ChildLink, DueChild, FamilyEntry, RunHalt, StepEntry } from './family-entry.ts';
 
 /** The current run of a parent. */
 export interface RecordedRun {
@@ -23,7 +23,6 @@ export class FamilyRecord {
   /** By kind and step. */
   readonly #byStep = new Map<string, StepEntry[]>();
   readonly #due = new Map<TaskId, DueChild>();
-  readonly #repairs = new Map<TaskId, ChildRepair>();
   #halt: RunHalt | undefined;
   #hasEarlierRuns = false;
   #rewoundIn: number | undefined;
@@ -62,7 +61,6 @@ export class FamilyRecord {
       append(this.#byKey, entry.key, entry);
       append(this.#byTask, entry.taskId, entry);
     } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
-    else if (entry.kind === 'repair') this.#repairs.set(entry.taskId, entry);
     else if (entry.kind === 'due') this.#due.set(entry.taskId, entry);
     else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
     else if (entry.run === this.run) this.#halt = entry;
@@ -76,18 +74,6 @@ export class FamilyRecord {
   /** The entry stays after the child's retry. It applies only while the child has the status that it names. */
   findDue(taskId: TaskId): DueChild | undefined {
     return this.#due.get(taskId);
-  }
-
-  /** The release from which this run of a child is to be retried, if any. */
-  findRepair({ taskId, run }: { readonly taskId: TaskId; readonly run: number }): string | undefined {
-    const repair = this.#repairs.get(taskId);
-    return repair?.taskRun === run ? repair.release : undefined;
-  }
-
-  /** Returns the record as a retry that starts these steps over would find it. */
-  toRetried(resetSteps: readonly string[] = []): FamilyRecord {
-    const run = this.run + 1;
-    return new FamilyRecord({ run }, [...this.#entries, ...toResets(resetSteps, run)]);
   }
 
   /** Returns the latest link of each task that a key has had since a run, newest first. */
@@ -117,11 +103,6 @@ export function readSubmitRun({ submittedIn, run }: ChildLink): number {
   return submittedIn ?? run;
 }
 
-/** Returns the entries that start steps over in a run. */
-export function toResets(steps: readonly string[], run: number): readonly StepReset[] {
-  return steps.map((step) => ({ kind: 'reset', step, run }));
-}
-
 /** Lists the tasks that the parent has submitted itself. */
 export function listOwnTasks(entries: readonly FamilyEntry[]): readonly TaskId[] {
   return [...new Set(entries.flatMap((entry) => (entry.kind === 'child' && !entry.joined ? entry.taskId : [])))];
@@ -132,9 +113,7 @@ function dropRewound(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
   for (const entry of entries) {
     const first =
       entry.kind === 'rewind' ? kept.findIndex((one) => one.kind === 'child' && one.taskId === entry.taskId) : -1;
-    // Keep the repair entries among the discarded ones: they concern children before the rewind point, and may still be
-    // due.
-    if (first !== -1) for (const one of kept.splice(first)) if (one.kind === 'repair') kept.push(one);
+    if (first !== -1) kept.length = first;
     kept.push(entry);
   }
   return kept;

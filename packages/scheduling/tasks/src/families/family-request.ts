@@ -1,7 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { Layout } from '../records/layout.ts';
-import type { BlobReference, Cancellation, TaskStatus } from '../records/task.ts';
+import type { BlobReference, Cancellation, TaskStatus, Work } from '../records/task.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Which unfinished descendants of a finished run have to stop before the task runs again. */
@@ -41,20 +41,18 @@ export function listAssignmentPaths(
   return batch === undefined ? [assignment] : [layout.batch(workerId, batch), assignment];
 }
 
-/** A workflow asks for the retry of one of its tasks under the same id. */
+/** A parent asks for the retry of one of its children under the same id. */
 export interface ResumeRequest {
   readonly do: 'resume';
   /** The run to retry. */
   readonly run: number;
   readonly resumedBy: { readonly taskId: string; readonly redriven: number };
-  /** The request lapses with the workflow's assignment to this worker. A later attempt repeats it. */
+  /** The request lapses with the parent's assignment to this worker. A later attempt repeats it. */
   readonly holder?: AttemptHolder | undefined;
-  /** Replaces a payload that has changed. A durable task gets it only with `fresh`. */
+  /** Replaces a payload that has changed. */
   readonly payload?: unknown;
-  /** A durable task starts over. */
-  readonly fresh?: true | undefined;
-  /** See `ChildRepair`. */
-  readonly fromRelease?: string | undefined;
+  /** Replaces a command that has changed. */
+  readonly command?: Extract<Work, { readonly kind: 'command' }> | undefined;
 }
 
 /** A durable handler has returned `context.restart()`. Its worker writes this with the end of the attempt. */
@@ -88,9 +86,8 @@ const request = z.discriminatedUnion('do', [
     do: z.literal('resume'),
     run: z.int(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }),
-    fresh: z.literal(true).optional(),
     holder: z.object({ workerId: znodeName, batch: znodeName.optional() }).optional(),
-    fromRelease: z.string().optional(),
+    command: z.looseObject({ argv: z.array(z.string()).min(1) }).optional(),
   }),
 ]);
 

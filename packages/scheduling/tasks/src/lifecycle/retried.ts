@@ -23,20 +23,14 @@ export interface Retried {
   readonly by?: string;
   /** The run that the last `fresh` retry began. Nothing that an earlier run did is reused. */
   readonly freshRun?: number;
-  /** The last retry of a durable task from a step. The first attempt of that run, or of a later one, rewinds the journal. */
-  readonly from?: { readonly step: string; readonly run: number; readonly release?: string };
   /** The cuts that a worker may not have applied yet, oldest first, each with the run that its retry began. */
   readonly cuts?: readonly (Cut & { readonly run: number })[];
   /** The flags of the retry that the descendants inherit when they resume. */
   readonly flags?: { readonly keep?: true; readonly force?: true; readonly fromRelease?: string };
   /** For a plain handler: the run from which the ids of its children derive. Default: the current run. */
   readonly childRun?: number;
-  /** The run that the last retry with `repeatCaught` began. */
-  readonly repeatCaughtRun?: number;
   /** The latest run that has waited again for each of these signals. The ids of earlier runs can be used again. */
   readonly awaited?: readonly { readonly signal: string; readonly run: number }[];
-  /** The latest run that has discarded each of these signals of a workflow. It explains why a step waits. */
-  readonly discarded?: readonly { readonly signal: string; readonly run: number }[];
   /** In a restored cluster, the zxid of the outcome that was retried. It shows whether that came from the backup. */
   readonly finishedZxid?: number;
   /** Only the migration reads it. For the task of a step: the last run that its workflow finished while this task had not succeeded. */
@@ -61,15 +55,12 @@ const record = z.object({
     at: z.number(),
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
-    from: z.object({ step: z.string(), run: z.int(), release: z.string().exactOptional() }).exactOptional(),
     cuts: z.array(cut).exactOptional(),
     flags: z
       .object({ keep: cut.shape.keep, force: cut.shape.force, fromRelease: z.string().exactOptional() })
       .exactOptional(),
     childRun: z.int().exactOptional(),
-    repeatCaughtRun: z.int().exactOptional(),
     awaited: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
-    discarded: z.array(z.object({ signal: z.string(), run: z.int() })).exactOptional(),
     finishedZxid: z.int().exactOptional(),
     failedInRun: z.int().exactOptional(),
     resumedBy: z.object({ taskId: z.string(), redriven: z.int() }).exactOptional(),
@@ -78,9 +69,7 @@ const record = z.object({
 
 const call = z.object({ retried: z.object({ callId: z.string() }) });
 
-const mark = z.literal(true).optional();
-const leftovers = z.object({ steps: z.array(z.string()), restarts: z.int() }).optional();
-const earlierRuns = z.object({ retried: z.object({ wasHarmless: mark, hadOpenUndo: mark, leftovers }) });
+const earlierRuns = z.object({ retried: z.object({ hadOpenUndo: z.literal(true).optional() }) });
 
 /** Returns a task's last manual retry, if any. */
 export function decodeRetried(data: Uint8Array | null): Retried | undefined {
@@ -92,17 +81,10 @@ export function decodeRetryCall(data: Uint8Array | null): string | undefined {
   return call.safeParse(tryParseObject(data)).data?.retried.callId;
 }
 
-/** What a manual retry keeps of the status and the journal that it deletes. */
+/** What a manual retry keeps of the status that it deletes. */
 export interface EarlierOutcomes {
-  /** For a child: no earlier run had an effect. See `mayHaveHadEffect`. */
-  readonly wasHarmless?: true | undefined;
   /** For a workflow: the last run ended with `undoFailed`, which still holds if the retry ends before it starts. */
   readonly hadOpenUndo?: true | undefined;
-  /**
-   * For a durable task: the steps that the last fresh retry has started over without their undo, and the task's restarts at
-   * that time. The next journal begins with them, and that of a later restart does not.
-   */
-  readonly leftovers?: { readonly steps: readonly string[]; readonly restarts: number } | undefined;
 }
 
 export function decodeEarlierOutcomes(data: Uint8Array | null): EarlierOutcomes {

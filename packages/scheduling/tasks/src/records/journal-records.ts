@@ -91,8 +91,6 @@ export interface JournalEntry extends CodeStamp {
   readonly wasIdle?: true;
   /** The step that this one undoes. */
   readonly undoes?: string;
-  /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */
-  readonly cleanUp?: true;
   /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */
   readonly generation?: number;
   /** Marks a wait or a step that other code began than the one that `release` names. */

@@ -448,7 +448,6 @@ const step = z.object({
   undoable: z.literal(true).exactOptional(),
   wasIdle: z.literal(true).exactOptional(),
   undoes: z.string().exactOptional(),
-  cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),
   ...codeStamp,
   takenOver: z.literal(true).exactOptional(),

@@ -1,0 +1,64 @@
+import type { PlannedCall } from '@reeve/run-log';
+import type { TaskId } from '@reeve/tasks';
+import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+
+/** A plan may have tens of thousands of calls. */
+export const LISTED_MAX = 100;
+const NAMED_MAX = 10;
+const KNOWN_NAMED_MAX = 50;
+
+const REFUSALS = {
+  work_in_place: {
+    problem: 'it would discard work that is still in place',
+    advice:
+      'To retain that work, retry with --keep, or with --repeat-caught to also rerun caught failures. If that work has reversed earlier work, repeat the earlier work with --from or --fresh.',
+  },
+  undo_not_run: {
+    problem: 'it would repeat work whose undo has not completed',
+    advice: 'Reverse that work yourself, and add --force.',
+  },
+} as const;
+
+export function refusedError(
+  taskId: TaskId,
+  reason: keyof typeof REFUSALS,
+  inPlace: readonly PlannedCall[],
+): ReeveError {
+  const { problem, advice } = REFUSALS[reason];
+  const names = inPlace.map(
+    (call) => quoteValue(call.name) + (call.taskId === taskId ? '' : ` of task ${call.taskId}`),
+  );
+  const work = names.length === 0 ? '' : `: ${formatList(names, NAMED_MAX)}`;
+  return new ReeveError(
+    { code: 'retry_refused', taskId, reason, inPlace: inPlace.slice(0, LISTED_MAX), advice },
+    `The retry of task ${taskId} is refused, because ${problem}${work}.`,
+  );
+}
+
+export function notRootError(taskId: TaskId, root: TaskId): ReeveError {
+  const advice = `Run "reeve tasks retry ${root}". Add --repeat-caught if that task has handled the failure, or --from to repeat a success.`;
+  return new ReeveError(
+    { code: 'retry_refused', taskId, reason: 'not_root', inPlace: [], advice },
+    `Task ${taskId} cannot be retried alone, because its outcome belongs to the run of task ${root}.`,
+  );
+}
+
+/** @param known the names of the task's calls, or of their releases */
+export function unknownStartError(
+  { from, fromRelease }: { readonly from?: string | undefined; readonly fromRelease?: string | undefined },
+  known: Iterable<string>,
+): ReeveError {
+  const list =
+    formatList(
+      [...new Set(known)].map((name) => quoteValue(name)),
+      KNOWN_NAMED_MAX,
+    ) || 'none';
+  return from === undefined
+    ? invalidArgument(`The task has no work of release ${quoteValue(fromRelease)}. Releases of the steps: ${list}.`)
+    : invalidArgument(`Unknown step ${quoteValue(from)}. Recorded steps: ${list}.`);
+}
+
+function formatList(names: readonly string[], max: number): string {
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
+}
